@@ -18,7 +18,7 @@ from clusckpt.oracle.following import OrdinaryFollower
 from clusckpt.oracle.preparation import prepare, without_refused_writes
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.trace import Trace
-from tests.checking.test_capture_deadline import LAYOUTS, busy_log, busy_trace
+from tests.support.checking.busy_logs import LAYOUTS, busy_log, busy_trace
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
 ROOT = Path(__file__).parents[2]

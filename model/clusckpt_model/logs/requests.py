@@ -172,7 +172,9 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
     """
     event, status, action = moment.line.event, status_of(moment.line), Action()
     resource, is_done = log.resource_of(event), status == Status.ERROR_SUCCESS
-    if status in {None, UNKNOWN} or (group.is_logging and not (is_done and moment.line.done)):
+    is_unknown = status == UNKNOWN or (status is None and log.is_timed)
+    was_refused = [status is None, group.busy_with.is_not(moment.first)]
+    if is_unknown or (group.is_logging and not (is_done and moment.line.done)):
         return action
     if resource is None:
         action.needs("request", not is_done, group.target.is_unset)
@@ -184,7 +186,10 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
     if isinstance(event, events.OfflineClusterResource):
         may_wait = not is_done and bool(resource.dependents)
         return action.needs(
-            "request", resource.state.is_not(*(RUNNING if is_done else [ONLINE])), may_wait
+            "request",
+            resource.state.is_not(*(RUNNING if is_done else [ONLINE])),
+            may_wait,
+            was_refused,
         )
     if is_done:
         start = log.next(moment, events.Started, resource)
@@ -192,7 +197,9 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
         action.needs("request", not has_started, resource.state.is_(ONLINE))
         online = seen_online(log, moment, resource, "request")
         return action.includes(online, when=resource.unnoticed_on.is_unset)
-    return action.needs("request", resource.state.is_not(OFFLINE), bool(resource.providers))
+    return action.needs(
+        "request", resource.state.is_not(OFFLINE), bool(resource.providers), was_refused
+    )
 
 
 def died(log: Log, moment: Moment, resource: Resource) -> Iterator[Action]:

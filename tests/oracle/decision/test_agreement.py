@@ -7,7 +7,7 @@ from clusckpt.oracle.following import OrdinaryFollower
 from clusckpt.oracle.ordering import linearizability, problem
 from clusckpt.oracle.ordering.linearizability import Taken
 from clusckpt.oracle.ordering.run_steps import RunSteps
-from clusckpt.oracle.preparation import prepare
+from clusckpt.oracle.preparation import prepare, prepared_trace
 from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES as RULES
 from tests.support.oracle.histories.agreement import agree, verdict, verdicts
@@ -64,7 +64,7 @@ def without_other_orders(monkeypatch):
 
 
 def without_deadlines(monkeypatch):
-    monkeypatch.setattr(problem, "capture_seconds", lambda _: 1e9)
+    monkeypatch.setattr(prepared_trace, "capture_seconds", lambda _: 1e9)
 
 
 def without_requests_that_settle(monkeypatch):

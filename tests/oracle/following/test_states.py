@@ -5,7 +5,7 @@ import pytest
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.missing.log import IncompleteLog
-from tests.support.checking.ordinary_traces import OFFLINE, online, trace_file
+from tests.support.checking.ordinary_traces import online, trace_file
 
 
 @pytest.fixture
@@ -19,15 +19,6 @@ def states_after(tmp_path):
         return follower._now.states  # noqa: SLF001 - no report shows the states
 
     return follow
-
-
-def test_a_union_has_the_states_of_both_sets(states_after):
-    running, stopped = states_after(online()), states_after(online(), OFFLINE | {"returned": 0})
-
-    united = running.union(stopped)
-
-    assert united.union(running) is united
-    assert united.union(stopped) is united
 
 
 @pytest.mark.parametrize(

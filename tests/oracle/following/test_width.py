@@ -86,7 +86,12 @@ def test_model_steps_grow_linearly(tmp_path):
         trace = load_trace(save(tmp_path / "t.jsonl", wide_trace(1, roots, "crashes")))
         with work_budget(10**9):  # which has caches of its own
             through_plugin(trace)
-            steps.append(transitions_for(WINDOWS_OBSERVED_RULES).edges.cache_info().misses)
+            # The ordinary run and the full search each have a cache.
+            models = (
+                transitions_for(WINDOWS_OBSERVED_RULES, restores_succeed=is_ordinary)
+                for is_ordinary in (True, False)
+            )
+            steps.append(sum(model.edges.cache_info().misses for model in models))
 
     assert steps[0] < steps[1] <= 4 * steps[0]
 

@@ -37,7 +37,7 @@ from clusckpt_model.logs.cluster import (
 )
 from clusckpt_model.logs.definition import Definition, shows_copy
 from clusckpt_model.logs.lifetimes import ended
-from clusckpt_model.logs.moments import Moment, Place
+from clusckpt_model.logs.moments import Moment, Part, Place
 from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
 from clusckpt_model.names import Folded, fold, overlap
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
@@ -105,8 +105,25 @@ class Problem(Definition):
                 ways[:] = [way.without("data") for way in ways]
                 if isinstance(moment.line.event, events.ClusterResourceControl):
                     ways[:] = [way.without("request") for way in ways]  # It depends on the data.
+        if history.has_choices and not log.is_timed:
+            self._make_requests_atomic()
         for checkpoint in () if self._fails_unlogged else self._blockable:
             self.final.needs("restore", _unlogged_failure(checkpoint).is_unset)
+
+    def _make_requests_atomic(self) -> None:
+        """Keep other calls from coming between a request and its return, which needs `done`."""
+        is_open = Var("requests", "one has not returned")
+        returning = {moment.line.number for moment, _ in self.moments if moment.part is Part.RETURN}
+        for moment, ways in self.moments:
+            for way in ways:
+                if moment.part is Part.RETURN:
+                    way.clears(is_open)
+                else:
+                    is_request = moment.part is Part.EFFECT and type(moment.line.event) in REQUESTS
+                    way.needs("order", is_open.is_unset)
+                    way.sets(is_open, when=is_request and moment.line.number in returning)
+        for late in (step for step in self.hidden if isinstance(step.subject, Moment)):
+            late.needs("order", is_open.is_unset)
 
     @property
     def has_only_time_limits(self) -> bool:

@@ -116,4 +116,6 @@ def _may_need_capture(line: TraceLine) -> bool:
     if traits.is_write:  # Nearly every line is one.
         return True
     can_change = traits.can_change("registry", "containers", "lists", "copies", "quorum")
-    return traits.starts != "none" or (can_change and not is_query(line.event))
+    # A control code that adds a checkpoint captures it at once.
+    is_code = isinstance(line.event, events.ClusterResourceControl)
+    return traits.starts != "none" or (can_change and not is_code)
