@@ -57,8 +57,11 @@ def in_likely_order(trace: PreparedTrace, create: NewFollower, *, is_ordinary: b
 
     given = history.steps if history else trace.lines
     lines = with_capture_delay(trace, given, is_ordinary=is_ordinary)
-    report = follow(lines)
-    eager = follow(replace(lines, is_eager=True)) if lines.has_doubt else report
+    eager_lines = replace(lines, is_eager=True)
+    report = eager = follow(eager_lines)
+    # Most traces pass with eager captures. But a history's report shows the inserted lines.
+    if eager_lines.has_doubt and (history or eager.kind is not VerdictKind.CONFORMS):
+        report = follow(lines)
     is_only_run = eager.explained >= report.explained
     if report.kind is VerdictKind.CONFORMS or history is None:
         return Attempt(report, eager, is_only_run, times_matter=not is_only_run)
