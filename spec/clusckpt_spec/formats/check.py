@@ -43,8 +43,9 @@ class OtherRuleRecord(_Part, frozen=True):
 class ViolationRecord(_Part, frozen=True):
     """An `event` that violates a rule: the observed result (`got`) and the `allowed` ones.
 
-    `sentence` and `source` quote the rule. `or_else` is set if the observations do not show which
-    of two rules is violated, such as that of the capture and that of the restore.
+    `sentence` and `source` state the rule. `or_else` is set if the observations do not show which
+    of two rules is violated, such as that of the capture and that of the restore. `cause` is one
+    sentence that says what happened.
     """
 
     rule: str
@@ -55,6 +56,7 @@ class ViolationRecord(_Part, frozen=True):
     sentence: str
     source: str
     or_else: OtherRuleRecord | None = None
+    cause: str = ""
 
 
 class AssumedEvents(_Part, frozen=True):

@@ -40,6 +40,7 @@ class FindingRecord(_Part, frozen=True):
     checks the saved trace, if it was saved. `or_else` is a second rule that may be the violated
     one, if the observations do not show which. `partly_shrunk` is true if shrinking was stopped.
     `case` names the case of a fixed suite. `regression_test` is Python source, for a class.
+    `cause` is one sentence that says what happened.
     """
 
     rule: str
@@ -55,6 +56,7 @@ class FindingRecord(_Part, frozen=True):
     partly_shrunk: bool = False
     case: str = ""
     regression_test: tuple[str, ...] = ()
+    cause: str = ""
 
 
 class ReadingResult(_Part, frozen=True):

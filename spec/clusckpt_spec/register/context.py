@@ -328,8 +328,8 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         title="The registry returns what was written",
         sentence=(
             "Applications store data in the keys of the registry; that it reads back as written "
-            "is inferred. If it does not, and no restore changed it, then the registry itself is "
-            "wrong, not a checkpoint, or the trace lacks a write."
+            "is inferred, and so is that a restore changes only its own tree. Otherwise the "
+            "registry itself is wrong, a restore has reached too far, or the trace lacks a write."
         ),
         source='Win32 SysInfo "Structure of the Registry"',
         grade=Grade.INFERRED,

@@ -144,7 +144,7 @@ class WorkedExample:
 class Rule:
     """One rule with its published sentence, its source and its evidence.
 
-    `sentence` quotes or closely paraphrases the source; `meaning` summarizes it in
+    `sentence` quotes the source or is our own (see `citation`); `meaning` summarizes it in
     at most two lines; `ambiguities` are those that touch the rule.
     """
 
@@ -157,6 +157,18 @@ class Rule:
     meaning: str
     example: WorkedExample
     ambiguities: tuple[AmbiguityID, ...] = ()
+
+    @property
+    def is_quotation(self) -> bool:
+        """Whether the whole `sentence` is in the source, word for word."""
+        is_whole = self.origin in {Origin.PAGE, Origin.KB174070} and '"' not in self.sentence
+        return is_whole or self.id is RuleID.CRYPTO_CONTAINERS
+
+    @property
+    def citation(self) -> str:
+        """The sentence in quotation marks if it is a quotation, and otherwise marked as ours."""
+        kind = "inference" if self.grade is Grade.INFERRED else "summary"
+        return f"“{self.sentence}”" if self.is_quotation else f"(our {kind}) {self.sentence}"
 
 
 class LinkKind(StrEnum):

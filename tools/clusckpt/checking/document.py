@@ -1,20 +1,23 @@
 """Convert the results of checking traces to `clusckpt-check/1`."""
 
 from collections.abc import Sequence
+from pathlib import PurePath
 from typing import Final
 
 import msgspec
 from msgspec import UNSET
 
 from clusckpt.checking.additions import SLICEABLE
+from clusckpt.checking.descriptions import locate
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
 from clusckpt.oracle.explanation import VerdictBasis
 from clusckpt.oracle.verdict import Slice
-from clusckpt.pages.descriptions import describe_slice
+from clusckpt.pages.descriptions import describe_cause, describe_slice, with_time
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats import check as doc
+from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register import rule
 
 _VERDICTS: Final[dict[JudgementKind, doc.TraceVerdict]] = {
@@ -89,26 +92,26 @@ def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
         warnings=checked.warnings,
     )
     if len(judgement.reports) == 1:
-        fields = msgspec.structs.asdict(_reading_report(judgement.deciding_report))
+        fields = msgspec.structs.asdict(_reading_report(judgement.deciding_report, checked.files))
         return msgspec.structs.replace(report, **fields | {"verdict": report.verdict})
     return msgspec.structs.replace(
         report,
-        violations=tuple(map(_violation, judgement.deciding_report.violations))
+        violations=_reading_report(judgement.deciding_report, checked.files).violations
         if judgement.kind in SLICEABLE
         else (),
         deciding=judgement.deciding,
         consistent_with=judgement.consistent,
         silences=silences,
-        readings=tuple(map(_reading_report, judgement.reports.values())),
+        readings=tuple(_reading_report(x, checked.files) for x in judgement.reports.values()),
     )
 
 
-def _reading_report(report: Report) -> doc.ReadingReport:
+def _reading_report(report: Report, files: Sequence[doc.LogFile]) -> doc.ReadingReport:
     return doc.ReadingReport(
         report.reading,
         _READING_VERDICTS[report.kind],
         report.explained,
-        tuple(map(_violation, report.violations)),
+        tuple(_violation(violation, files) for violation in report.violations),
         tuple(
             doc.AssumedEvents(item.line, item.before, tuple(map(msgspec.to_builtins, item.events)))
             for item in report.assumed
@@ -118,7 +121,11 @@ def _reading_report(report: Report) -> doc.ReadingReport:
     )
 
 
-def _violation(violation: Violation) -> doc.ViolationRecord:
+def _violation(violation: Violation, files: Sequence[doc.LogFile]) -> doc.ViolationRecord:
+    def name_line(line: TraceLine) -> str:
+        place = PurePath(locate("", files, line.number)).name if files else ""
+        return with_time(f"line {line.number}", line, place)
+
     broken, other = rule(violation.rule), violation.or_else
     return doc.ViolationRecord(
         violation.rule.value,
@@ -129,6 +136,7 @@ def _violation(violation: Violation) -> doc.ViolationRecord:
         broken.sentence,
         broken.source,
         doc.OtherRuleRecord(other.rule.value, other.decisive) if other else None,
+        describe_cause(violation, name_line),
     )
 
 

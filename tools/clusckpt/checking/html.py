@@ -11,7 +11,7 @@ from clusckpt.oracle.common import Step, default_budget, is_planned, work_budget
 from clusckpt.oracle.decision import count_checkpoints
 from clusckpt.oracle.following import follower_for
 from clusckpt.oracle.preparation import accepted_lines
-from clusckpt.pages.descriptions import describe_mismatch, describe_other_rule, or_other_rule
+from clusckpt.pages.descriptions import describe_other_rule
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, figure
@@ -90,8 +90,6 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         symbols=SYMBOLS,
         rule=rule,
         describe_other_rule=describe_other_rule,
-        describe_mismatch=describe_mismatch,
-        or_other_rule=or_other_rule,
         words=descriptions,
     )
 

@@ -17,7 +17,7 @@ from clusckpt.checking.descriptions import (
 )
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.files.messages import escaped
-from clusckpt.pages.descriptions import describe_violation, or_other_rule
+from clusckpt.pages.descriptions import describe_violation
 from clusckpt.pages.junit import add, suite_text
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 
@@ -49,7 +49,7 @@ def _add_result(case: ET.Element, trace: TraceReport) -> None:
     if trace.verdict == "violates":
         first = deciding.violations[0]
         where = f"at {describe_line(first.line, trace.files)} ({deciding.reading})"
-        message = f"{first.rule} {where}{or_other_rule(first)}: {first.got}"
+        message = f"{first.rule} {where}: {first.got}"
         message = "; ".join((*_warnings(trace)[:1], message))
         add(case, "failure", details, type=first.rule, message=message)
     if trace.verdict in INCONCLUSIVE:
@@ -66,7 +66,7 @@ def _details(trace: TraceReport) -> Iterator[str]:
     yield from _warnings(trace)
     for violation in deciding_report(trace).violations:
         where = f"{locate(trace.trace, trace.files, violation.line)} {violation.event}"
-        yield f"{where} violates {violation.rule}{or_other_rule(violation)}"
+        yield f"{where} violates {violation.rule}"
         yield from describe_violation(violation)
     if trace.slice is not None:
         yield from describe_counterexample(trace.slice, trace.files)

@@ -7,12 +7,12 @@ from typing import Final
 from msgspec.structs import replace
 
 from clusckpt.checking.descriptions import locate
-from clusckpt.files.messages import counted, escaped, format_value
+from clusckpt.files.messages import counted, escaped
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle.following import FollowerFactory, Position, ProductFollower, follow_watched
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
-from clusckpt_model.registry import RegistryKey, key_path, value_of
+from clusckpt_model.registry import RegistryKey, describe_value, key_path, value_of
 from clusckpt_model.registry.serialization import describe_name, written_tree
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.rules.capture import local_copy
@@ -186,4 +186,4 @@ def _data(state: ClusterState, node: Folded, entries: Iterable[Checkpoint]) -> _
 
 
 def _item(key: str, name: str, value: WrittenValue) -> tuple[object, str]:
-    return value_of("", value), f"{describe_name(name)} = {format_value(value)} in {key}"
+    return value_of("", value), f"{describe_name(name)} = {describe_value(value)} in {key}"

@@ -22,7 +22,7 @@ from clusckpt.checking.descriptions import (
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.files.messages import escaped, shell_command
 from clusckpt.pages.console import printed, wrapped
-from clusckpt.pages.descriptions import describe_mismatch, describe_other_rule
+from clusckpt.pages.descriptions import describe_other_rule
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
     CheckReport,
@@ -160,7 +160,7 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
     for index, violation in enumerate(report.violations):
         where = f"{locate(trace.trace, trace.files, violation.line)} ({report.reading})"
         console.print(f"[red]violates {violation.rule}[/red] {_literal(where)}")
-        _print(console, f"  {describe_mismatch(violation.got, violation.allowed, violation.event)}")
+        _print(console, *([f"  {violation.cause}"] if violation.cause else []))
         if index == 0:  # A defect of the log could explain the violation.
             _print_warnings(console, trace)
         _print_violation(console, violation)
@@ -185,14 +185,12 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
 
 def _print_violation(console: Console, violation: ViolationRecord) -> None:
     broken = rule(violation.rule)
-    if violation.or_else is not None:
-        console.print(f"  rules    {broken.id} or {violation.or_else.rule} (one of these two)")
     _print(console, f"  got      {violation.event}: {violation.got}")
     for number, allowed in enumerate(violation.allowed):
         _print(console, f"  {'allowed' if number == 0 else 'or     '}  {allowed}")
     _print(
         console,
-        f"  because  {broken.title}: “{violation.sentence}”",
+        f"  because  {broken.title}: {broken.citation}",
         f"           {violation.source}",
     )
     if violation.or_else is not None:

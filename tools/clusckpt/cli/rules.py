@@ -244,7 +244,7 @@ def print_list(console: Console, chosen: list[Rule]) -> None:
 def print_rule(console: Console, entry: Rule, *, full: bool = False) -> None:
     """Print a rule with its source, then count its proofs and tests or, if `full`, list them."""
     console.print(f"[bold]{entry.id}[/bold]  {entry.title}  ({entry.grade})")
-    console.print(f"“{escape(entry.sentence)}”")
+    console.print(escape(entry.citation))
     console.print(f"source: {escape(entry.source)}")
     print_addresses(console, cited(entry.source))
     console.print(f"\n{escape(entry.meaning)}\n")

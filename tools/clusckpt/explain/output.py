@@ -68,7 +68,7 @@ def _why(answer: Answer) -> Iterator[str]:
         if found.grade in {Grade.OBSERVED, Grade.INFERRED}:
             yield f"The rule, from field reports: {found.meaning} (clusckpt rules {found.id})"
         else:
-            yield f"The published rule: “{found.sentence}” (clusckpt rules {found.id})"
+            yield f"The published rule: {found.citation} (clusckpt rules {found.id})"
 
 
 def _instructions(answer: Answer) -> Iterator[str]:

@@ -1,6 +1,6 @@
 """Verdicts, reports and violations, and the functions that describe a rejected line."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
@@ -10,6 +10,7 @@ from clusckpt_model.names import Folded
 from clusckpt_model.registry import RegistryKey
 from clusckpt_model.rules import Part
 from clusckpt_model.rules.clause import Where
+from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import ObservedKey, Trace, TraceLine
@@ -65,6 +66,28 @@ class OtherRule:
 
 
 @dataclass(frozen=True, slots=True)
+class Cause:
+    """One sentence that says what happened, with the rules that fit it, the likeliest first.
+
+    The sentence is a template for `str.format`, because each report refers to a line in its own
+    way. The lines among the `fields` are those that a minimal trace must keep.
+    """
+
+    template: str
+    fields: Mapping[str, str | TraceLine]
+    rules: tuple[RuleID, ...] = ()
+
+    @property
+    def lines(self) -> list[TraceLine]:
+        """The lines that the cause needs."""
+        return [value for value in self.fields.values() if isinstance(value, TraceLine)]
+
+    def sentence(self, describe: Callable[[str | TraceLine], str]) -> str:
+        """Return the sentence. `describe` returns the text for a name or a line."""
+        return self.template.format_map({name: describe(x) for name, x in self.fields.items()})
+
+
+@dataclass(frozen=True, slots=True)
 class Violation:
     """A trace line that the rules do not allow.
 
@@ -73,6 +96,9 @@ class Violation:
     two. `mismatch` is the observation that `got` describes, if it is about one.
     `is_about_status` is true if `got` is the status that the call returned. `has_unlisted` is true
     if there were too many states to list everything that is allowed.
+
+    `nearest` is the state that the mismatch compares with. `suspects` are the rules that last
+    changed the wrong part of it. The `cause` can clear them, and then `rule` is another one.
     """
 
     line: int
@@ -84,6 +110,16 @@ class Violation:
     mismatch: Mismatch | None = field(default=None, compare=False, repr=False)
     is_about_status: bool = field(default=False, compare=False, repr=False)
     has_unlisted: bool = field(default=False, compare=False, repr=False)
+    nearest: ClusterState | None = field(default=None, compare=False, repr=False)
+    suspects: tuple[RuleID, ...] = field(default=(), compare=False, repr=False)
+    cause: Cause | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def rules(self) -> frozenset[RuleID]:
+        """Every rule that a test may expect for this violation."""
+        return frozenset(
+            (self.rule, *self.suspects, *([self.or_else.rule] if self.or_else else []))
+        )
 
     @property
     def comparison(self) -> str:
@@ -95,7 +131,11 @@ class Violation:
 
         A shorter trace has fewer states, so it may list all of what this one lists only in part.
         """
-        if other is None or not self.has_unlisted:
+        if other is None:
+            return False
+        if self.suspects and self.suspects[0] in other.suspects[:1]:  # A trial looks for no cause.
+            other = replace(other, rule=self.rule)
+        if not self.has_unlisted:
             return other == self
         return replace(other, allowed=self.allowed) == self and other.allowed[0] in self.allowed
 

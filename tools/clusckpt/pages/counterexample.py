@@ -21,11 +21,11 @@ from clusckpt.pages.abbreviation import (
 )
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.descriptions import (
+    describe_cause,
     describe_event,
-    describe_mismatch,
     describe_results,
     describe_status,
-    or_other_rule,
+    with_time,
 )
 from clusckpt_model.names import fold
 from clusckpt_model.registry import describe_value
@@ -63,8 +63,9 @@ def counterexample_lines(
         violation: a violation in it.
         can_record: whether the user can add the observation that distinguishes two rules.
     """
-    if violation.or_else and not can_record:
-        violation = dataclasses.replace(violation, or_else=OtherRule(violation.or_else.rule, ""))
+    if other := violation.or_else:
+        advice = f"record {other.decisive}" if can_record else _without_recording(other.decisive)
+        violation = dataclasses.replace(violation, or_else=OtherRule(other.rule, advice))
     with secondary_output("describe the steps of the counterexample", requested=False) as attempt:
         lines = _complete(trace, violation) or _condensed(trace, violation)
     if attempt.failed:
@@ -72,13 +73,25 @@ def counterexample_lines(
     return lines
 
 
+def _without_recording(decisive: str) -> str:
+    """Return advice for a user who can look into the system, but cannot add to the trace."""
+    return "look at " + decisive.replace(' ("stored")', "")
+
+
+def cause_in_steps(trace: Trace, violation: Violation) -> str:
+    """Return the sentence that says what happened, with the numbers of a counterexample."""
+    steps = {line.number: step for step, line in enumerate(trace.lines, 1)}
+    cause = describe_cause(violation, lambda x: with_time(f"step {steps.get(x.number, '?')}", x))
+    return cause or violation.comparison
+
+
 def failure_message(
     trace: Trace, violation: Violation, condition: str = "", *, can_record: bool = False
 ) -> str:
     """Return the message of a failed test: what is wrong, the rule, and the counterexample."""
     lines = (
-        describe_mismatch(violation.got, violation.allowed, violation.event),
-        f"{violation.rule} is violated{condition}{or_other_rule(violation)}:",
+        cause_in_steps(trace, violation),
+        f"{violation.rule} is violated{condition}:",
         *counterexample_lines(trace, violation, can_record=can_record),
     )
     return "\n".join(fitted(lines, PLAIN_WIDTH - len("E   ")))  # pytest adds that prefix
@@ -272,8 +285,7 @@ def _rule_lines(violation: Violation) -> Iterator[str]:
     yield f"   because  {broken.id} {broken.title}"
     if other:
         yield f"   or rule  {other.rule} {rule(other.rule).title}"
-    if other and other.decisive:
-        yield without_middle(f"   note     to distinguish them, record {other.decisive}", MAX_WIDTH)
+        yield without_middle(f"   note     to distinguish them, {other.decisive}", MAX_WIDTH)
     yield f"   sources  clusckpt rules {broken.id}"
 
 

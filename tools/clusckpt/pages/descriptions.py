@@ -1,20 +1,19 @@
 """Describe events, observations and violations in English sentences."""
 
-import re
 from collections.abc import Callable, Iterator, Sequence
+from datetime import UTC, datetime
 from typing import Any, Final
 
 import msgspec
 
-from clusckpt.files.messages import KEEP_KEY_ADVICE, counted
+from clusckpt.files.messages import KEEP_KEY_ADVICE
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Report, Violation
-from clusckpt.oracle.common import Step
+from clusckpt.oracle.common import Step, source_of
 from clusckpt.oracle.decision import LOG_MISSING_EVENTS
 from clusckpt.oracle.explanation import describe_observation
-from clusckpt.oracle.following import EXCERPT
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name
-from clusckpt.pages.abbreviation import around_difference, without_middle
+from clusckpt.pages.abbreviation import without_middle
 from clusckpt_model.logs.moments import Part
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name
@@ -24,10 +23,10 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
 
-_PART_WIDTH: Final = 100
-_EXCERPT_WIDTH: Final = 50
-_ENDS_OF_A_VALUE: Final = re.compile(r"(.{8}).{22}\.\.\..{22}(.{8})")
-"""The most characters of a key or value in the first line of a report."""
+_NAME_WIDTH: Final = 60
+"""The most characters of a name in the first sentence of a report."""
+
+_YEAR_2001, _YEAR_2286 = 1e9, 1e10
 
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RegCreateKeyEx: lambda event: f"On {event.node} a process creates {event.key}",
@@ -128,8 +127,20 @@ def describe_status(line: TraceLine) -> str:
 def describe_slice(minimized: Slice) -> Iterator[tuple[int, str]]:
     """Describe each line of a slice, with its number in the original trace."""
     steps = minimized.steps or minimized.trace.lines
-    for line, number, step in zip(minimized.trace.lines, minimized.lines, steps, strict=True):
-        yield number, _origin(step) + _describe_line(line)
+    rows = [*zip(minimized.trace.lines, minimized.lines, steps, strict=True)]
+    last = {number: index for index, (_, number, _) in enumerate(rows)}
+    for index, (line, number, step) in enumerate(rows):
+        source, time = source_of(step), describe_time(source_of(step))
+        if not isinstance(source.event, events.RunEvent) or source is step:
+            text = _describe_line(line)
+        elif isinstance(line.event, events.Died):
+            text = _origin(step) + _describe_line(line)
+        elif last[number] == index:  # The move and the request that it implies go without saying.
+            seen = line.observed and msgspec.structs.replace(line.observed, states={}, owners={})
+            text = _describe_line(TraceLine(number, source.event, observed=seen))
+        else:
+            continue
+        yield number, f"at {time}: {text}" if time else text
 
 
 def describe_step(line: TraceLine) -> str:
@@ -165,9 +176,8 @@ def _origin(line: TraceLine) -> str:
 
 def _describe_line(line: TraceLine) -> str:
     returned = f" → {describe_status(line)}" if line.returned is not None else ""
-    seen = (
-        f"; observed: {', '.join(describe_observation(line))}" if line.observed is not None else ""
-    )
+    parts = describe_observation(line) if line.observed is not None else ()
+    seen = f"; observed: {', '.join(parts)}" if parts else ""
     return f"{describe_event(line.event)}{returned}{seen}"
 
 
@@ -177,51 +187,48 @@ def describe_results(got: str, allowed: Sequence[str]) -> Iterator[str]:
     yield from (f"   {'or     ' if n else 'allowed'}  {text}" for n, text in enumerate(allowed))
 
 
-def describe_violation(violation: Violation | ViolationRecord) -> tuple[str, ...]:
-    r"""Return lines that show what happened, what was allowed, and the violated rule.
-
-    >>> from clusckpt_spec.register import RuleID
-    >>> broken = Violation(3, "NodeCrash", "a copy", ("no copy",), RuleID.CAPTURE_ONLINE)
-    >>> print("\n".join(describe_violation(broken)[:2]))
-       got      a copy
-       allowed  no copy
-    """
+def describe_violation(violation: ViolationRecord) -> tuple[str, ...]:
+    """Return lines that show what happened, what was allowed, and the violated rule."""
     broken = rule(violation.rule)
     return (
+        *([f"   {violation.cause}"] if violation.cause else []),
         *describe_results(violation.got, violation.allowed),
-        f"   because  {broken.id} {broken.title}: “{broken.sentence}”",
+        f"   because  {broken.id} {broken.title}: {broken.citation}",
         f"            {broken.source}",
         *([f"   or rule  {describe_other_rule(violation.or_else)}"] if violation.or_else else []),
     )
 
 
-def describe_mismatch(got: str, allowed: Sequence[str], call: str = "") -> str:
-    r"""Summarize a violation in one line: what is wrong, and where.
+def describe_cause(violation: Violation, name_line: Callable[[TraceLine], str]) -> str:
+    """Return the sentence that says what happened. `name_line` refers to a line of the trace."""
 
-    >>> describe_mismatch("Acme on N2: Port = 1", ["Acme on N2: Port = 2"])
-    'Mismatch in Acme on N2: Port = 1 (expected: Port = 2)'
-    >>> describe_mismatch("0", ["5", "6"], "NodeJoin")
-    'Mismatch in NodeJoin: 0 (expected: 5 or 6)'
+    def describe(field: str | TraceLine) -> str:
+        if isinstance(field, str):
+            return without_middle(field, _NAME_WIDTH)
+        return name_line(source_of(field))
+
+    return violation.cause.sentence(describe) if violation.cause else ""
+
+
+def with_time(place: str, line: TraceLine, *details: str) -> str:
+    """Add the time of a line, if it has one, to a reference to it.
+
+    >>> with_time("line 2", TraceLine(2, events.Observe(), at=12.5), "N1.jsonl:1")
+    'line 2 (N1.jsonl:1, 12.5 s)'
     """
-    width = _PART_WIDTH + _EXCERPT_WIDTH * (EXCERPT in got)
-    if EXCERPT in got:  # The excerpt shows the difference, so it gets the room of the two ends.
-        got, *allowed = (_ENDS_OF_A_VALUE.sub(r"\1...\2", text) for text in (got, *allowed))
-    subject, separator, found = got.partition(": ")
-    if not (separator and any(text.startswith(subject + separator) for text in allowed)):
-        subject, found = call or "the last call", got
-    results = [text.removeprefix(subject + separator) for text in allowed] or ["nothing"]
-    expected = [around_difference(text, found, width) for text in results[:2]]
-    if others := results[2:]:
-        expected.append(counted(len(others), "other result"))
-    return (
-        f"Mismatch in {without_middle(subject, _PART_WIDTH)}: "
-        f"{around_difference(found, results[0], width)} (expected: {' or '.join(expected)})"
-    )
+    parts = ", ".join(filter(None, (*details, describe_time(line))))
+    return f"{place} ({parts})" if parts else place
 
 
-def or_other_rule(violation: Violation | ViolationRecord) -> str:
-    """Return what follows the name of a rule if a second rule can be the violated one."""
-    return f", or {violation.or_else.rule} (one of these two)" if violation.or_else else ""
+def describe_time(line: TraceLine) -> str:
+    """Return the time of a line. Seconds that can only count from 1970 become a time of day.
+
+    >>> describe_time(TraceLine(2, events.Observe(), at=1798576470.5))
+    '20:34:30.500 UTC'
+    """
+    if line.at is None or not _YEAR_2001 < line.at < _YEAR_2286:
+        return "" if line.at is None else f"{round(line.at, 3):.13g} s"
+    return f"{datetime.fromtimestamp(line.at, UTC).time().isoformat('milliseconds')} UTC"
 
 
 def describe_other_rule(other: OtherRule | OtherRuleRecord) -> str:

@@ -83,7 +83,7 @@ class CheckpointOracle:
     >>> oracle.saw("RegSetValueEx", node="N1", key="Software\\Acme", name="Port", value=2,
     ...     stored={"SQL": {"Software\\Acme": {"Software\\Acme": {"Port": 1}}}})
     Traceback (most recent call last):
-    clusckpt.oracle.verdict.RuleBroken: Mismatch in stored copy of ...
+    clusckpt.oracle.verdict.RuleBroken: At step ...
     CKPT-CAPTURE-ONLINE is violated under mscs-page:
     ...
     """
@@ -265,8 +265,7 @@ class CheckpointOracle:
             self.check()
         except RuleBroken as error:
             violation = self.judgement.deciding_report.violation
-            other = violation and violation.or_else
-            if expected not in (error.rule, other and other.rule):
+            if expected not in {error.rule, *(violation.rules if violation else ())}:
                 raise
             self._expected = error.rule
             return

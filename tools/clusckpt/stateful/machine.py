@@ -17,7 +17,6 @@ from clusckpt.files.interrupts import interruptible
 from clusckpt.files.messages import cut
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
-from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.decision import failure_of
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
@@ -288,8 +287,7 @@ class CheckpointMachine(Operations, PrintingMachine):
             )
         if not run.has_ended or self._failure is not None:
             return
-        (follower,) = run.followers.values()
-        if broken := report_of(follower.result()).violation:
+        if broken := run.judgement.deciding_report.violation:
             message = failure_message(run.trace, broken)
             errors = output_lines("stderr", error_output(self._adapter))
             text = "\n".join((message, *cluster_notes(self.cluster), *errors))

@@ -1,10 +1,16 @@
-"""Stage 4: choose the rule that a rejected line violates. This cannot change a verdict.
+"""Stage 4: say what happened at a rejected line, and which rule it violates.
 
-Start with `report_of` in `violations`. `rules` finds the rule that last changed the wrong data.
-`capture_or_restore` handles a wrong key, for which either may be at fault.
+This cannot change a verdict. It has two steps:
+
+1. `violations.report_of` names the suspects: the rules that last changed the wrong part of the
+   nearest state (`rules`, and `capture_or_restore` for a wrong key). It needs no earlier line, so
+   the searches and the minimizer use it for every trial.
+2. `causes.with_causes` reads the lines again (`seen_trees`), and compares the whole observed tree
+   with the earlier ones (`wrong_trees`). That gives the sentence of a report, and its final rule.
 """
 
+from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.rules import blame_substitutes, reportable_rules
 from clusckpt.oracle.blame.violations import report_of
 
-__all__ = ["blame_substitutes", "report_of", "reportable_rules"]
+__all__ = ["blame_substitutes", "report_of", "reportable_rules", "with_causes"]

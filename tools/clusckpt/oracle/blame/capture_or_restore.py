@@ -12,7 +12,7 @@ from clusckpt.oracle.common.calls import is_online_trigger, resource_of
 from clusckpt.oracle.common.candidates import Candidate, can_affect, changes_at
 from clusckpt.oracle.verdict import Mismatch, OtherRule
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
-from clusckpt_model.registry import RegistryKey, find, key_path, observed_matches, value_of
+from clusckpt_model.registry import RegistryKey, find, key_path, observed_matches
 from clusckpt_model.rules import Part
 from clusckpt_model.state import Checkpoint
 from clusckpt_spec.api.states import ResourceState
@@ -242,38 +242,11 @@ class WrongKey:
         )
 
     def _has_restore_worked(self, entry: Checkpoint) -> bool:
-        """Return whether the tree shows a restore, and no typical fault of one.
-
-        Those faults are a value that lost its type, and data of the node that was left in place.
-        """
-        if self._has_lost_type():
-            return False
-        # A restore that empties a stale key, and fails to delete it, leaves no data behind.
-        is_emptied = (
-            self._expected is None
-            and self._wrong is not None
-            and (all(value is None for value in self._wrong.values()) and self._had(self._path, {}))
-        )
-        if not (self._was_there() or is_emptied):
-            return True
-        is_left_over = self._wrong is not None and (
-            self._expected is None
-            or any(fold(name) not in self._expected.values for name in self._wrong)
-        )
-        return not is_left_over and any(
+        """Return whether the node shows some data that it did not have before the line."""
+        return any(
             not self._had(path, values)
             for node, tree in self._seen.registry.items()
             if fold(node) == self._node
             for key, values in tree.items()
             if lies_under(entry.folded_root, path := key_path(key))
-        )
-
-    def _has_lost_type(self) -> bool:
-        """Return whether the expected data of a value arrived, but with another type."""
-        expected = {} if self._expected is None else self._expected.values
-        return any(
-            value is not None
-            and fold(name) in expected
-            and expected[fold(name)].content == value_of(name, value).content
-            for name, value in (self._wrong or {}).items()
         )

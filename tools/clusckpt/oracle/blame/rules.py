@@ -98,7 +98,7 @@ def rule_of_mismatch(
     If a tree was restored over a change made while the resource was offline, the more specific rule
     about offline changes is blamed. After a request, given as `event`, a resource that should be
     online and is not violates the rule of the request. A resource that is online too early has not
-    waited for its restores.
+    waited for its restores; `rule_about_states` has the last word on that.
     """
     if mismatch.rule is not None:
         return mismatch.rule
@@ -119,6 +119,23 @@ def rule_of_mismatch(
     if restored_over and RuleID.OFFLINE_OVERWRITTEN in rules[-2:]:
         return RuleID.OFFLINE_OVERWRITTEN
     return rules[-1]
+
+
+_STATE_RULES: Final = frozenset(
+    (
+        *_REQUEST_RULES.values(),
+        RuleID.FAILOVER,
+        RuleID.RESTORE_DATABASE,
+        RuleID.DELETED_WITH_RESOURCE,
+    )
+)
+
+
+def rule_about_states(rule: RuleID, mismatch: Mismatch, event: events.Event) -> RuleID:
+    """Replace a rule about data, if what is wrong is a state or an owner."""
+    if mismatch.part not in {Part.STATE, Part.OWNER} or rule in _STATE_RULES:
+        return rule
+    return _REQUEST_RULES.get(type(event), _UNTOUCHED_PART_RULES[mismatch.part])
 
 
 def rule_of_removal(

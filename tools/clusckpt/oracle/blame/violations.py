@@ -12,6 +12,7 @@ from clusckpt.oracle.blame.capture_or_restore import (
     restore_behind_copy,
 )
 from clusckpt.oracle.blame.rules import (
+    rule_about_states,
     rule_of_impossible_event,
     rule_of_mismatch,
     rule_of_removal,
@@ -55,15 +56,20 @@ def report_of(result: FollowerResult) -> Report:
 def violation_of(rejection: Rejection) -> Violation:
     """Add the violated rule to a rejection."""
     if rejection not in _VIOLATIONS:
+        suspect, or_else = _blame(rejection)
+        wrong = rejection.mismatch
         _VIOLATIONS[rejection] = Violation(
             rejection.line,
             rejection.event,
             rejection.got,
             rejection.allowed,
-            *_blame(rejection),
-            mismatch=rejection.mismatch,
+            rule_about_states(suspect, wrong, rejection.source.event) if wrong else suspect,
+            or_else,
+            mismatch=wrong,
             is_about_status=rejection.is_about_status,
             has_unlisted=rejection.has_unlisted,
+            nearest=rejection.after[0].state if wrong else None,
+            suspects=(suspect, or_else.rule) if or_else else (suspect,),
         )
     return _VIOLATIONS[rejection]
 
@@ -74,8 +80,6 @@ def _blame(rejection: Rejection) -> Blame:
         rule, or_else = _blame_mismatch(before, after[0], mismatch, line, rejection.earlier)
         if mismatch.part is Part.COPY and rule in CAPTURE_RULES:
             or_else = restore_behind_copy(before, after[0], [mismatch, *rejection.mismatches], line)
-        if isinstance(line, Step) and line.shows_offline_change and rule in _LESS_SPECIFIC:
-            return RuleID.OFFLINE_OVERWRITTEN, None
         return rule, or_else
     if rejection.is_about_status:
         if isinstance(line.event, KeyEvent):
@@ -85,8 +89,6 @@ def _blame(rejection: Rejection) -> Blame:
         return line.broken.rule, None
     return rule_of_impossible_event(line.event), None
 
-
-_LESS_SPECIFIC: Final = (RuleID.LOCAL_REGISTRY, RuleID.RESTORE_BEFORE_ONLINE)
 
 _START_RULES: Final = (RuleID.ONLINE_STATES, RuleID.MOVE_GROUP, RuleID.FAILOVER)
 

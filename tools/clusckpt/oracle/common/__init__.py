@@ -22,7 +22,7 @@ from clusckpt.oracle.common.policy import (
     tolerant_rulebook,
     with_choice,
 )
-from clusckpt.oracle.common.steps import Step, is_planned, precedes
+from clusckpt.oracle.common.steps import Step, is_planned, precedes, source_of
 
 __all__ = [
     "BASE_UNITS",
@@ -38,6 +38,7 @@ __all__ = [
     "is_planned",
     "precedes",
     "rulebook_for",
+    "source_of",
     "system_header",
     "tolerance_notes",
     "tolerant_rulebook",

@@ -44,7 +44,6 @@ class Step(TraceLine, frozen=True, gc=False):
         node: the node of the application whose log implies the step.
         broken: the guard that rejects it, if the model would not.
         is_refuted: whether the search of the guards has shown that no run explains it.
-        shows_offline_change: whether it starts with a value that was written while offline.
         planned: a restore or capture for the model to take here, if it can.
         planned_roots: from here on, these roots are restored and captured only as planned.
     """
@@ -59,9 +58,13 @@ class Step(TraceLine, frozen=True, gc=False):
     node: Folded | None = None
     broken: BrokenGuard | None = None
     is_refuted: bool = False
-    shows_offline_change: bool = False
     planned: InternalEvent | None = None
     planned_roots: tuple[FoldedPath, ...] = ()
+
+
+def source_of(line: TraceLine) -> TraceLine:
+    """Return the line of the trace that a step comes from, or else the line itself."""
+    return (line.source if isinstance(line, Step) else None) or line
 
 
 def without_call(step: Step) -> Step:

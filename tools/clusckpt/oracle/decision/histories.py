@@ -26,7 +26,6 @@ from clusckpt.oracle.ordering.broken_guards import (
     late_line,
     narrowed,
     overlap_in,
-    shows_offline_change,
     with_broken_guard,
 )
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
@@ -248,7 +247,9 @@ class GuardSearch:
             return self._with_broken_guard(cut)
         for result in self._replays(stuck, steps, create, is_proved=is_proved):
             if result.rejection and result.run and result.explained == len(result.run) - 1:
-                return result if is_proved or self._is_certain(result) else None
+                if is_proved:
+                    return self._with_unknown_writes(result, stuck, create)
+                return result if self._is_certain(result) else None
             # The model checks more than the guards do, so it can find an earlier violation.
             if (
                 result.rejection
@@ -259,6 +260,22 @@ class GuardSearch:
         if is_proved:
             return self._with_broken_guard([*steps[:-1], with_broken_guard(stuck, steps[-1])])
         return None
+
+    def _with_unknown_writes(
+        self, result: FollowerResult, stuck: Stuck, create: NewFollower
+    ) -> FollowerResult:
+        """Also list the values that are allowed if the writes that never returned took effect."""
+        (wrong,), other = result.rejections[:1], copy(self)
+        run = with_unknown_writes(self._problem, self._found.run)
+        if run is self._found.run or wrong.mismatch is None:
+            return result
+        other._found = self._found._replace(run=run)  # noqa: SLF001 - a copy of this object
+        steps = other._steps(is_planned=self._plans[0])  # noqa: SLF001
+        found = next(other._replays(stuck, steps, create, is_proved=True), result).rejection  # noqa: SLF001
+        if found is None or (found.line, found.got) != (wrong.line, wrong.got):
+            return result
+        allowed = tuple(dict.fromkeys((*wrong.allowed, *found.allowed)))
+        return replace(result, rejections=(replace(wrong, allowed=allowed, has_unlisted=True),))
 
     def _ignored_request(self, stuck: Stuck, steps: list[Step]) -> list[Step] | None:
         """Return the steps up to a line that shows a request not to have been carried out."""
@@ -279,13 +296,12 @@ class GuardSearch:
         self, stuck: Stuck, first: list[Step], create: NewFollower, *, is_proved: bool
     ) -> Iterator[FollowerResult]:
         """Yield the model's verdicts on the nearest run, the most precise attempt first."""
-        is_offline = shows_offline_change(self._problem, stuck, self._found.run)
         can_narrow = self._history.has_choices and is_proved and stuck.observed
         for is_planned in self._plans:
             *steps, whole = (
                 first if is_planned == self._plans[0] else self._steps(is_planned=is_planned)
             )
-            whole = structs.replace(whole, is_refuted=is_proved, shows_offline_change=is_offline)
+            whole = structs.replace(whole, is_refuted=is_proved)
             for last in (narrowed(whole, stuck), whole) if can_narrow else (whole,):
                 if is_out_of_work():
                     return

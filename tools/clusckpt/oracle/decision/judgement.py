@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Final
 
+from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import rulebook_for
 from clusckpt.oracle.decision.passes import full_report
@@ -147,7 +148,9 @@ def judge_prepared(
 ) -> Judgement:
     """Like `judge`, for a trace that has been prepared."""
     traces = [trace.under(rulebook_for(trace.header, reading)) for reading in readings]
-    reports = reports_by_reading(traces, keep_going=keep_going)
+    found = reports_by_reading(traces, keep_going=keep_going)
+    by_name = {trace.rules.reading.name: trace for trace in traces}
+    reports = {name: with_causes(by_name[name], report) for name, report in found.items()}
     return Judgement(
         reports, tuple(reading.name for reading in deciding if reading.name in reports)
     )
@@ -173,7 +176,8 @@ def reports_by_reading(
 
 def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
     """Check a trace until its end, its first violation, or a limit that leaves it undecided."""
-    return _report(prepare(header, lines, rules))
+    trace = prepare(header, lines, rules)
+    return with_causes(trace, _report(trace))
 
 
 def _has_times(trace: PreparedTrace) -> bool:

@@ -5,6 +5,7 @@ from contextlib import nullcontext, suppress
 from dataclasses import replace
 
 from clusckpt.files.trace_line import is_extended
+from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.common.policy import Policy
@@ -12,7 +13,7 @@ from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
 from clusckpt.oracle.decision.whole_trace import BudgetedLines, Decision, decide, decide_rejected
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
-from clusckpt.oracle.preparation.prepared_trace import prepare
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures
 from clusckpt.oracle.preparation.whole_keys import ValueNames
@@ -156,7 +157,11 @@ class LiveCheck:
         """The verdict on the lines so far."""
         followers = self.followers | self._ordinary
         reports = {name: report_of(follower.result()) for name, follower in followers.items()}
-        found, policy = Judgement(reports | self._verdicts, tuple(reports)), self.policy
+        reports = {
+            name: with_causes(PreparedTrace(self.header, self._steps, self.rulebooks[name]), report)
+            for name, report in (reports | self._verdicts).items()
+        }
+        found, policy = Judgement(reports, tuple(reports)), self.policy
         # The followers know neither the whole of the ordinary run nor the times of lines.
         if not (self.is_history or policy.strict) and self.header.capture_delay is None:
             if found.kind is JudgementKind.CONFORMS:

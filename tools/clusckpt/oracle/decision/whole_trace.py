@@ -8,6 +8,7 @@ from operator import attrgetter
 from typing import Final
 
 from clusckpt.files.trace_line import is_extended
+from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.common.budget import BASE_LINES, Budget, Progress, default_budget, work_budget
 from clusckpt.oracle.common.policy import Policy, is_from_system
 from clusckpt.oracle.decision import causes
@@ -195,7 +196,8 @@ class _Decider:
         reported = {rules.reading.name: rules for rules in policy.reported}
         others = [trace.under(rules) for name, rules in reported.items() if name not in reports]
         reports |= self._others(others) if others else {}
-        ordered = {name: reports[name] for name in (*reported, *findings)}
+        every = reported | {name: found.trace.rules for name, found in findings.items()}
+        ordered = {name: with_causes(trace.under(every[name]), reports[name]) for name in every}
         marked = with_capture_delay(trace, trace.lines, is_ordinary=policy.strict)
         lines = trace.history.lines if trace.history else marked
         return Decision(lines, Judgement(ordered, tuple(findings)), findings)

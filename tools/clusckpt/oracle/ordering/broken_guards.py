@@ -21,12 +21,11 @@ from typing import Final
 from msgspec.structs import replace
 
 from clusckpt.oracle.common.steps import BrokenGuard, Step, without_call
-from clusckpt.oracle.ordering.linearizability import Stuck, Taken
-from clusckpt_model.logs.actions import Guard, all_hold
-from clusckpt_model.logs.cluster import ONLINE, RUNNING, Checkpoint, Log, Resource
-from clusckpt_model.logs.definition import Definition
+from clusckpt.oracle.ordering.linearizability import Stuck
+from clusckpt_model.logs.actions import Guard
+from clusckpt_model.logs.cluster import ONLINE, Log, Resource
 from clusckpt_model.logs.moments import Moment, Part
-from clusckpt_model.names import fold, overlap
+from clusckpt_model.names import fold
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import ObservedTree
@@ -168,7 +167,7 @@ def _until_second_start(
 ) -> list[Step] | None:
     """End the steps at a resource's last start, which a sign of life on its old node refutes."""
     for position in reversed(range(len(steps))):
-        step, line = steps[position], sign_of_life.line
+        step = steps[position]
         event = step.moment.line.event
         if (
             step.observed
@@ -176,10 +175,7 @@ def _until_second_start(
             and log.resource_of(event) is resource
         ):
             old = log.start.nodes[sign_of_life.node].name
-            got = (
-                f"{resource.name} runs on {old} and {event.node} at the same time: {old} logs "
-                f"{type(line.event).__name__} after this start, at line {line.number}"
-            )
+            got = f"a start of {resource.name} on {event.node} while it runs on {old}"
             return [*steps[:position], replace(step, broken=BrokenGuard(got, _ONE_NODE, _MOVE))]
     return None
 
@@ -209,29 +205,6 @@ def with_broken_guard(stuck: Stuck, step: Step) -> Step:
         rule = _REQUEST_RULES.get(type(event), rule)
     broken = BrokenGuard(got, allowed, rule)
     return replace(without_call(step), broken=broken)
-
-
-def shows_offline_change(definition: Definition, stuck: Stuck, run: Sequence[Taken]) -> bool:
-    """Return whether a start sees a value that was last written while its resource was offline."""
-    log, moment, guard = definition.log, stuck.taken.moment, stuck.condition
-    if not (moment and isinstance(moment.line.event, events.Started) and isinstance(guard, Guard)):
-        return False
-    resource = log.resources[fold(moment.line.event.resource)]
-    wrong = {t.var: t for option in guard.options for t in option if t.var in stuck.observed}
-    late = {step.subject: step for step in definition.hidden if step.subject}
-    for earlier, taken, before, _ in reversed(run):
-        action = late.get(earlier, taken)
-        is_write = action.event.traits.is_write and action.effects
-        if is_write and (test := wrong.pop(action.effects[0].var, None)):
-            is_new = all_hold([test], action.after(before)) and not all_hold([test], before)
-            if is_new and resource.state.value(before) not in RUNNING:
-                return not any(_is_shared(log, checkpoint) for checkpoint in resource.checkpoints)
-    return False
-
-
-def _is_shared(log: Log, checkpoint: Checkpoint) -> bool:
-    others = (other for other in log.checkpoints if other.resource is not checkpoint.resource)
-    return any(overlap(checkpoint.path, other.path) for other in others)
 
 
 def narrowed(step: Step, stuck: Stuck) -> Step:

@@ -21,6 +21,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import reduce
 from itertools import chain, groupby, islice
 from typing import Final
 
@@ -200,6 +201,7 @@ def minimize_trace(
     max_work: int = MAX_WORK,
     progress: Progress | None = None,
     follower: FollowerFactory = follower_for,
+    needed: Lines = (),
 ) -> Slice:
     """Return a minimal slice of a trace whose last line has the same violation.
 
@@ -211,6 +213,7 @@ def minimize_trace(
         max_work: the work budget. When it runs out, the best slice so far is returned.
         progress: called for every trial.
         follower: what replays a trial.
+        needed: lines that the slice must keep, because they show the cause.
 
     Raises:
         NotViolated: if this is not the first violation of the trace under this reading.
@@ -218,9 +221,9 @@ def minimize_trace(
     trials = TrialRunner(rules, violation, max_work, progress, follower)
     trace = tuple(_lines_through(lines, violation.line)) if isinstance(lines, Iterator) else lines
     start, whole = header, trace
-    if related := _related_trace(header, trace, trials):
+    if related := _related_trace(header, trace, trials, needed):
         header, trace = related.header, related.lines
-    slicer = _Slicer(trials, *_coarse_pass(trials, header, trace))
+    slicer = _Slicer(trials, *_coarse_pass(trials, header, trace, needed))
     is_shortest = slicer.shrink()
     if (
         slicer.header != start
@@ -230,7 +233,7 @@ def minimize_trace(
         # A line became unnecessary only because the header was simplified.
         trials, count = TrialRunner(rules, violation, max_work, progress, follower), trials.count
         trials.count = count
-        slicer = _Slicer(trials, *_coarse_pass(trials, start, whole, keeps_header=True))
+        slicer = _Slicer(trials, *_coarse_pass(trials, start, whole, needed, keeps_header=True))
         is_shortest = slicer.shrink()
     renumbered = tuple(
         msgspec.structs.replace(line, number=number)
@@ -249,7 +252,9 @@ def _violation(header: Header, lines: Lines, trials: TrialRunner) -> Violation |
     return report_of(trials.follower(header, trials.rules).follow_all(lines)).violation
 
 
-def _related_trace(header: Header, trace: Iterable[TraceLine], trials: TrialRunner) -> Trace | None:
+def _related_trace(
+    header: Header, trace: Iterable[TraceLine], trials: TrialRunner, needed: Lines
+) -> Trace | None:
     """Drop the unrelated roots of a wide trace. This makes trials cheap, so it is not budgeted."""
     wanted = trials.wanted
     if (
@@ -258,9 +263,10 @@ def _related_trace(header: Header, trace: Iterable[TraceLine], trials: TrialRunn
     ):
         return None
     lines = tuple(_lines_through(trace, wanted.line))
-    for smaller_header, fewer in islice(
+    for smaller_header, connected in islice(
         connected_subtraces(header, lines, violating_part(lines[-1], wanted)), 2
     ):
+        fewer = reduce(_with_line, needed, connected)
         if is_well_formed(smaller_header, fewer) and wanted.is_reproduced_by(
             _violation(smaller_header, fewer, trials)
         ):
@@ -269,7 +275,12 @@ def _related_trace(header: Header, trace: Iterable[TraceLine], trials: TrialRunn
 
 
 def _coarse_pass(
-    trials: TrialRunner, header: Header, trace: Iterable[TraceLine], *, keeps_header: bool = False
+    trials: TrialRunner,
+    header: Header,
+    trace: Iterable[TraceLine],
+    needed: Lines,
+    *,
+    keeps_header: bool = False,
 ) -> Subtrace:
     """Return the first coarse subtrace with the same violation, or else the trace up to it.
 
@@ -285,11 +296,12 @@ def _coarse_pass(
         origin = sighting.origin(header, _with_line(recent, write), write)
     trials.is_faithful = lambda smaller, lines: (
         (smaller == header or not keeps_header)
+        and {line.number for line in needed} <= {line.number for line in lines}
         and (sighting is None or sighting.origin(smaller, lines, write) == origin)
     )
     trials.last_work = wanted.line
     subtraces = (
-        (header if keeps_header else smaller, _with_line(lines, write))
+        (header if keeps_header else smaller, reduce(_with_line, (write, *needed), lines))
         for smaller, lines in coarse_subtraces(header, trace, wanted, recent)
     )
     with suppress(BudgetExhausted):

@@ -29,13 +29,17 @@ _EXISTS, _UNCHANGED = object(), object()
 
 
 def relevant_steps(
-    cluster: Cluster, steps: Sequence[TraceLine], violation: Violation
+    cluster: Cluster,
+    steps: Sequence[TraceLine],
+    violation: Violation,
+    needed: Sequence[TraceLine] = (),
 ) -> Iterator[list[TraceLine]]:
     """Yield subsequences that may reproduce the violation of the last step, shortest first.
 
     For example, Port is set to 1, 2, 3 and 4, and the last step sees 2. The `essential` writes are
     that of the value which was seen, 2, and the final one, 4. The `near` ones add the write that
     replaced it, 3. Later subsequences keep all writes to Port, and the lifetimes before them.
+    Each one has the `needed` writes.
     """
     earlier, last = _with_instant_stops(steps[:-1]), steps[-1]
     claims = _claims(cluster, last, violation)
@@ -61,7 +65,9 @@ def relevant_steps(
     # In a mixture of versions, it matters what the other values were when the newest was written.
     for indexes in by_claim:
         near.update(indexes[: bisect(indexes, origin)][-1:])
-    essential = essential if len(claims) == 1 else near
+    shown = {index for index, _, _ in writes if earlier[index] in needed}
+    near |= shown
+    essential = essential | shown if len(claims) == 1 else near
     # Which rule is named can depend on whether the key changed at all.
     nearby = [
         n
@@ -69,7 +75,7 @@ def relevant_steps(
         if isinstance(event, events.RegSetValueEx)
         and any(lies_under(path, key) for path, _ in claims)
     ][-1:]
-    all_writes = {*chain(nearby, *by_claim)}
+    all_writes = {*chain(nearby, shown, *by_claim)}
     others = _unrelated_names(cluster, claims)
     controls = {
         index

@@ -52,7 +52,7 @@ def slice_of(
     """
     header, lines, violation = trace.header, trace.lines, report.violations[0]
     steps: Sequence[TraceLine] = ()
-    quick_work = QUICK_SLICE_WORK
+    quick_work, needed = QUICK_SLICE_WORK, violation.cause.lines if violation.cause else []
     if report.run:
         found = (
             None
@@ -67,6 +67,7 @@ def slice_of(
         if len(steps) <= min(_FEW_STEPS, report.accepted // 2):
             quick_work //= 4  # The selection has done most of the work.
         header, lines = exact_header(header), _plain_run(steps)
+        needed = [line for line in lines if _is_among(steps[line.number - FIRST_LINE], needed)]
     try:
         minimized = minimize_trace(
             header,
@@ -76,6 +77,7 @@ def slice_of(
             max_work=MAX_WORK if is_saved else quick_work,
             progress=progress,
             follower=OrdinaryFollower if is_strict else follower_for,
+            needed=tuple(needed),
         )
     except NotViolated:
         # The violation depends on unlogged events, or on a call that is in progress.
@@ -107,17 +109,27 @@ def _steps_to_slice(
         return None
     # A plain trace has no plan, so it needs the capture delay to repeat what the plan has done.
     has_choices = (history and history.has_choices) or any(map(is_planned, steps))
-    rules = {violation.rule, violation.or_else and violation.or_else.rule}
-    for subset in relevant_steps(header.cluster, steps, violation) if has_choices else ():
+    needed = violation.cause.lines if violation.cause else []
+    kept = [step for step in steps[:-1] if _is_among(step, needed)]
+    for subset in relevant_steps(header.cluster, steps, violation, kept) if has_choices else ():
         timed = [*with_capture_delay(trace, subset, is_ordinary=is_strict)]
         plain = _plain_run(timed)
         reproduced = report_of(
             follower(exact_header(header), trace.rules).follow_all(plain)
         ).violation
-        if reproduced and reproduced.line == plain[-1].number and reproduced.rule in rules:
+        if (
+            reproduced
+            and reproduced.line == plain[-1].number
+            and reproduced.rule in violation.rules
+        ):
             return timed, reproduced
     last = _plain_run(steps)[-1]
     return steps, replace(violation, line=last.number, event=type(last.event).__name__)
+
+
+def _is_among(step: TraceLine, lines: Sequence[TraceLine]) -> bool:
+    """Compare by line and event, because a step of a slice can lack its results."""
+    return any((step.number, step.event) == (line.number, line.event) for line in lines)
 
 
 def _plain_run(steps: Sequence[TraceLine]) -> list[TraceLine]:

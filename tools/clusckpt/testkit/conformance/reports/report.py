@@ -15,7 +15,7 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blame_substitutes
 from clusckpt.oracle.explanation import REFUTABLE_BY, STATE_RULES, STATUS
-from clusckpt.pages.counterexample import counterexample_lines, program_lines
+from clusckpt.pages.counterexample import cause_in_steps, counterexample_lines, program_lines
 from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
 from clusckpt.testkit.conformance.generators.strategies import callable_events
 from clusckpt.testkit.conformance.generators.swarm import Feature, pairs_of, supported
@@ -357,6 +357,7 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
         partly_shrunk=finding.is_partly_shrunk,
         case=finding.case,
         or_else=violation.or_else.rule if violation.or_else else "",
+        cause=cause_in_steps(trace, violation),
     )
 
 

@@ -11,7 +11,6 @@ from clusckpt.files.messages import counted, escaped
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.counterexample import fitted
-from clusckpt.pages.descriptions import describe_mismatch
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, PASTE_TITLE
@@ -317,11 +316,9 @@ def _findings(document: ConformanceReport, width: int) -> Iterator[str]:
         whole = len(document.readings) > len(finding.readings)
         what = "the closest reading does not allow" if whole else "no reading allows"
         yield ""
-        yield from wrapped([describe_mismatch(finding.got, finding.allowed)], width)
+        yield from wrapped(filter(None, [finding.cause]), width)
         program = f"the case {finding.case}" if finding.case else "this program"
         yield f"violates {finding.rule}: {what} the result of {program} ({_calls(finding)})"
-        if finding.or_else:
-            yield f"      or {finding.or_else} (one of these two)"
         yield from fitted(finding.story, width)
         if finding.instead_of:
             rules = ", ".join(finding.instead_of)

@@ -20,8 +20,7 @@ from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle.common import with_choice
-from clusckpt.pages.counterexample import counterexample_lines
-from clusckpt.pages.descriptions import or_other_rule
+from clusckpt.pages.counterexample import cause_in_steps, counterexample_lines
 from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program
@@ -391,7 +390,7 @@ class _QuickRun:
         if failure is not None:
             trace, violation = failure.counterexample
             lines = (
-                failure.rule + or_other_rule(violation),
+                f"{failure.rule}: {cause_in_steps(trace, violation)}",
                 *counterexample_lines(trace, violation),
             )
             return CaseRecord(case.name, "violates", "\n".join(lines))

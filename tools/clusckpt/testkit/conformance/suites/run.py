@@ -11,7 +11,7 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.oracle import PRODUCT_READINGS
+from clusckpt.oracle import PRODUCT_READINGS, Report
 from clusckpt.oracle.blame import blame_substitutes, reportable_rules
 from clusckpt.testkit.conformance.execution.calls import MoreCalls
 from clusckpt.testkit.conformance.execution.checked_run import Execution, is_undecided
@@ -303,7 +303,7 @@ class _SearchLoop:
         rule = broken_rule(execution.violation)
         if rule is None:
             self._note_refuted(execution)
-        if rule is None or not self._matters(rule) or rule in self.known_rules:
+        if rule is None or not self._matters(execution.violation) or rule in self.known_rules:
             return None
         self._failure = rule, execution
         return rule
@@ -332,18 +332,19 @@ class _SearchLoop:
         short = self.session.run_program(shrunk.execution.program)
         return short if short.violation else None
 
-    def _matters(self, rule: RuleID) -> bool:
+    def _matters(self, report: Report | None) -> bool:
         rules, observes = self.plan.rules, self.session.capabilities.observes
+        wrong = report and report.violation
+        named = {wrong.rule, *wrong.suspects[:1]} if wrong else set()
         # Without stored copies, what is blamed on a capture may have been the restore.
-        either = (
-            {rule, blame_substitutes(observes).get(rule)} if "stored" not in observes else {rule}
-        )
+        either = named | {
+            *map(blame_substitutes(observes).get, () if "stored" in observes else named)
+        }
         return not rules or not either.isdisjoint(reportable_rules(rules, observes))
 
     def _note_refuted(self, execution: Execution) -> None:
         for name, report in execution.judgement.reports.items():
-            rule = broken_rule(report)
-            if rule is not None and self._matters(rule):
+            if report.violation and self._matters(report):
                 self.session.refuted.setdefault(name, execution)
         everything = len(self.session.refuted) == len(self.plan.readings)
         if everything and not self.plan.keep_going:

@@ -1,0 +1,378 @@
+"""The trees that a trace has seen: each node's own, and every version of each checkpoint.
+
+The followers keep only the states that are still possible. To say what went wrong, a report needs
+those that are not: the tree before the last writes, or the one that a restore should have replaced.
+So the lines are read again as one simple run, in which every capture is immediate. What a line
+observes corrects that run. No verdict depends on it.
+"""
+
+from collections import deque
+from collections.abc import Container, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Final, Literal, NamedTuple
+
+from clusckpt.oracle.common.calls import call_failed, resource_of
+from clusckpt.oracle.common.steps import Step
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, overlap, parse_path
+from clusckpt_model.registry import (
+    EMPTY_KEY,
+    RegistryKey,
+    Value,
+    delete_key,
+    find,
+    key_path,
+    put_key,
+    value_of,
+)
+from clusckpt_model.state import Checkpoint, ClusterState
+from clusckpt_model.steps.dependencies import transitive_dependencies
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Observation, ObservedKey, TraceLine
+
+MAX_VERSIONS: Final = 5_000
+"""The number of versions that are kept of each checkpoint."""
+
+Slot = tuple[FoldedPath, Folded | None]
+"""A key and the name of a value, or None for the key itself."""
+
+Data = tuple[int, bytes] | None
+"""The type and the bytes of a value, `EXISTS` for a key, or None for what is missing."""
+
+Slots = dict[Slot, Data]
+
+EXISTS: Final = -1, b""
+
+_CONTAINERS: Final = Folded("\0")
+"""A key container is kept as a key with one value, below this name, which no real key has."""
+
+_NOTHING: Final = Observation()
+_PENDING: Final = (Status.ERROR_IO_PENDING.value, Status.ERROR_IO_PENDING.name)
+
+Kind = Literal["add", "start", "write", "observation", "wait", "stop", "failure"]
+
+
+class Version(NamedTuple):
+    """The registry of a checkpoint's node after a line. The header's version has no line."""
+
+    kind: Kind
+    line: TraceLine | None
+    tree: RegistryKey
+
+
+class UnwatchedWrite(NamedTuple):
+    """A write on a node where its resource is not online. `is_offline` if it runs nowhere."""
+
+    line: TraceLine
+    data: Data
+    is_offline: bool
+
+
+@dataclass
+class CheckpointHistory:
+    """The versions of one checkpoint.
+
+    `restored_on` is the node of its last start, and `replaced` that node's registry just before.
+    """
+
+    resource: Folded
+    entry: Checkpoint
+    root: FoldedPath
+    is_listed: bool = False
+    versions: deque[Version] = field(default_factory=lambda: deque(maxlen=MAX_VERSIONS))
+    restored_on: Folded | None = None
+    replaced: RegistryKey = EMPTY_KEY
+
+    def split(self) -> tuple[list[Version], list[Version]]:
+        """Return the versions before the last start, and those from it on."""
+        versions = [*self.versions]
+        last = max((n for n, version in enumerate(versions) if version.kind == "start"), default=0)
+        return versions[:last], versions[last:]
+
+
+def data_at(tree: RegistryKey, slot: Slot) -> Data:
+    """Return what a registry has in a slot."""
+    key, name = find(tree, slot[0]), slot[1]
+    if key is None or name is None:
+        return None if key is None else EXISTS
+    value = key.values.get(name)
+    return None if value is None else (value.type, value.content)
+
+
+def matches(tree: RegistryKey, slots: Slots) -> bool:
+    """Return whether a registry has some data."""
+    return all(data_at(tree, slot) == data for slot, data in slots.items())
+
+
+def slots_of(path: FoldedPath, key: ObservedKey) -> Slots:
+    """Return what an observed key shows."""
+    slots: Slots = {(path, None): None if key is None else EXISTS}
+    for name, written in (key or {}).items():
+        value = None if written is None else value_of(name, written)
+        slots[path, fold(name)] = value and (value.type, value.content)
+    return slots
+
+
+def container_slots(name: str, keys: str | None) -> Slots:
+    """Return what an observed key container shows."""
+    return slots_of((_CONTAINERS, container_id(name)), None if keys is None else {"": keys})
+
+
+def node_slots(seen: Observation, node: Folded) -> Slots:
+    """Return what an observation shows of a node."""
+    slots: Slots = {}
+    for name, tree in seen.registry.items():
+        for text, key in tree.items() if fold(name) == node else ():
+            slots |= slots_of(key_path(text), key)
+    for name, containers in seen.containers.items():
+        for text, keys in containers.items() if fold(name) == node else ():
+            slots |= container_slots(text, keys)
+    return slots
+
+
+def stored_slots(seen: Observation, history: CheckpointHistory) -> Slots:
+    """Return what an observation shows of a stored copy."""
+    slots: Slots = {}
+    for name, copies in seen.stored.items():
+        for root, tree in copies.items():
+            if (fold(name), fold(root)) == (history.resource, fold(history.entry.given)):
+                for text, key in (tree or {root: None}).items():
+                    below = fold_path(parse_path(text))[len(parse_path(root)) :]
+                    slots |= slots_of((*history.root, *below), key)
+    return slots
+
+
+def _with_slots(tree: RegistryKey, slots: Slots) -> RegistryKey:
+    for (path, name), data in slots.items():
+        if data_at(tree, (path, name)) == data:
+            continue
+        key = find(tree, path) or EMPTY_KEY
+        if name is not None:
+            key = key.with_value(Value(name, *data)) if data else key.without_value(name)
+        tree = put_key(tree, path, key) if data or name is not None else delete_key(tree, path)
+    return tree
+
+
+class SeenTrees:
+    """One simple run of a trace. Call `apply` and then `accept` for each line.
+
+    Attributes:
+        nodes: the registry of each node.
+        unwatched: by node and slot, each write that no online resource had to capture, until a line
+            shows that it is gone.
+        has_list_changes: whether a checkpoint was added or removed.
+    """
+
+    def __init__(self, start: ClusterState, later: Iterable[ClusterState] = ()) -> None:
+        """`later` are states that have the resources and checkpoints which the trace adds."""
+        self._state = start
+        self.nodes = {name: node.registry for name, node in start.nodes.items()}
+        for name, node in start.nodes.items():
+            for box, container in node.containers.items():
+                slots = slots_of((_CONTAINERS, box), {"": container.keys})
+                self.nodes[name] = _with_slots(self.nodes[name], slots)
+        self.unwatched: dict[tuple[Folded, Slot], UnwatchedWrite] = {}
+        self.has_list_changes = False
+        self._owners: dict[Folded, Folded | None] = {
+            name: group.owner for name, group in start.groups.items()
+        }
+        self._groups: dict[Folded, Folded] = {}
+        self._running: dict[Folded, Folded] = {}
+        self._stopping: set[Folded] = set()
+        # A start is applied only when a line needs it, because its node may not be known yet.
+        self._starting: dict[Folded, TraceLine] = {}
+        histories: dict[object, CheckpointHistory] = {}
+        for state in (start, *later):
+            for name, resource in sorted(state.resources.items()):
+                self._groups[name] = resource.group
+                for listed, entry in sorted(resource.checkpoints.items()):
+                    root = entry.folded_root or (_CONTAINERS, container_id(entry.given))
+                    history = CheckpointHistory(name, entry, root)
+                    histories.setdefault((name, listed), history)
+                    if state is start:
+                        self._add_checkpoint(history, None)
+        self.histories = [*histories.values()]
+
+    def apply(self, line: TraceLine) -> None:
+        """Apply the event of a line, and the states and owners that it shows."""
+        event, seen = line.event, line.observed or _NOTHING
+        if isinstance(event, events.CaptureDelayPasses):
+            for name, node in self._running.items():
+                self._record(name, "wait", line, node)
+        elif isinstance(event, events.RegistryWrite | events.CryptGenKey):
+            self._finish_starts({fold(event.node)})
+            if not call_failed(line):
+                self._write(line, event)
+        elif not isinstance(event, events.Observe):
+            self._finish_starts(self.nodes)
+            if not call_failed(line):
+                self._request(line)
+        self.correct(line, seen.states, seen.owners)
+
+    def correct(
+        self, line: TraceLine, states: Mapping[str, str], owners: Mapping[str, str]
+    ) -> None:
+        """Add the starts, stops and moves that some states and owners show."""
+        for group, node in owners.items():
+            if self._owners.get(fold(group)) != fold(node):
+                self._leave(fold(group), fold(node), "failure", line)
+        for name, label in states.items():
+            if label == "Online":
+                self._start(fold(name), line)
+            elif label in {"Offline", "Failed"}:
+                self._starting.pop(fold(name), None)
+                self._end(fold(name), "stop" if label == "Offline" else "failure", line)
+        if seen := line.observed:
+            self._finish_starts({*map(fold, (*seen.registry, *seen.containers))})
+
+    def accept(self, line: TraceLine) -> None:
+        """Take the data that a line observes as a fact."""
+        seen = line.observed or _NOTHING
+        for node in {*map(fold, (*seen.registry, *seen.containers))}:
+            old, slots = self.nodes[node], node_slots(seen, node)
+            self.nodes[node] = new = _with_slots(old, slots)
+            for slot, data in slots.items() if self.unwatched else ():
+                if (write := self.unwatched.get((node, slot))) and write.data != data:
+                    del self.unwatched[node, slot]
+            for history in self._watching(node) if new is not old else ():
+                if find(new, history.root) != find(old, history.root):
+                    history.versions.append(Version("observation", line, new))
+
+    def _watching(self, node: Folded) -> Iterator[CheckpointHistory]:
+        for history in self.histories:
+            if history.is_listed and self._running.get(history.resource) == node:
+                yield history
+
+    def _of(self, resource: Folded) -> Iterator[CheckpointHistory]:
+        return (h for h in self.histories if h.resource == resource and h.is_listed)
+
+    def _record(self, resource: Folded, kind: Kind, line: TraceLine, node: Folded) -> None:
+        for history in self._of(resource):
+            self._append(history, kind, line, node)
+
+    def _append(
+        self, history: CheckpointHistory, kind: Kind, line: TraceLine, node: Folded
+    ) -> None:
+        # If the root is deleted, the last good copy stays.
+        has_root = find(self.nodes[node], history.root) is not None
+        tree = self.nodes[node] if has_root else history.versions[-1].tree
+        history.versions.append(Version(kind, line, tree))
+
+    def _add_checkpoint(self, history: CheckpointHistory, line: TraceLine | None) -> None:
+        owner = self._owners[self._groups[history.resource]]
+        history.is_listed, history.restored_on = True, None
+        history.versions.append(Version("add", line, self.nodes[owner] if owner else EMPTY_KEY))
+
+    def _write(self, line: TraceLine, event: events.RegistryWrite | events.CryptGenKey) -> None:
+        node = fold(event.node)
+        if isinstance(event, events.CryptGenKey):
+            slots = container_slots(event.container, event.keys)
+        else:
+            path = key_path(event.key, event.view, self._state.platform)
+            slots = slots_of(path, None if isinstance(event, events.RegDeleteTree) else {})
+            if isinstance(event, events.RegSetValueEx | events.RegDeleteValue):
+                slots = slots_of(path, {event.name: getattr(event, "value", None)})
+        slot, data = slots.popitem()
+        self.nodes[node] = _with_slots(self.nodes[node], {slot: data})
+        self.unwatched.pop((node, slot), None)
+        covering = [h for h in self.histories if h.is_listed and overlap(h.root, slot[0])]
+        watching = [h for h in covering if self._running.get(h.resource) == node]
+        for history in watching:
+            self._append(history, "write", line, node)
+        if covering and not watching:
+            is_offline = any(h.resource not in self._running for h in covering)
+            self.unwatched[node, slot] = UnwatchedWrite(line, data, is_offline)
+
+    def _request(self, line: TraceLine) -> None:
+        event, name = line.event, resource_of(line.event)
+        if isinstance(event, events.OnlineClusterResource):
+            for other in (*sorted(self._providers(name)), name):
+                self._start(other, line)
+        elif isinstance(event, events.OfflineClusterResource | events.FailClusterResource):
+            for other in [other for other in self._running if name in self._providers(other)]:
+                self._end(other, "stop", line)
+            is_orderly = isinstance(event, events.OfflineClusterResource)
+            self._end(name, "stop" if is_orderly else "failure", line)
+        elif isinstance(event, events.DllOffline | events.Died | events.DllTerminate):
+            self._end(name, "stop" if isinstance(event, events.DllOffline) else "failure", line)
+        elif isinstance(event, events.MoveClusterGroup | events.NodeCrash):
+            self._change_owners(line, event)
+        elif event.traits.can_change("lists"):
+            self._change_list(line)
+
+    def _change_owners(
+        self, line: TraceLine, event: events.MoveClusterGroup | events.NodeCrash
+    ) -> None:
+        node = fold(event.node) if event.node else None
+        for group, owner in [*self._owners.items()]:
+            if isinstance(event, events.NodeCrash):
+                if owner == node:
+                    self._leave(group, self._other_node(owner), "failure", line)
+            elif group == fold(event.group) and (node is None or node != owner):
+                self._leave(group, node or self._other_node(owner), "stop", line)
+
+    def _change_list(self, line: TraceLine) -> None:
+        self.has_list_changes = True
+        code, given = getattr(line.event, "code", "DELETE"), getattr(line.event, "input", None)
+        for history in self.histories:
+            is_named = given is None or fold(given) == fold(history.entry.given)
+            if history.resource == resource_of(line.event) and is_named:
+                history.is_listed &= "DELETE" not in str(code)
+                if "ADD" in str(code) and not history.is_listed:
+                    self._add_checkpoint(history, line)
+
+    def _providers(self, name: Folded) -> set[Folded]:
+        is_known = name in self._state.resources
+        return transitive_dependencies(self._state, [name]) if is_known else set()
+
+    def _other_node(self, node: Folded | None) -> Folded | None:
+        """Return the next owner, if the cluster leaves no choice."""
+        others = self.nodes.keys() - {node}
+        return others.pop() if len(others) == 1 else None
+
+    def _leave(self, group: Folded, target: Folded | None, kind: Kind, line: TraceLine) -> None:
+        for name in [name for name in self._running if self._groups[name] == group]:
+            if name not in self._stopping:
+                self._starting[name] = line
+                self._end(name, kind, line)
+        self._owners[group] = target
+
+    def _end(self, name: Folded, kind: Kind, line: TraceLine) -> None:
+        if name not in self._running:
+            return
+        if name not in self._stopping or kind == "failure":
+            self._record(name, kind, line, self._running[name])
+        # Until a pending stop ends, a write may still be saved.
+        if kind == "stop" and (
+            line.returned in _PENDING or (isinstance(line, Step) and line.opens)
+        ):
+            self._stopping.add(name)
+        else:
+            self._stopping.discard(name)
+            del self._running[name]
+
+    def _start(self, name: Folded, line: TraceLine) -> None:
+        if name in self._groups and (name not in self._running or name in self._stopping):
+            self._starting.setdefault(name, line)
+
+    def _finish_starts(self, nodes: Container[Folded]) -> None:
+        for name, line in [*self._starting.items()]:
+            node = self._owners[self._groups[name]]
+            if node is not None and node in nodes:
+                del self._starting[name]
+                self._stopping.discard(name)
+                self._running[name] = node
+                self._restore(name, line, node)
+
+    def _restore(self, name: Folded, line: TraceLine, node: Folded) -> None:
+        own = self.nodes[node]
+        for history in self._of(name):
+            if (copy := find(history.versions[-1].tree, history.root)) is not None:
+                self.nodes[node] = put_key(self.nodes[node], history.root, copy)
+            history.restored_on, history.replaced = node, own
+        self._record(name, "start", line, node)
+        for history in self._watching(node):  # another instance captures what this one restores
+            is_changed = find(own, history.root) != find(self.nodes[node], history.root)
+            if history.resource != name and is_changed:
+                self._append(history, "observation", line, node)
