@@ -16,7 +16,7 @@ from clusckpt_model.registry import value_of
 from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import LogWarning
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 
 _YEAR: Final = 365 * 86400
 _YEAR_2001: Final = 1e9
@@ -188,11 +188,23 @@ def _missing_logs(trace: TraceFile, violation: Violation) -> Iterator[LogWarning
         yield LogWarning("no log", violation.line, text)
     # A cut line has its own warning, and may be that write.
     elif unwritten and not trace.cuts and _has_death(trace):
-        text = (
-            f"no line wrote {unwritten}, and the header does not have it; if a process was killed "
-            'during that write, log each write twice: with "begin" before it and "end" after it'
-        )
+        text = f"no line wrote {unwritten}, and the header does not have it"
+        if not any(line.returned == UNKNOWN or line.done is not None for line in _writes(trace)):
+            text += (
+                '; if a process was killed during that write, log each write twice: with "begin" '
+                'before it and "end" after it'
+            )
         yield LogWarning("no write", violation.line, text)
+
+
+def _writes(trace: TraceFile) -> Iterator[TraceLine]:
+    return (line for line in trace.lines if line.event.traits.is_write)
+
+
+def has_failure(trace: TraceFile) -> bool:
+    """Return whether a resource may have ended without an orderly stop."""
+    logged = events.NodeCrash, events.FailClusterResource, events.Died
+    return any(map(trace.has, logged)) or (trace.has(events.Started) and _has_death(trace))
 
 
 def _has_death(trace: TraceFile) -> bool:

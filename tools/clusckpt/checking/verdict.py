@@ -7,7 +7,8 @@ from typing import Final
 
 from clusckpt.checking import additions
 from clusckpt.checking.decision import decision_for, with_missed_choices
-from clusckpt.checking.log_defects import log_defects
+from clusckpt.checking.log_defects import has_failure, log_defects
+from clusckpt.checking.lost_writes import loss_advice
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.overwrites import overwrite_advice
 from clusckpt.checking.results import CheckedTrace
@@ -130,6 +131,9 @@ class _Additions:
             with self._part("look for overwritten instances"):
                 found = self._done.deciding
                 advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
+            if has_failure(trace):
+                with self._part("look for lost writes"):
+                    advice += loss_advice(trace, self._done.deciding.lines)
         advice += tolerance_notes(trace.header, report.reading)
         with self._part("look for a recreated key"):
             if additions.loses_recreated_key(trace, checked):

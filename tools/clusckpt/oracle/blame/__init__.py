@@ -11,6 +11,16 @@ This cannot change a verdict. It has two steps:
 
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.rules import blame_substitutes, reportable_rules
+from clusckpt.oracle.blame.seen_trees import SeenTrees, matches, node_slots, versions_after
 from clusckpt.oracle.blame.violations import report_of
 
-__all__ = ["blame_substitutes", "report_of", "reportable_rules", "with_causes"]
+__all__ = [
+    "SeenTrees",
+    "blame_substitutes",
+    "matches",
+    "node_slots",
+    "report_of",
+    "reportable_rules",
+    "versions_after",
+    "with_causes",
+]

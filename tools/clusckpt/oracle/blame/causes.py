@@ -131,7 +131,7 @@ def _two_nodes(trace: PreparedTrace, rejected: TraceLine) -> Cause | None:
         return None
     lines, skew = [*trace.lines], trace.header.skew or 0
     for name, resource in sorted(initial_state(trace.header).resources.items()):
-        roots = [entry.folded_root for entry in resource.checkpoints.values() if entry.root]
+        roots = [entry.folded_root for entry in resource.checkpoints.values()]
         for old, new, sign in _overlaps(lines, name, roots):
             is_around = lines.index(old) < lines.index(rejected) <= lines.index(sign)
             if is_around and (sign.at is None or new.at is None or sign.at - new.at > skew):
@@ -156,9 +156,10 @@ def _overlaps(
     for line in lines:
         event, node = line.event, fold(getattr(line.event, "node", None) or "")
         is_own = resource_of(event) == name
-        is_write = isinstance(event, events.RegistryWrite) and any(
-            lies_under(root, key_path(event.key, event.view)) for root in roots
-        )
+        is_write = isinstance(event, events.CryptGenKey) and () in roots  # a container has no root
+        if isinstance(event, events.RegistryWrite):
+            path = key_path(event.key, event.view)
+            is_write = any(root and lies_under(root, path) for root in roots)
         is_stop = is_own and isinstance(event, events.Stopped)
         if (is_write or is_stop) and node in [*running][:-1]:
             yield running.pop(node), [*running.values()][-1], line

@@ -7,7 +7,7 @@ observes corrects that run. No verdict depends on it.
 """
 
 from collections import deque
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple
 
@@ -103,6 +103,12 @@ def data_at(tree: RegistryKey, slot: Slot) -> Data:
 def matches(tree: RegistryKey, slots: Slots) -> bool:
     """Return whether a registry has some data."""
     return all(data_at(tree, slot) == data for slot, data in slots.items())
+
+
+def versions_after(versions: Sequence[Version], seen: Slots) -> Sequence[Version]:
+    """Return the versions after the last one that has some data, or none if no version has it."""
+    found = (n for n in reversed(range(len(versions))) if matches(versions[n].tree, seen))
+    return versions[next(found, len(versions)) + 1 :]
 
 
 def slots_of(path: FoldedPath, key: ObservedKey) -> Slots:
@@ -257,6 +263,8 @@ class SeenTrees:
         # If the root is deleted, the last good copy stays.
         has_root = find(self.nodes[node], history.root) is not None
         tree = self.nodes[node] if has_root else history.versions[-1].tree
+        if kind == "failure" and not history.entry.root:  # Only a stop saves a key container.
+            tree = history.split()[1][0].tree
         history.versions.append(Version(kind, line, tree))
 
     def _add_checkpoint(self, history: CheckpointHistory, line: TraceLine | None) -> None:

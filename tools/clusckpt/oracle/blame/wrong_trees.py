@@ -29,6 +29,7 @@ from clusckpt.oracle.blame.seen_trees import (
     node_slots,
     slots_of,
     stored_slots,
+    versions_after,
 )
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
@@ -46,12 +47,6 @@ _RESTORE: Final = RuleID.RESTORE_BEFORE_ONLINE
 _OFFLINE: Final = RuleID.OFFLINE_OVERWRITTEN
 _SAVE: Final = RuleID.KB_SAVE_AT_OFFLINE
 _REMOVALS: Final = (RuleID.DELETE_REGISTRY, RuleID.DELETE_CRYPTO, RuleID.DELETED_WITH_RESOURCE)
-
-
-def versions_after(versions: Sequence[Version], seen: Slots) -> Sequence[Version]:
-    """Return the versions after the last one that has some data, or none if no version has it."""
-    found = (n for n in reversed(range(len(versions))) if matches(versions[n].tree, seen))
-    return versions[next(found, len(versions)) + 1 :]
 
 
 def end_of(versions: Sequence[Version]) -> Version | None:
@@ -275,11 +270,14 @@ class WrongTree:
     def _allowed(self, past: list[Version]) -> list[Version]:
         """Return the versions that the stored copy may be: none of the later ones had to be."""
         saves = self._trace.rules.reading.saves_at_offline
+        alive = next((v for v in reversed(past) if v.kind != "failure"), past[-1])
         for index in reversed(range(len(past))):
-            kind, later = past[index].kind, past[index:]
-            is_saved = kind == "stop" and saves and later[-1].kind != "failure"
-            if is_saved or kind in {"add", "start", "wait"} or self._is_late(later[0], later[-1]):
-                return later
+            kind = past[index].kind
+            # A timed run has waits that its verdict may not need, so its times decide.
+            is_due = kind in {"add", "start"} or (kind == "wait" and self._line.at is None)
+            is_saved = kind == "stop" and saves and past[-1].kind != "failure"
+            if is_saved or is_due or self._is_late(past[index], alive):
+                return past[index:]
         return past
 
     def _is_late(self, write: Version, end: Version) -> bool:
@@ -308,6 +306,8 @@ class WrongTree:
         rules, end, capture = self._trace.rules, end_of(later), self._capture_rule()
         if later[0].kind == "add":
             return "the checkpoint that {first} adds kept an old copy", capture
+        if later[0].kind == "failure":
+            return "the key pair was saved although the resource had failed", capture
         if not (end and end.line and end.kind == "stop" and rules.reading.saves_at_offline):
             return "no capture stored the new {data} in time", capture
         self._fields["stop"] = end.line

@@ -15,9 +15,10 @@ from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
-from clusckpt.oracle.blame import report_of
+from clusckpt.oracle.blame import report_of, with_causes
 from clusckpt.oracle.decision import OwnChoices
 from clusckpt.oracle.following import FactoredFollower
+from clusckpt.oracle.preparation import prepare
 from clusckpt.testkit.conformance.execution.calls import (
     MoreCalls,
     call_name,
@@ -313,7 +314,8 @@ class Session:
             return execution
         trace, known = execution.trace, execution.judgement.reports
         reports = {
-            name: known.get(name) or self.replay(trace, rules)
+            name: known.get(name)
+            or with_causes(prepare(trace.header, trace.lines, rules), self.replay(trace, rules))
             for name, rules in self.rulebooks.items()
         }
         # Reports from the readings that were not refuted earlier are the more informative.
