@@ -45,7 +45,7 @@ def test_join_of_a_running_node_names_the_missing_crash():
 def test_two_nodes_at_once_are_named_in_whole_words():
     text = text_of(tiny_log("1 Started A N1", "2 Started A N2", "3 set N1 5"))
 
-    assert "A runs on N1 and N2 at the same time: N1 logs RegSetValueEx after this start" in text
+    assert "A ran on two nodes at once: it started on N2 at line" in text
 
 
 def test_stop_after_its_request_has_succeeded_is_the_line_at_fault():

@@ -132,17 +132,17 @@ BLAME = {
     "own value is left over": (
         [write(9, "x", "N2"), ONLINE, write(2), shows(MOVE, "N2", {"v": 2, "x": 9})],
         RESTORE,
-        CAPTURE,
+        None,
     ),
     "stale value is read after another write": (
         [ONLINE, write(2), MOVE, write(5, "w", "N2"), shows(DELAY, "N2", {"v": 1})],
         RESTORE,
-        CAPTURE,
+        RuleID.KB_SAVE_AT_OFFLINE,
     ),
     "stale value is read after a right one": (
         [ONLINE, write(2), shows(MOVE, "N2", {"w": None}), shows(DELAY, "N2", {"v": 1})],
         RESTORE,
-        CAPTURE,
+        RuleID.KB_SAVE_AT_OFFLINE,
     ),
     "lost although the key was right": (
         [shows(ONLINE, "N1", {"v": 1}), shows(write(2), "N1", {"v": 1})],
@@ -230,14 +230,14 @@ def test_lost_container_is_explained_with_the_rule_about_containers(tmp_path):
 
 
 @pytest.mark.parametrize("form", ["text", "junit", "html"])
-def test_headline_names_both_the_capture_and_the_restore(form, tmp_path):
+def test_report_names_both_the_capture_and_the_restore(form, tmp_path):
     path = trace_file(tmp_path, *BLAME["old value arrives"][0])
 
-    lines = run("check", path, "--format", form).stdout.splitlines()
+    text = unwrapped(run("check", path, "--format", form).stdout)
 
-    headline = next(line for line in lines if CAPTURE in line and "<title>" not in line)
-    assert f" or {RESTORE} (one of these two)" in (lines[2] if form == "text" else headline)
-    assert form != "text" or lines[0].startswith(f"violates {CAPTURE} ")
+    assert text.count("N2 has the tree from before line 3") == 1
+    assert text.count(f"{RESTORE}; to distinguish the two") == 1
+    assert form != "text" or text.startswith(f"violates {CAPTURE} ")
 
 
 SLOW_MOVE = MOVE | {"returned": 997}

@@ -1,14 +1,11 @@
 """A message that is too long is cut between words."""
 
 import re
-from pathlib import Path
 
 import pytest
 
-import clusckpt
 from clusckpt.files.messages import cut
 from clusckpt.pages.abbreviation import around_difference, without_middle
-from clusckpt.pages.descriptions import describe_mismatch
 from clusckpt.pages.text_wrap import wrap_text
 
 TEXT = "the application on the first node still wrote its settings after this start, at line 12"
@@ -36,12 +33,3 @@ def test_a_long_word_is_split():
 
 def test_the_word_that_differs_is_kept_in_part():
     assert around_difference("Port = 1234567 now", "Port = 9", 14) == "Port = 123456…"
-
-
-def test_two_nodes_at_once_are_summarized_in_full():
-    path = Path(__file__).parents[1] / "data" / "concurrent" / "small" / "split-brain.jsonl"
-    report = clusckpt.check(path, strict=True, other_readings=False)
-    (violation,) = report.traces[0].violations
-    summary = describe_mismatch(violation.got, violation.allowed, violation.event)
-
-    assert summary == f"Mismatch in Started: {violation.got} (expected: {violation.allowed[0]})"

@@ -11,7 +11,6 @@ import clusckpt
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.pages.abbreviation import counted_runs
 from clusckpt.pages.counterexample import counterexample_lines
-from clusckpt.pages.descriptions import describe_mismatch
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.stateful.coverage import Coverage, take_reports
@@ -87,7 +86,7 @@ def test_an_omitted_subkey_is_a_fault_of_the_machine_and_of_conform():
 def test_a_lone_surrogate_is_a_mismatch_with_a_trace(stray, oracle):
     with pytest.raises(RuleBroken, match=r"(?i)ud[8c]|U\+D[8C]|00d8"):
         machine_of(adding(*stray))().online("R1")
-    with pytest.raises(RuleBroken, match="Mismatch"):
+    with pytest.raises(RuleBroken, match="At step 1, "):
         oracle.watch(adding(*stray)).online("SQL")
 
     assert clusckpt.check(parse_trace(oracle.text(), "trace"), strict=True).status == 1
@@ -218,19 +217,6 @@ def test_a_literal_with_loops_evaluates_to_its_value(name):
     tree = {"K": {name.format(number): number for number in range(5, 25)}}
 
     assert eval(literal(tree)) == tree  # noqa: S307 - our own source
-
-
-@pytest.mark.parametrize("name", ["v", "Port", "A longer name"])
-@pytest.mark.parametrize("length", [16500, 20000])
-def test_the_summary_of_long_values_keeps_its_words_and_the_difference(name, length):
-    def described(size, excerpt):
-        value = f"'{'x' * 30}...{'x' * 30}' ({size} characters)"
-        return f"K on N2: {name} = {value}; from byte 33000 of {name}: '{excerpt}'"
-
-    summary = describe_mismatch(described(length, "xxxxxxxx"), [described(20000, "yxxxxxxx")])
-
-    assert "…" not in summary
-    assert summary.endswith(f"(20000 characters); from byte 33000 of {name}: 'yxxxxxxx')")
 
 
 @pytest.mark.parametrize(

@@ -42,14 +42,14 @@ SIMULATED = {
 }
 """For each fault of the simulator: a pattern for its rule, and one for its sentence."""
 
-_IN_STORE = f"{_NOT_CAPTURED}|{_NOT_SAVED}|capture stored|copy was missing|kept an old copy"
+_IN_STORE = f"{_NOT_CAPTURED}|{_NOT_SAVED}|capture stored|copy was missing|old copy|has replaced"
 _IN_RESTORE = "restore"
 PARTS = {
     "store": (f"{_CAPTURE}|{_SAVE}", _IN_STORE),
     "restore": (f"{_RESTORE}|{_OFFLINE}", _IN_RESTORE),
     "format": (f"{_RESTORE}|{_CAPTURE}|{_SAVE}", f"{_IN_STORE}|{_IN_RESTORE}"),
     "save": (_SAVE, _NOT_SAVED),
-    "offline": (_OFFLINE, "was offline"),
+    "stray capture": (f"{_OFFLINE}|{_CAPTURE}", "was offline|not online|has replaced"),
     "outside": ("LOCAL-REGISTRY", "outside every checkpoint"),
     "state": ("FAILOVER|-STATES", "state of"),
 }
@@ -63,7 +63,7 @@ _BUGS_BY_PART = {
     "format": """normalized_names numeric_text replay_deletes_by_prefix unescape_in_passes
         unicode_line_breaks one_continuation_line split_at_first_equals tombstones_expire""",
     "save": "offline_drops_pending",
-    "offline": "rejoin_keeps_watches fail_keeps_watching move_saves_failed",
+    "stray capture": "rejoin_keeps_watches fail_keeps_watching move_saves_failed",
     "outside": "prune_by_prefix",
     "state": "failover_skips_resources",
 }

@@ -22,6 +22,13 @@ class Merges(Correct):
         self.write_tree(node, copy)
 
 
+class RestoresNothing(Correct):
+    """A restore does nothing."""
+
+    def restore(self, node, root, copy):
+        pass
+
+
 class ParentsFirst(Correct):
     """A restore removes stale keys from the top down, and only those without subkeys."""
 

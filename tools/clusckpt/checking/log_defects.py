@@ -23,6 +23,12 @@ _YEAR_2001: Final = 1e9
 _MAX_SECONDS: Final = 1e11
 _STARTING: Final = frozenset({"OnlinePending", "Pending", "Initializing"})
 
+_FAILURES: Final[tuple[type[events.AnyEvent], ...]] = (
+    events.NodeCrash,
+    events.FailClusterResource,
+    events.Died,
+)
+
 
 def log_defects(trace: TraceFile, violation: Violation | None) -> Iterator[LogWarning]:
     """Yield the first defect of each kind."""
@@ -203,8 +209,8 @@ def _writes(trace: TraceFile) -> Iterator[TraceLine]:
 
 def has_failure(trace: TraceFile) -> bool:
     """Return whether a resource may have ended without an orderly stop."""
-    logged = events.NodeCrash, events.FailClusterResource, events.Died
-    return any(map(trace.has, logged)) or (trace.has(events.Started) and _has_death(trace))
+    is_logged = any(map(trace.has, _FAILURES))
+    return is_logged or (trace.has(events.Started) and _has_death(trace))
 
 
 def _has_death(trace: TraceFile) -> bool:

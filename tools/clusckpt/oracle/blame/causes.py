@@ -31,11 +31,12 @@ def with_causes(trace: PreparedTrace, report: Report) -> Report:
     """Return a report whose violations have a cause. Lines that were read once give none."""
     if not report.violations or isinstance(trace.lines, Iterator):
         return report
+    violations = report.violations
     with secondary_output(
         "find the cause of a violation", requested=False, reraise=(UnusableInput,)
     ):
-        return replace(report, violations=tuple(_with_causes(trace, report)))
-    return report
+        violations = tuple(_with_causes(trace, report))
+    return replace(report, violations=violations)
 
 
 def _with_causes(trace: PreparedTrace, report: Report) -> Iterator[Violation]:
@@ -135,16 +136,13 @@ def _two_nodes(trace: PreparedTrace, rejected: TraceLine) -> Cause | None:
         for old, new, sign in _overlaps(lines, name, roots):
             is_around = lines.index(old) < lines.index(rejected) <= lines.index(sign)
             if is_around and (sign.at is None or new.at is None or sign.at - new.at > skew):
-                nodes = {
-                    "old": getattr(old.event, "node", ""),
-                    "new": getattr(new.event, "node", ""),
-                }
-                fields = {"resource": resource.name, "start": new, "sign": sign} | nodes
+                old_node, new_node = (str(getattr(x.event, "node", "")) for x in (old, new))
+                names = {"resource": resource.name, "old": old_node, "new": new_node}
                 template = (
                     "{resource} ran on two nodes at once: it started on {new} at {start}, and was "
                     "still active on {old} at {sign}."
                 )
-                return Cause(template, fields)
+                return Cause(template, {**names, "start": new, "sign": sign})
     return None
 
 

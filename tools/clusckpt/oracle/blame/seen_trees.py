@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple
 
 from clusckpt.oracle.common.calls import call_failed, resource_of
-from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.common.steps import Step, source_of
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, overlap, parse_path
 from clusckpt_model.registry import (
@@ -50,7 +50,10 @@ _CONTAINERS: Final = Folded("\0")
 _NOTHING: Final = Observation()
 _PENDING: Final = (Status.ERROR_IO_PENDING.value, Status.ERROR_IO_PENDING.name)
 
-Kind = Literal["add", "start", "write", "observation", "wait", "stop", "failure"]
+_Write = events.RegistryWrite | events.CryptGenKey
+
+Kind = Literal["add", "start", "write", "observation", "other start", "wait", "stop", "failure"]
+"""An `observation` is the first after a start, or one that corrects the run."""
 
 
 class Version(NamedTuple):
@@ -116,7 +119,7 @@ def slots_of(path: FoldedPath, key: ObservedKey) -> Slots:
     slots: Slots = {(path, None): None if key is None else EXISTS}
     for name, written in (key or {}).items():
         value = None if written is None else value_of(name, written)
-        slots[path, fold(name)] = value and (value.type, value.content)
+        slots[path, fold(name)] = None if value is None else (value.type, value.content)
     return slots
 
 
@@ -202,15 +205,16 @@ class SeenTrees:
 
     def apply(self, line: TraceLine) -> None:
         """Apply the event of a line, and the states and owners that it shows."""
-        event, seen = line.event, line.observed or _NOTHING
+        is_unknown = isinstance(line, Step) and line.variant
+        event, seen = (source_of(line) if is_unknown else line).event, line.observed or _NOTHING
         if isinstance(event, events.CaptureDelayPasses):
             for name, node in self._running.items():
                 self._record(name, "wait", line, node)
-        elif isinstance(event, events.RegistryWrite | events.CryptGenKey):
+        elif isinstance(event, _Write):
             self._finish_starts({fold(event.node)})
             if not call_failed(line):
                 self._write(line, event)
-        elif not isinstance(event, events.Observe):
+        elif not isinstance(line.event, events.Observe):
             self._finish_starts(self.nodes)
             if not call_failed(line):
                 self._request(line)
@@ -241,8 +245,9 @@ class SeenTrees:
             for slot, data in slots.items() if self.unwatched else ():
                 if (write := self.unwatched.get((node, slot))) and write.data != data:
                     del self.unwatched[node, slot]
-            for history in self._watching(node) if new is not old else ():
-                if find(new, history.root) != find(old, history.root):
+            for history in self._watching(node):
+                is_first = history.versions[-1].kind == "start"
+                if is_first or find(new, history.root) != find(old, history.root):
                     history.versions.append(Version("observation", line, new))
 
     def _watching(self, node: Folded) -> Iterator[CheckpointHistory]:
@@ -272,25 +277,26 @@ class SeenTrees:
         history.is_listed, history.restored_on = True, None
         history.versions.append(Version("add", line, self.nodes[owner] if owner else EMPTY_KEY))
 
-    def _write(self, line: TraceLine, event: events.RegistryWrite | events.CryptGenKey) -> None:
-        node = fold(event.node)
-        if isinstance(event, events.CryptGenKey):
-            slots = container_slots(event.container, event.keys)
-        else:
-            path = key_path(event.key, event.view, self._state.platform)
-            slots = slots_of(path, None if isinstance(event, events.RegDeleteTree) else {})
-            if isinstance(event, events.RegSetValueEx | events.RegDeleteValue):
-                slots = slots_of(path, {event.name: getattr(event, "value", None)})
-        slot, data = slots.popitem()
-        self.nodes[node] = _with_slots(self.nodes[node], {slot: data})
-        self.unwatched.pop((node, slot), None)
+    def _write(self, line: TraceLine, event: _Write) -> None:
+        node, (slot, data) = fold(event.node), self._written(event)
         covering = [h for h in self.histories if h.is_listed and overlap(h.root, slot[0])]
         watching = [h for h in covering if self._running.get(h.resource) == node]
-        for history in watching:
-            self._append(history, "write", line, node)
+        self.unwatched.pop((node, slot), None)
         if covering and not watching:
             is_offline = any(h.resource not in self._running for h in covering)
             self.unwatched[node, slot] = UnwatchedWrite(line, data, is_offline)
+        if line.event is event:  # Otherwise its outcome is unknown, and the run does without it.
+            self.nodes[node] = _with_slots(self.nodes[node], {slot: data})
+            for history in watching:
+                self._append(history, "write", line, node)
+
+    def _written(self, event: _Write) -> tuple[Slot, Data]:
+        if isinstance(event, events.CryptGenKey):
+            return container_slots(event.container, event.keys).popitem()
+        key: ObservedKey = None if isinstance(event, events.RegDeleteTree) else {}
+        if isinstance(event, events.RegSetValueEx | events.RegDeleteValue):
+            key = {event.name: getattr(event, "value", None)}
+        return slots_of(key_path(event.key, event.view, self._state.platform), key).popitem()
 
     def _request(self, line: TraceLine) -> None:
         event, name = line.event, resource_of(line.event)
@@ -383,4 +389,4 @@ class SeenTrees:
         for history in self._watching(node):  # another instance captures what this one restores
             is_changed = find(own, history.root) != find(self.nodes[node], history.root)
             if history.resource != name and is_changed:
-                self._append(history, "observation", line, node)
+                self._append(history, "other start", line, node)

@@ -170,7 +170,7 @@ class WrongTree:
             return None
         if not any(self._seen.values()):
             return self._cause("{resource} has no stored copy of {root}")
-        if write := self._offline_write():
+        if write := self._unwatched_write(is_offline=False):
             fact = "has the change of {write}, made while {resource} was not online there"
         elif later := versions_after(versions, self._seen):
             fact = f"is {self._lost(later)}: {self._unsaved(later)[0]}"
@@ -180,12 +180,11 @@ class WrongTree:
             fact = f"was made wrongly: {_changes(versions, self._wrong)}"
         return self._cause(f"the stored copy {fact}", write=write)
 
-    def _offline_write(self) -> TraceLine | None:
-        """Return the write that made the wrong data while its resource was offline."""
-        is_suspect = self._violation.rule is _OFFLINE
+    def _unwatched_write(self, *, is_offline: bool) -> TraceLine | None:
+        """Return a write of the wrong data where its resource was not online, or nowhere was."""
         for (_, (path, name)), write in reversed(self._trees.unwatched.items()):
             is_deletion = name is None and write.data is None
-            if (write.is_offline or is_suspect) and any(
+            if (write.is_offline or not is_offline) and any(
                 data == write.data
                 and (slot == (path, name) or (is_deletion and lies_under(path, slot[0])))
                 for slot, data in self._wrong.items()
@@ -207,8 +206,9 @@ class WrongTree:
             return None  # The model knows better, for example that the quorum was full.
         self._fields["start"] = start.line or self._line
         # A log, unlike a plain trace, shows that a stop was orderly only by this line.
-        if past[-1].line and isinstance(source_of(past[-1].line).event, Stopped):
-            self._fields["last stop"] = past[-1].line
+        end = next((v.line for v in reversed(past) if v.kind in {"start", "stop"}), None)
+        if end and isinstance(source_of(end).event, Stopped):
+            self._fields["last stop"] = end
         found = self._explanation(history, past)
         stored = stored_slots(self._observed, history)
         if not found.store or (stored and matches(past[-1].tree, stored)):
@@ -226,12 +226,14 @@ class WrongTree:
         wrong = _differences(self._allowed(past), seen) or _differences(past[-1:], seen)
         is_own, is_kept = matches(own, seen), matches(own, wrong)
         is_merged = is_kept and not any(data_at(past[-1].tree, slot) for slot in wrong)
-        # Without times, the suspects tell an offline change from the old data of another node.
+        # Without times, only the suspects tell an offline change from the old data of another node.
         is_possible = self._line.at is not None or _OFFLINE in self._violation.suspects
-        if is_possible and (write := self._offline_write()):
+        write = self._unwatched_write(is_offline=self._violation.rule is not _OFFLINE)
+        if is_possible and write:
             self._fields["write"] = write
             fact = "{node} has the change of {write}, made while {resource} was offline"
-            restore = "the restore merged the trees" if is_merged else "no restore overwrote it"
+            has_merged = is_merged and not is_own
+            restore = "the restore merged the trees" if has_merged else "no restore overwrote it"
             return _Explanation(fact, restore, "it was captured", _OFFLINE, _OFFLINE)
         # Where a version lacks the root, its restore leaves the node's own tree.
         restored = [v if find(v.tree, history.root) else v._replace(tree=own) for v in past]
@@ -261,7 +263,7 @@ class WrongTree:
             fact = f"{{node}} has the copy, except for {_counted(wrong)} of its own old tree"
             restore = "the restore skipped a part"
         else:
-            fact = self._other_checkpoint(history) or f"on {{node}}, {_changes(past, wrong)}"
+            fact = self._other_source(history) or f"on {{node}}, {_changes(past, wrong)}"
             restore, store = "the restore wrote wrong data", "the capture stored wrong data"
         return explained(
             fact, restore, store=store, is_store_likelier=not _has_lost_type(past, wrong)
@@ -270,7 +272,7 @@ class WrongTree:
     def _allowed(self, past: list[Version]) -> list[Version]:
         """Return the versions that the stored copy may be: none of the later ones had to be."""
         saves = self._trace.rules.reading.saves_at_offline
-        alive = next((v for v in reversed(past) if v.kind != "failure"), past[-1])
+        alive = next((v for v in reversed(past) if v.kind not in {"failure", "wait"}), past[-1])
         for index in reversed(range(len(past))):
             kind = past[index].kind
             # A timed run has waits that its verdict may not need, so its times decide.
@@ -282,7 +284,7 @@ class WrongTree:
 
     def _is_late(self, write: Version, end: Version) -> bool:
         """Return whether the capture of a write was due when a lifetime ended."""
-        began, ended = (v.line and v.line.at for v in (write, end))
+        began, ended = (source_of(v.line).at if v.line else None for v in (write, end))
         delay = capture_seconds(self._trace.header)
         return began is not None and ended is not None and ended - began > delay
 
@@ -304,6 +306,9 @@ class WrongTree:
     def _unsaved(self, later: Sequence[Version]) -> tuple[str, RuleID]:
         """Return what should have stored the first of some versions, and its rule."""
         rules, end, capture = self._trace.rules, end_of(later), self._capture_rule()
+        if shown := next((v.line for v in later if self._shows_wrong_slots(v)), None):
+            self._fields["shown"] = shown
+            return "an older {data} has replaced the copy that {shown} showed", capture
         if later[0].kind == "add":
             return "the checkpoint that {first} adds kept an old copy", capture
         if later[0].kind == "failure":
@@ -322,8 +327,16 @@ class WrongTree:
             return f"both the capture and {stop} failed to save the new tree", capture
         return "the stop at {stop} did not save the new tree", _SAVE
 
-    def _other_checkpoint(self, history: CheckpointHistory) -> str:
-        """Describe the observed tree if it is the copy of another checkpoint."""
+    def _shows_wrong_slots(self, version: Version) -> bool:
+        seen = version.line.observed if version.line and version.kind == "observation" else None
+        nodes = self._trees.nodes if seen else ()
+        return any(seen and self._wrong.keys() <= node_slots(seen, n).keys() for n in nodes)
+
+    def _other_source(self, history: CheckpointHistory) -> str:
+        """Describe the wrong data if it comes from a passive node or from another checkpoint."""
+        if write := self._unwatched_write(is_offline=False):
+            self._fields["write"] = write
+            return "{node} has the change of {write}, made where {resource} was not online"
         for other in self._trees.histories if any(self._wrong.values()) else ():
             resource = self._nearest.resources.get(other.resource)
             copy = other.versions and find(other.versions[-1].tree, other.root)
