@@ -5,7 +5,16 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from dataclasses import dataclass
 from functools import partial
 from hashlib import sha256
-from itertools import accumulate, chain, combinations, count, filterfalse, groupby, takewhile
+from itertools import (
+    accumulate,
+    chain,
+    combinations,
+    count,
+    filterfalse,
+    groupby,
+    islice,
+    takewhile,
+)
 from typing import Any, Final
 
 import msgspec
@@ -14,7 +23,7 @@ from msgspec.structs import astuple, replace
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle.explanation import minimal_subsequence, simpler_starts
 from clusckpt.pages.abbreviation import counted_runs
-from clusckpt.testkit.conformance.programs.alphabets import is_value_name
+from clusckpt.testkit.conformance.programs.alphabets import is_key_name, is_value_name
 from clusckpt.testkit.conformance.programs.program import TEST_KEYS, Program
 from clusckpt.testkit.exclusions import is_plain, kinds_of, plain_forms
 from clusckpt_model.names import SEPARATOR, fold, is_under
@@ -59,7 +68,7 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
     while program != before and not attempts.has_stalled:
         before = program
         program = _with_fewer_items(_with_fewer_calls(program, attempts), attempts)
-        passes = _with_root_at_the_start, _with_simpler_start, _with_plain_roots
+        passes = _with_root_at_the_start, _with_simpler_start
         program = _shrunk_calls(_simplified(program, attempts, *passes), attempts, None)
     return program
 
@@ -110,7 +119,8 @@ def _shrunk_calls(program: Program, fails: _Attempts, own_value: WrittenValue | 
     program = _with_fewer_calls(program, fails)
     program = _simplified(program, fails, _with_uniform_writes, _without_detours)
     plain_values = partial(_with_plain_values, own_value=own_value)
-    passes = _with_shorter_keys, _with_plain_names, plain_values, _with_simpler_names
+    names = _with_plain_roots, _with_shorter_keys, _with_plain_names
+    passes = *names, plain_values, _with_simpler_names
     return _simplified(program, fails, *passes, *[_with_simpler_data] * (own_value is None))
 
 
@@ -347,18 +357,36 @@ def _renamed(program: Program, names: Mapping[str, str]) -> Program:
 
 
 def _with_plain_roots(program: Program) -> Iterator[Program]:
-    """Yield variants of a program with a plain name for a test key, or in the path of a root."""
+    """Yield variants of a program with a simpler name for a test key, or in the path of a root.
+
+    Only a test key gets the name of a test key. Below one, that name would make the one above it
+    look like a part of the sandbox's prefix, which is never renamed.
+    """
     roots = [root.key for _, root in _roots(program.start)]
     keys = [*roots, *(key for key, _ in _entries(program))]
-    used = {fold(name) for key in keys for name in key.split(SEPARATOR)}
-    spare = [name for name in filter(_PLAIN_NAME.fullmatch, TEST_KEYS) if fold(name) not in used]
-    names = [name for root in roots for name in root.split(SEPARATOR)[len(_top(root)) :]]
-    names += (name for key in keys if fold(name := _top(key)[-1]) in _FOLDED_TEST_KEYS)
-    for old in filterfalse(_PLAIN_NAME.fullmatch, dict.fromkeys(names) if spare else ()):
-        spellings = {
-            name for key in keys for name in key.split(SEPARATOR) if fold(name) == fold(old)
-        }
-        yield _renamed(program, dict.fromkeys(spellings, spare[0]))
+    spellings: dict[str, list[str]] = {}
+    for name in dict.fromkeys(name for key in keys for name in key.split(SEPARATOR)):
+        spellings.setdefault(fold(name), []).append(name)
+    inner = [name for root in roots for name in root.split(SEPARATOR)[len(_top(root)) :]]
+    tops = [name for key in keys if fold(name := _top(key)[-1]) in _FOLDED_TEST_KEYS]
+    for old in filterfalse(_PLAIN_NAME.fullmatch, dict.fromkeys((*tops, *inner))):
+        plain = filter(_PLAIN_NAME.fullmatch, TEST_KEYS) if old in tops else _numbered("Root")
+        for new in islice((name for name in plain if fold(name) not in spellings), 1):
+            yield _renamed(program, dict.fromkeys(spellings[fold(old)], new))
+            yield _renamed(program, _in_other_cases(spellings[fold(old)], new))
+    for old in filterfalse(_PLAIN_NAME.fullmatch, dict.fromkeys(inner)):
+        for new in filter(is_key_name, _simpler(old)):
+            if kinds_of(new) <= kinds_of(old) and fold(new) not in spellings:
+                yield _renamed(program, dict.fromkeys(spellings[fold(old)], new))
+
+
+def _numbered(word: str) -> Iterator[str]:
+    return map(f"{word}{{}}".format, count(1))
+
+
+def _in_other_cases(spellings: Iterable[str], new: str) -> dict[str, str]:
+    """Map names that differ only in case to spellings of a new name that also do."""
+    return dict(zip(spellings, (new, new.upper(), new.lower(), new.swapcase()), strict=False))
 
 
 def _with_plain_names(program: Program) -> Iterator[Program]:
@@ -371,12 +399,11 @@ def _with_plain_names(program: Program) -> Iterator[Program]:
         spellings.setdefault(fold(name), []).append(name)
 
     def numbered(groups: Iterable[list[str]], taken: Container[str]) -> Program:
-        """Names that differ only in case still do so."""
-        fresh = {word: map(f"{word}{{}}".format, count(1)) for word in ("Key", "Name")}
+        fresh = {word: _numbered(word) for word in ("Key", "Name")}
         names: dict[str, str] = {}
         for group in groups:
             new = next(name for name in fresh[words[group[0]]] if fold(name) not in taken)
-            names |= zip(group, (new, new.upper(), new.lower(), new.swapcase()), strict=False)
+            names |= _in_other_cases(group, new)
         return _renamed(program, names)
 
     unusual = [group for group in spellings.values() if not _PLAIN_NAME.fullmatch(group[0])]
