@@ -5,6 +5,7 @@ the type. Names and text can look like the syntax or the placeholders of an expo
 shell. As in `alphabets`, nothing is a command, and no name leads out of a folder.
 """
 
+from base64 import b64decode
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
@@ -47,6 +48,49 @@ _SYNTAX: Final = (
 _NOT_NORMALIZED: Final = ('"a b"', "'a'", "a\\", "a\\\\b/c\\.\\d", "01")
 """What unquoting or normalizing would change. Tools often have separate code for each text type."""
 
+JOINERS: Final = ("\\", "_", "/", "-", ".", " ", "", "%5C", "__", ":", "+", "#", "!", "~")
+"""The separator of a path, and what a storage layout puts in its place, the likeliest first."""
+
+_RARE_JOINERS: Final = (
+    *("%2F", "%20", "%255C", "%5F", "_5C", "_x005C_", "&#92;", "\\\\", "\\/", "::", "--"),
+    *("\uff3c", "\u2215", "é", "e\u0301", "e", "ü", "\t", "\n"),
+)
+"""Escapes that a layout may fail to escape, and characters that it may drop or transliterate."""
+
+_STREAMS: Final = (
+    "H4sIAAAAAAACA0sEAEO+t+gBAAAA",  # gzip
+    *("eAFLBAAAYgBi", "eF5LBAAAYgBi", "eJxLBAAAYgBi", "eNpLBAAAYgBi", "SwQA"),  # zlib, deflate
+    "QlpoOTFBWSZTWRmTm2sAAAABACAAIAAhGEaC7kinChIDMnNtYA==",  # bzip2
+    "/Td6WFoAAAD/EtlBAgAhAQwAAACPmEGcAQAAYQAAAAAAAREBraZYBAZynnoBAAAAAABZWg==",  # xz
+    "XQAAgAD//////////wAwwfv////gAAAA",  # LZMA
+    "KLUv/QRYCQAAYVtujKk=",  # Zstandard
+    "BCJNGGRApwEAAIBhAAAAAFZ0DVU=",  # LZ4
+    (  # ZIP
+        "UEsDBBQAAAAAAAAAIQBDvrfoAQAAAAEAAAABAAAAYWFQSwECFAMUAAAAAAAAACEAQ7636AEAAAABAAAAAQAAAAAA"
+        "AAAAAAAAgAEAAAAAYVBLBQYAAAAAAQABAC8AAAAgAAAAAAA="
+    ),
+    *("gAJDAWEu", "gANDAWEu", "gARDAWEu", "gAVDAWEu"),  # pickle, protocols 2 to 5
+    *("77u/YQ==", "/v8AYQ==", "//4AAGEAAAA="),  # UTF-8, UTF-16BE and UTF-32 with a byte order mark
+)
+"""The letter "a" in formats that a store may use and detect, in Base64.
+
+They are literals, because a compressor's output depends on its version, and Python may lack one.
+"""
+
+_ENCODED_TEXTS: Final = (
+    *("YQ==", "YWJj", "6162", "a%20b", "a\\x41", "b'a'", '"a"', "[1]", '{"a": 1}', "<a>b</a>"),
+    *(
+        "base64:YQ==",
+        "b64:YQ==",
+        "hex:61",
+        "!!binary YQ==",
+        "data:;base64,YQ==",
+        "=?utf-8?b?YQ==?=",
+    ),
+    *('{"type": "REG_BINARY", "hex": "61"}', '{"__bytes__": "YQ=="}'),
+)
+"""Text encodings, and the markers with which a store may tell them from plain text."""
+
 _UNKNOWN_TYPES: Final = (12, 0x100, 0x10001, 0x80000004, 0xFFFF0012, 0xFFFFFFFF)
 """Just past the named types, past a byte, equal to a named one in the low half, and negative."""
 
@@ -82,8 +126,27 @@ def _typed_data() -> Iterator[tuple[int, bytes]]:
         yield types.REG_EXPAND_SZ, _text(f"{text}\0")
         yield types.REG_MULTI_SZ, _text(f"z\0{text}\0z\0\0")
     blobs = b"\0", b"\0\1", b"\1\0\0", b" a\r\n", b"\xff\xfea\0", _text("a\0"), every_byte
+    encoded = *map(b64decode, _STREAMS), *map(str.encode, _ENCODED_TEXTS)
+    yield from ((types.REG_BINARY, data) for data in encoded)
     # A hive splits data above 16,344 bytes into segments.
     yield from ((types.REG_BINARY, data) for data in (*blobs, (every_byte * 64)[:16_345]))
+
+
+def _lookalike_places() -> Iterator[tuple[str, str]]:
+    """Yield keys and value names that a storage layout may map to one file, row or entry.
+
+    All are below one key. A layout may also join a key with a value name, so that the value "b.c"
+    of the key "a" meets the value "c" of the key "a.b".
+    """
+    for joiner in dict.fromkeys((*JOINERS, *_RARE_JOINERS, *punctuation)):
+        if all(map(is_key_name, f"a{joiner}b".split(SEPARATOR))):
+            yield f"a{joiner}b", "c"
+        yield "a", f"b{joiner}c"
+    # A value beside a subkey of its name, and the names that a layout may give the unnamed value.
+    yield from (("a", name) for name in ("b", "", "@", "_", "Default", "(Default)", "__default__"))
+    # Ends that a file system drops, and names that are equal once they are cut to a length.
+    for name in ("ab.", "ab ", " ab", *("k" * 200 + last for last in "12")):
+        yield from ((name, "c"), ("ab", name.replace("ab", "c")))
 
 
 @cache
@@ -93,13 +156,17 @@ def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
     An entry is awkward in one of the three, so that a failure shrinks to its cause.
     """
     inside = [f"a{symbol}b" for symbol in _SYMBOLS if len(symbol) == 1]
-    texts = [*_SYMBOLS, *_NOT_NORMALIZED, *inside, " a", "a ", "a.", "a\n", "\ufeffa"]
+    texts = [*_SYMBOLS, *_NOT_NORMALIZED, " a", "a ", "a.", "a\n", "\ufeffa"]
     typed = (written_value(Value("", kind, data)) for kind, data in _typed_data())
-    data = dict.fromkeys((*typed, *texts, *VALUE_POOL))
+    data = dict.fromkeys((*typed, *texts, *inside, *_STREAMS, *_ENCODED_TEXTS, *VALUE_POOL))
+    texts += (text for text in inside if text[1] not in punctuation)  # The rest are lookalikes.
     names = {fold(name): name for name in ("", "a", *texts, *NAME_POOL)}.values()
     value_names = [*filter(is_value_name, names), "n" * MAX_VALUE_NAME_LENGTH]
     key_names = [name for name in names if is_key_name(name) and len(name) < MAX_KEY_NAME_LENGTH]
+    alike = enumerate(_lookalike_places(), 3000)
     return (
+        # These come first, so that the likeliest pairs stay together if the catalogue is split.
+        *((f"\\Alike\\{key}", name, number) for number, (key, name) in alike),
         *((f"\\Data{n // _WIDTH}", f"v{n}", value) for n, value in enumerate(data)),
         # The numbers differ, so that two names which are taken for one show.
         *((f"\\Names{n // _WIDTH}", name, 1000 + n) for n, name in enumerate(value_names)),
