@@ -66,6 +66,7 @@ class Adapter:
     def reset(self, cluster, registry=None, containers=None):
         require(not containers)
         for resource in cluster["resources"]:
+            require(resource["name"].isalnum())  # It becomes an XML ID and a folder's name.
             require(not resource.keys() & {"crypto_checkpoints", "possible_owners"})
             require(all("view" not in root for root in resource.get("registry_checkpoints", [])))
         self.dependencies = {r["name"]: r.get("dependencies", []) for r in cluster["resources"]}

@@ -22,7 +22,7 @@ from tests.support.route_matrix.cluster import OPTIONAL_METHODS
 KEY, SUBKEY, OTHER_KEY = "Software\\App", "Software\\App\\Sub", "Software\\App2"
 
 _IMMEDIATE = ("captures at once, though it may wait", "captures what another resource restored")
-_QUIRKS_OF_READING = {
+QUIRKS_OF_READING = {
     "mscs-page": (*_IMMEDIATE, "no save at offline"),
     "kb174070": _IMMEDIATE,
     "ms-cmrp": ("no save at offline", "a failed restore is fatal", "a missing copy is fatal"),
@@ -55,7 +55,7 @@ class Case:
     @property
     def quirks(self):
         """Every quirk of the system, including those that make it follow the reading."""
-        of_reading = _QUIRKS_OF_READING[self.reading.name] if self.reading else ()
+        of_reading = QUIRKS_OF_READING[self.reading.name] if self.reading else ()
         return {self.quirk, *self.base, *of_reading}
 
     @property

@@ -235,7 +235,7 @@ def test_fixed_programs_find(bug):
     programs = programs_for(operations_of(capabilities))
     likely_first = programs[-3:] if bug.__name__.startswith(("_Mass", "_Ign")) else programs
 
-    assert any(execute(system, capabilities, p, rules).violation for p, _ in likely_first)
+    assert any(execute(system, capabilities, p, rules).violation for p, *_ in likely_first)
 
 
 @pytest.mark.thorough
@@ -260,7 +260,7 @@ def test_only_offered_transfers_count(absent, nodes, histories):
 def test_large_changes_can_be_excluded():
     def most_keys(exclusions):
         programs = programs_for(OPERATIONS, exclusions=exclusions)
-        return max(len({getattr(call, "key", "") for call in p.events}) for p, _ in programs)
+        return max(len({getattr(call, "key", "") for call in p.events}) for p, *_ in programs)
 
     assert most_keys(["large-trees"]) < 10 < most_keys([])
 

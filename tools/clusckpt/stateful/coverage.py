@@ -109,8 +109,7 @@ class Coverage:
             "These kinds of input are excluded": self.excluded,
             "Run more examples or steps": [*present, *sorted(self.possible)],
         }
-        if self.histories_run:
-            first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
+        first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
         if not self.lists_subkeys:
             first += f"\n  {NOT_CHECKED.capitalize()}."
         return first + "".join(

@@ -34,7 +34,7 @@ from clusckpt.stateful.printing import call_text, cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.stateful.starts import first_registry, has_third_node, simplest
-from clusckpt.stateful.strategies import registry_values, roots_of
+from clusckpt.stateful.strategies import is_built_in, registry_values, roots_of
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.conformance.execution.calls import extend_run
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
@@ -259,8 +259,10 @@ class CheckpointMachine(Operations, PrintingMachine):
         self.reset(self.cluster, registry)
         self._has_large_tree = True
 
-    def perform(self, event: AnyEvent) -> None:
+    def perform(self, event: AnyEvent | Mapping[str, Any]) -> None:
         """Make a call and check the result. An impossible or unsupported call is skipped.
+
+        A mapping has the fields of an event, as in a trace.
 
         Raises:
             RuleBroken: if the reading does not allow what is observed after it. While
@@ -269,10 +271,11 @@ class CheckpointMachine(Operations, PrintingMachine):
             ValueError: if it has an unknown name, or an adapter would leave the test keys.
         """
         __tracebackhide__ = True
-        for _, fault in event_faults(event, self._names):
+        call: AnyEvent = msgspec.convert(event, AnyEvent) if isinstance(event, Mapping) else event
+        for _, fault in event_faults(call, self._names):
             raise ValueError(fault.came)
         run = self._run
-        calls = self._confined(Program(run.program.start, (event,))).events
+        calls = self._confined(Program(run.program.start, (call,))).events
         if not calls:
             message = f"{event} is outside the test keys; clusckpt conform --dry-run lists them"
             raise ValueError(message)
@@ -372,14 +375,14 @@ class CheckpointMachine(Operations, PrintingMachine):
             fixed.histories = self._history_programs()
             examples.coverage.histories = sum(entry.histories for entry in fixed.histories)
         is_due = fixed.is_due(passed, drawn.cluster) and not self._is_skipped
-        for _ in range(len(fixed.histories) if is_replay else min(is_due, len(fixed.histories))):
-            if not self._failure:
-                program, histories = fixed.histories.pop(0)
-                self._run_program(program.start.cluster, program, is_unused=not has_run)
-                is_complete = len(self._run.lines) == len(program.events)
-                examples.coverage.histories_run += histories * is_complete
-                # A subclass's own rules still get their example.
-                has_run, self._has_run_histories = True, has_one_rule(type(self)) and not is_replay
+        while (is_due or is_replay) and fixed.histories and not self._failure:
+            program, histories, is_short = fixed.histories.pop(0)
+            self._run_program(program.start.cluster, program, is_unused=not has_run)
+            is_complete = len(self._run.lines) == len(program.events)
+            examples.coverage.histories_run += histories * is_complete
+            # A subclass's own rules still get their example.
+            has_run, self._has_run_histories = True, has_one_rule(type(self)) and not is_replay
+            is_due = is_short
         if has_run:
             failed = Case(self._case.cluster, {}, tuple(self._calls)) if self._failure else None
             fixed.record(self._swarm, failed)
@@ -397,11 +400,14 @@ class CheckpointMachine(Operations, PrintingMachine):
                 self._run_program(self._simplest, program, is_unused=False)
 
     def _history_programs(self) -> list[HistoryProgram]:
-        """Return the small histories, for a cluster with three nodes if one can be drawn."""
+        """Return the fixed programs, for a cluster with three nodes if one can be drawn."""
         cluster = simplest(self._clusters, has_third_node) or self._simplest
-        operations = [name for name in OPERATIONS if name not in self.left_out]
+        operations = {*OPERATIONS, *self._capabilities.calls} - {*self.left_out}
         start = ResetParams(cluster, first_registry(cluster))
-        return history_programs(start, operations, self._exclusions(), self._own_value())
+        is_free = is_built_in(self._clusters, len(cluster.nodes))
+        return history_programs(
+            start, operations, self._exclusions(), self._own_value(), any_cluster=is_free
+        )
 
     def _run_program(self, cluster: Cluster, program: Program, *, is_unused: bool) -> None:
         if not is_unused or cluster != self._simplest:
@@ -478,7 +484,10 @@ class CheckpointMachine(Operations, PrintingMachine):
                         return
                     self._calls.append(event)
                     self._is_in_burst, name = continues_burst(confined, index), method_of(event)
-                    getattr(self, name)(*(getattr(event, field) for field in OPERATIONS[name][1]))
+                    if name:
+                        getattr(self, name)(*(getattr(event, f) for f in OPERATIONS[name][1]))
+                    else:
+                        self.perform(event)
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
             self._failure = error
         finally:

@@ -28,7 +28,7 @@ class Operations:
         self.perform(events.RegDeleteValue(node, key, name))
 
     def delete_key(self, node: str, subkey: str) -> None:
-        """Delete a key below a root."""
+        """Delete a key with its subkeys."""
         self.perform(events.RegDeleteTree(node, subkey))
 
     def online(self, resource: str) -> None:

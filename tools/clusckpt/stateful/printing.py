@@ -50,6 +50,8 @@ def cluster_notes(cluster: Cluster) -> Iterator[str]:
 def event_text(event: AnyEvent) -> str:
     """Return the call of the machine's method for an event."""
     name = method_of(event)
+    if not name:
+        return call_text("perform", {"event": event})
     renamed = {"key": "subkey"} if name == "delete_key" else {"input": "root"}
     return call_text(name, {renamed.get(f, f): getattr(event, f) for f in OPERATIONS[name][1]})
 

@@ -2,6 +2,8 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import cache
+from itertools import product
 
 from hypothesis import strategies as st
 
@@ -26,7 +28,19 @@ def clusters(*, nodes: int | None = None, dependencies: bool = True) -> st.Searc
     """Clusters of two or three nodes and up to three resources, with shared and nested roots.
 
     With `dependencies=False`, no resource depends on another, and each can run on every node.
+    A machine that has this strategy also tries two larger clusters, whose names are alike.
     """
+    return _clusters(nodes or None, dependencies=bool(dependencies))
+
+
+def is_built_in(strategy: object, nodes: int) -> bool:
+    """Return whether `clusters` made a strategy, which has drawn a cluster with so many nodes."""
+    options = product((None, nodes), (False, True))
+    return any(strategy is _clusters(count, dependencies=flag) for count, flag in options)
+
+
+@cache
+def _clusters(nodes: int | None, *, dependencies: bool) -> st.SearchStrategy[Cluster]:
     if dependencies:
         return starts(plain=True, nodes=nodes).map(lambda drawn: drawn[0].cluster)
     layouts = st.builds(with_drawn_roots, st.sampled_from(WALK_LAYOUTS), st.integers(0, 2**16))

@@ -16,6 +16,7 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import cycle, islice, product
 from typing import Final, NamedTuple, TypeVar
 
+from clusckpt.testkit.conformance.generators.short_programs import short_programs
 from clusckpt.testkit.conformance.programs.near_copies import NEAR_COPIES
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.exclusions import Exclusion
@@ -47,14 +48,21 @@ Tree = dict[tuple[str, str], WrittenValue]
 
 
 class HistoryProgram(NamedTuple):
-    """A program with the number of small histories that it covers."""
+    """A program with the number of small histories that it covers.
+
+    One that `is_short` does not take the place of a random program.
+    """
 
     program: Program
     histories: int = 0
+    is_short: bool = False
 
 
 def histories_text(ran: int, possible: int) -> str:
     """Return the phrase in which a passing report states how many small histories were run."""
+    if not ran:
+        reason = "they come late in a run" if possible else "the methods or settings allow none"
+        return f"without any small history: {reason}"
     if ran < possible:
         return f"only {ran} of {possible} small histories"
     return f"all {ran} small histories: any three of four tiny trees, by each kind of transfer"
@@ -105,13 +113,26 @@ def history_programs(
     operations: Collection[str],
     exclusions: Collection[Exclusion],
     own_value: WrittenValue | None = None,
+    *,
+    any_cluster: bool = False,
 ) -> list[HistoryProgram]:
-    """Return the programs for a cluster's first root: small histories, then other changes.
+    """Return the programs for a cluster's first root. The arguments are as for `short_programs`."""
+    if not any(resource.registry_checkpoints for resource in start.cluster.resources):
+        return []
+    series, hosts = _series(start, operations, exclusions, own_value), _Writer(start).hosts
+    short = short_programs(start, hosts, operations, exclusions, own_value, any_cluster=any_cluster)
+    # The first program shows whether the system accepts this number of nodes.
+    return [*series[:1], *(HistoryProgram(p, is_short=True) for p in short), *series[1:]]
 
-    With `own_value`, no other value is written.
-    """
-    has_root = any(resource.registry_checkpoints for resource in start.cluster.resources)
-    if not (has_root and {"online", "set_value", "delete_value", "delete_key"} <= {*operations}):
+
+def _series(
+    start: ResetParams,
+    operations: Collection[str],
+    exclusions: Collection[Exclusion],
+    own_value: WrittenValue | None,
+) -> list[HistoryProgram]:
+    """Return the small histories, and then the other series of trees."""
+    if not {"online", "set_value", "delete_value", "delete_key"} <= {*operations}:
         return []
     keeps_a_value, is_alone = "empty-keys" in exclusions, not _Writer(start).hosts[1:]
     kinds = [kind for kind, needed in _NEEDS.items() if needed <= {*operations}]
@@ -120,7 +141,7 @@ def history_programs(
         return []
 
     def program(trees: Sequence[Tree], transfers: Sequence[str]) -> Program:
-        writer = _Writer(start, keeps_a_value=keeps_a_value, can_wait="wait" in operations)
+        writer = _Writer(start, keeps_a_value=keeps_a_value)
         steps = (writer.step(tree, kind) for tree, kind in zip(trees, cycle(transfers)))
         return Program(start, (writer.online, *(call for step in steps for call in step)))
 
@@ -161,12 +182,10 @@ def _pieces(items: Sequence[_T], overlap: int) -> Iterator[list[_T]]:
 class _Writer:
     """Generates the calls for a series of trees, and tracks the owner and the stopped nodes."""
 
-    def __init__(
-        self, start: ResetParams, *, keeps_a_value: bool = False, can_wait: bool = False
-    ) -> None:
+    def __init__(self, start: ResetParams, *, keeps_a_value: bool = False) -> None:
         state = initial_state(Program(start, ()).header)
         self._resource = next(r for r in start.cluster.resources if r.registry_checkpoints)
-        self._root, self._can_wait = self._resource.registry_checkpoints[0].key, can_wait
+        self._root = self._resource.registry_checkpoints[0].key
         self._owner = state.owner(self._resource.name)
         members = [r for r in state.resources.values() if r.group == fold(self._resource.group)]
         nodes = start.cluster.nodes
@@ -180,8 +199,7 @@ class _Writer:
         """Yield the calls that write a tree, and then those of a transfer."""
         previous, self._tree, owner = self._tree, tree, self._owner
         yield from self._changes(previous, tree)
-        if transfer == "restart":
-            yield from [events.CaptureDelayPasses()] * self._can_wait
+        if transfer == "restart":  # A wait would leave nothing for the stop to save.
             yield events.OfflineClusterResource(self._resource.name)
             yield from self._changes(tree, previous)  # The restore has to overwrite these.
             yield self.online

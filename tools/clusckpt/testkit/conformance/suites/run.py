@@ -194,14 +194,18 @@ class _SearchLoop:
         return ResetParams(cluster, {nodes[0]: {DEFAULT_ROOT: {"v": 1}}})
 
     def _histories(self, nodes: int) -> list[HistoryProgram]:
-        start, excluded = self._plain_start(nodes), self.session.capabilities.excluded_inputs
-        is_wanted = self._can_walk and not self.plan.by_hand
-        return history_programs(start, self._operations, excluded) if is_wanted else []
+        start, own = self._plain_start(nodes), self.session.capabilities
+        is_wanted, calls = self._can_walk and not self.plan.by_hand, (*self._operations, *own.calls)
+        excluded = (*own.excluded_inputs, *self.session.predicates)
+        return history_programs(start, calls, excluded, any_cluster=True) if is_wanted else []
 
     def _search_histories(self) -> None:
         """Run the next program. Its histories count only if the system has made every call."""
-        program, histories = self._history_programs.pop(0)
+        program, histories, is_short = self._history_programs.pop(0)
+        counts = self.programs, self.not_run, self._walks - 1
         made = len(execution.trace.lines) if (execution := self._run(program)) else 0
+        if is_short:
+            self.programs, self.not_run, self._walks = counts
         self.histories_run += histories * (made == len(program.events))
         if not (made or self.histories_run) and program.start.cluster.nodes[2:]:
             self._history_programs = self._histories(2)  # It may refuse a third node.
