@@ -25,8 +25,8 @@ from tests.support.simulation.runs import faulty_run
 _RESTORE, _OFFLINE = "RESTORE-BEFORE-ONLINE|CRYPTO", "OFFLINE-OVERWRITTEN"
 _CAPTURE, _SAVE = "CAPTURE-|CRYPTO", "SAVE-AT-OFFLINE|CRYPTO"
 _NOT_RESTORED = "no restore|restore was skipped|late restore|not restore the latest"
-_NOT_CAPTURED = "no capture|both the capture|copy lacks the change"
-_NOT_SAVED = "did not save|failed to save"
+_NOT_CAPTURED = "no capture|not captured|copy lacks the change"
+_NOT_SAVED = "did not save"
 
 SIMULATED = {
     "no restore": (f"{_RESTORE}|{_OFFLINE}", _NOT_RESTORED),

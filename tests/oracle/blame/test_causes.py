@@ -163,7 +163,7 @@ def test_a_wrong_state_is_not_reported_under_a_rule_about_data(before, state, tm
     (violation,) = clusckpt.check(path, assume_failures=False).traces[0].violations
 
     assert violation.rule in {RuleID.ONLINE_STATES, RuleID.MOVE_GROUP}
-    assert "the state of R does not follow" in violation.cause
+    assert "rule out the observed state of R" in violation.cause
 
 
 def test_two_nodes_at_once_are_named_although_a_poll_is_rejected_first(tmp_path):

@@ -108,8 +108,8 @@ def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) 
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(
         [
-            "*RuleBroken: Mismatch in Software?Acme on N2: Port = 1 (expected: Port = 2)",
-            "* CKPT-CAPTURE-ONLINE is violated under windows-observed, or CKPT-RESTORE-*",
+            "*RuleBroken: At step 4, N2 has the tree from before step 2, *",
+            "* CKPT-CAPTURE-ONLINE is violated under windows-observed:",
             "* 4. Group G is moved to N2 (MoveClusterGroup)",
             "*   got      Software?Acme on N2: Port = 1",
             "*   allowed  Software?Acme on N2: Port = 2",

@@ -5,9 +5,9 @@ from collections.abc import Iterable
 from clusckpt.checking.descriptions import locate
 from clusckpt.files.messages import counted, escaped
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle.blame import SeenTrees, matches, node_slots, versions_after
+from clusckpt.oracle.blame import SeenTrees, data_at, node_slots, versions_after
 from clusckpt_model.initial import initial_state
-from clusckpt_model.names import lies_under
+from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 
@@ -31,17 +31,16 @@ def _first_loss(
     trees = SeenTrees(initial_state(header))
     for line in lines:
         trees.apply(line)
-        for history in trees.histories if line.observed else ():
-            if not (
-                history.entry.root and history.restored_on and history.versions[-1].kind == "start"
-            ):
-                continue
-            slots = node_slots(line.observed or Observation(), history.restored_on).items()
-            seen = {slot: data for slot, data in slots if lies_under(history.root, slot[0])}
-            if not matches(history.versions[-1].tree, seen):
+        for node in map(fold, line.observed.registry) if line.observed else ():
+            slots = node_slots(line.observed or Observation(), node)
+            tree = trees.nodes[node]
+            changed = next((s for s, data in slots.items() if data_at(tree, s) != data), None)
+            for history in trees.covering(changed[0]) if changed else ():
+                seen = {s: data for s, data in slots.items() if lies_under(history.root, s[0])}
                 later = versions_after(history.split()[0], seen)
                 writes = [v.line for v in later if v.kind == "write" and v.line]
-                if writes and not any(v.kind in {"stop", "start"} for v in later):
+                ends = [v.kind for v in later if v.kind in {"stop", "start", "failure"}]
+                if writes and ends == ["failure"] and history.restored_on == node:
                     return history.entry.given, writes, line
         trees.accept(line)
     return None

@@ -20,7 +20,7 @@ To see how `check --strict` rejects docs/examples/lost-change.jsonl, read these 
 2. Its inherited `BaseFollower.follow_all`, in `following.follower`, loops over the lines.
 3. `LineApplier.result`, in `following.factored.states`, finds that line 5 leaves no state.
 4. `Diagnosis.rejection` and `following.rejection.wrong_observation` list the allowed values.
-5. `blame.violations.report_of` chooses the rule.
+5. `blame.violations.report_of` names the suspects, and `blame.causes.with_causes` the cause.
 
 For a timed log, read `decision.engines` and `decision.histories` after `take_passes`.
 

@@ -11,13 +11,13 @@ This cannot change a verdict. It has two steps:
 
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.rules import blame_substitutes, reportable_rules
-from clusckpt.oracle.blame.seen_trees import SeenTrees, matches, node_slots, versions_after
+from clusckpt.oracle.blame.seen_trees import SeenTrees, data_at, node_slots, versions_after
 from clusckpt.oracle.blame.violations import report_of
 
 __all__ = [
     "SeenTrees",
     "blame_substitutes",
-    "matches",
+    "data_at",
     "node_slots",
     "report_of",
     "reportable_rules",

@@ -69,8 +69,8 @@ def _with_cause(
     trace: PreparedTrace, trees: SeenTrees, line: TraceLine, violation: Violation
 ) -> Violation:
     wrong, nearest = violation.mismatch, violation.nearest
-    if not (wrong and nearest and wrong.part in _DATA_PARTS):
-        cause = _two_nodes(trace, source_of(line)) or _ruled_out(trace, line, violation)
+    if not (wrong and nearest and wrong.part in _DATA_PARTS) or trace.header.missing:
+        cause = _two_nodes(trace, source_of(line), violation) or _ruled_out(trace, line, violation)
         return replace(violation, cause=cause)
     online = [r.name for r in nearest.resources.values() if r.state is ResourceState.ONLINE]
     owners = {group.name: group.owner for group in nearest.groups.values()}
@@ -104,10 +104,10 @@ def _ruled_out(trace: PreparedTrace, line: TraceLine, violation: Violation) -> C
         return Cause("At {line}, {call} returned a status that the earlier lines rule out.", fields)
     if (wrong := violation.mismatch) is None:
         return Cause("At {line}, no run of the cluster explains this {call} line.", fields)
-    template = "At {line}, the {what} does not follow from the earlier lines"
+    template = "At {line}, the earlier lines rule out the observed {what}"
     fields["what"] = f"data of {wrong.what}" if wrong.part is Part.REGISTRY else wrong.what
     if last := _last_change(trace, source_of(line), wrong.subject, wrong.part):
-        template += "; the last one that could change it is {event} at {last}"
+        template += "; the last change before was {event} at {last}"
         fields |= {"event": type(last.event).__name__, "last": last}
     return Cause(f"{template}.", fields)
 
@@ -126,15 +126,19 @@ def _last_change(
     return None
 
 
-def _two_nodes(trace: PreparedTrace, rejected: TraceLine) -> Cause | None:
+def _two_nodes(trace: PreparedTrace, rejected: TraceLine, violation: Violation) -> Cause | None:
     """Find a start on one node, around a rejected line, that a sign of life on another follows."""
     if not (trace.history and trace.history.has_lifetimes):
         return None
     lines, skew = [*trace.lines], trace.header.skew or 0
-    for name, resource in sorted(initial_state(trace.header).resources.items()):
+    order, state = {line.number: n for n, line in enumerate(lines)}, initial_state(trace.header)
+    subject = violation.mismatch.subject if violation.mismatch else resource_of(rejected.event)
+    for name, resource in sorted(state.resources.items()):
+        if subject and subject not in {resource.group, *state.members(resource.group)}:
+            continue
         roots = [entry.folded_root for entry in resource.checkpoints.values()]
         for old, new, sign in _overlaps(lines, name, roots):
-            is_around = lines.index(old) < lines.index(rejected) <= lines.index(sign)
+            is_around = order[old.number] < order[rejected.number] <= order[sign.number]
             if is_around and (sign.at is None or new.at is None or sign.at - new.at > skew):
                 old_node, new_node = (str(getattr(x.event, "node", "")) for x in (old, new))
                 names = {"resource": resource.name, "old": old_node, "new": new_node}

@@ -6,7 +6,7 @@ So the lines are read again as one simple run, in which every capture is immedia
 observes corrects that run. No verdict depends on it.
 """
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple
@@ -202,6 +202,10 @@ class SeenTrees:
                     if state is start:
                         self._add_checkpoint(history, None)
         self.histories = [*histories.values()]
+        self._by_resource: dict[Folded, list[CheckpointHistory]] = defaultdict(list)
+        for history in self.histories:
+            self._by_resource[history.resource].append(history)
+        self._by_key: dict[FoldedPath, list[CheckpointHistory]] = {}
 
     def apply(self, line: TraceLine) -> None:
         """Apply the event of a line, and the states and owners that it shows."""
@@ -251,12 +255,17 @@ class SeenTrees:
                     history.versions.append(Version("observation", line, new))
 
     def _watching(self, node: Folded) -> Iterator[CheckpointHistory]:
-        for history in self.histories:
-            if history.is_listed and self._running.get(history.resource) == node:
-                yield history
+        for resource, host in self._running.items():
+            yield from self._of(resource) if host == node else ()
 
     def _of(self, resource: Folded) -> Iterator[CheckpointHistory]:
-        return (h for h in self.histories if h.resource == resource and h.is_listed)
+        return (history for history in self._by_resource[resource] if history.is_listed)
+
+    def covering(self, key: FoldedPath) -> list[CheckpointHistory]:
+        """Return the checkpoints that a change to a key can concern."""
+        if key not in self._by_key:
+            self._by_key[key] = [h for h in self.histories if overlap(h.root, key)]
+        return [history for history in self._by_key[key] if history.is_listed]
 
     def _record(self, resource: Folded, kind: Kind, line: TraceLine, node: Folded) -> None:
         for history in self._of(resource):
@@ -279,7 +288,7 @@ class SeenTrees:
 
     def _write(self, line: TraceLine, event: _Write) -> None:
         node, (slot, data) = fold(event.node), self._written(event)
-        covering = [h for h in self.histories if h.is_listed and overlap(h.root, slot[0])]
+        covering = self.covering(slot[0])
         watching = [h for h in covering if self._running.get(h.resource) == node]
         self.unwatched.pop((node, slot), None)
         if covering and not watching:
@@ -329,9 +338,9 @@ class SeenTrees:
     def _change_list(self, line: TraceLine) -> None:
         self.has_list_changes = True
         code, given = getattr(line.event, "code", "DELETE"), getattr(line.event, "input", None)
-        for history in self.histories:
+        for history in self._by_resource[resource_of(line.event)]:
             is_named = given is None or fold(given) == fold(history.entry.given)
-            if history.resource == resource_of(line.event) and is_named:
+            if is_named:
                 history.is_listed &= "DELETE" not in str(code)
                 if "ADD" in str(code) and not history.is_listed:
                     self._add_checkpoint(history, line)

@@ -313,19 +313,20 @@ class WrongTree:
             return "the checkpoint that {first} adds kept an old copy", capture
         if later[0].kind == "failure":
             return "the key pair was saved although the resource had failed", capture
-        if not (end and end.line and end.kind == "stop" and rules.reading.saves_at_offline):
+        if not (end and end.line and end.kind == "stop"):
             return "no capture stored the new {data} in time", capture
         self._fields["stop"] = end.line
         lifetime = takewhile(lambda version: version is not end, later)
         is_due = self._is_late(later[0], end) or any(v.kind == "wait" for v in lifetime)
         # Without times, the capture may have been due as well.
-        may_be_due = self._violation.rule is RuleID.CAPTURE_ONLINE and self._line.at is None
-        stop = "the stop at {stop}" + ("" if capture is _SAVE else f" ({_SAVE})")
-        if self._mismatch.part is Part.CONTAINER:
-            return f"{stop} did not save the new key pair", capture
-        if is_due or may_be_due or not rules.delays_captures:
-            return f"both the capture and {stop} failed to save the new tree", capture
-        return "the stop at {stop} did not save the new tree", _SAVE
+        is_due |= self._violation.rule is RuleID.CAPTURE_ONLINE and self._line.at is None
+        is_due |= not (rules.delays_captures and rules.reading.saves_at_offline)
+        is_container = self._mismatch.part is Part.CONTAINER  # Only a stop saves one.
+        rule = capture if is_due or is_container else _SAVE
+        stop = "the stop at {stop}" + ("" if rule is _SAVE else f" ({_SAVE})")
+        if is_due and not is_container:
+            return f"the new tree was not captured and {stop} did not save it", rule
+        return f"{stop} did not save the new {{data}}", rule
 
     def _shows_wrong_slots(self, version: Version) -> bool:
         seen = version.line.observed if version.line and version.kind == "observation" else None
