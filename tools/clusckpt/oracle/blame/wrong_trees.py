@@ -39,7 +39,7 @@ from clusckpt_model.names import lies_under
 from clusckpt_model.registry import EMPTY_KEY, find, key_path, put_key
 from clusckpt_model.rules import Part
 from clusckpt_model.state import ClusterState
-from clusckpt_spec.formats.events import Stopped
+from clusckpt_spec.formats.events import RunEvent, Stopped
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -173,7 +173,7 @@ class WrongTree:
         if write := self._unwatched_write(is_offline=False):
             fact = "has the change of {write}, made while {resource} was not online there"
         elif later := versions_after(versions, self._seen):
-            fact = f"is {self._lost(later)}: {self._unsaved(later)[0]}"
+            fact = f"is {self._lost(later)}: {self._unsaved(versions, later)[0]}"
         elif write := _missed_write(versions, self._wrong):
             fact = "lacks the change of {write}, and is no earlier tree either"
         else:
@@ -221,8 +221,9 @@ class WrongTree:
         """Compare the observed tree with the node's own, and with the versions before its start."""
         seen, capture = self._seen, self._capture_rule()
         own = history.replaced
-        if seen.get((history.root, None)) and not find(own, history.root):
-            own = put_key(own, history.root, EMPTY_KEY)  # An application creates its key.
+        is_application = isinstance(source_of(self._line).event, RunEvent)
+        if is_application and seen.get((history.root, None)) and not find(own, history.root):
+            own = put_key(own, history.root, EMPTY_KEY)  # It creates its key before it reads.
         wrong = _differences(self._allowed(past), seen) or _differences(past[-1:], seen)
         is_own, is_kept = matches(own, seen), matches(own, wrong)
         is_merged = is_kept and not any(data_at(past[-1].tree, slot) for slot in wrong)
@@ -239,7 +240,7 @@ class WrongTree:
         restored = [v if find(v.tree, history.root) else v._replace(tree=own) for v in past]
         store, later = "", versions_after(restored, seen)
         if later:
-            lost, (store, capture) = self._lost(later), self._unsaved(later)
+            lost, (store, capture) = self._lost(later), self._unsaved(past, later)
         elif missed := _missed_write(past, wrong):
             self._fields["write"], store = missed, "the copy lacks the change of {write}"
         explained = partial(_Explanation, store=store, store_rule=capture)
@@ -303,8 +304,8 @@ class WrongTree:
         lost = f", so {writes.format(' before the stop' * is_stopped)} lost"
         return "the {data} from before {first}" + lost * bool(count)
 
-    def _unsaved(self, later: Sequence[Version]) -> tuple[str, RuleID]:
-        """Return what should have stored the first of some versions, and its rule."""
+    def _unsaved(self, versions: Sequence[Version], later: Sequence[Version]) -> tuple[str, RuleID]:
+        """Return what should have stored the first of the `later` versions, and its rule."""
         rules, end, capture = self._trace.rules, end_of(later), self._capture_rule()
         if shown := next((v.line for v in later if self._shows_wrong_slots(v)), None):
             self._fields["shown"] = shown
@@ -318,8 +319,9 @@ class WrongTree:
         self._fields["stop"] = end.line
         lifetime = takewhile(lambda version: version is not end, later)
         is_due = self._is_late(later[0], end) or any(v.kind == "wait" for v in lifetime)
-        # Without times, the capture may have been due as well.
-        is_due |= self._violation.rule is RuleID.CAPTURE_ONLINE and self._line.at is None
+        # Only times, and an earlier write that has arrived, clear a suspected capture.
+        is_cleared = self._line.at is not None and versions[-len(later) - 1].kind == "write"
+        is_due |= self._violation.rule is RuleID.CAPTURE_ONLINE and not is_cleared
         is_due |= not (rules.delays_captures and rules.reading.saves_at_offline)
         is_container = self._mismatch.part is Part.CONTAINER  # Only a stop saves one.
         rule = capture if is_due or is_container else _SAVE
