@@ -40,13 +40,14 @@ def test_a_violation_fails_and_says_why() -> None:
     assert failure is not None
     assert failure.attrib["type"] == "CKPT-RESTORE-BEFORE-ONLINE"
     lines = (failure.text or "").splitlines()
-    assert lines[:3] == [
+    assert lines[:4] == [
         "t.jsonl:3 MoveClusterGroup violates CKPT-RESTORE-BEFORE-ONLINE",
+        "   At line 3, N2 still has its own old tree: no restore replaced it before the start.",
         "   got      Software\\App on N2: v = 'new'",
         "   allowed  Software\\App on N2: v = 'old'",
     ]
-    assert lines[3].startswith("   because  CKPT-RESTORE-BEFORE-ONLINE Restore before online: “")
-    seen = lines[1].removeprefix("   got      ")
+    assert lines[4].startswith("   because  CKPT-RESTORE-BEFORE-ONLINE Restore before online: “")
+    seen = lines[2].removeprefix("   got      ")
     assert lines[-4:-1] == [
         "minimal set of lines showing the violation:",
         "line 2: R is asked to come online (OnlineClusterResource)",

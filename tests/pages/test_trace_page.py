@@ -51,10 +51,10 @@ def hostile() -> Trace:
 
 
 def test_sections_are_ordered_verdict_diagram_reasons() -> None:
-    """The wrong value and the verdict come first, then the diagram, and then the details."""
+    """The cause and the verdict come first, then the diagram, and then the details."""
     text = violating().text
-    order = ["Mismatch in Software\\App on N2: v = 'new' (expected: v = 'old')"]
-    order += ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "Timeline", "expected", "because"]
+    order = ["At line 3, N2 still has its own old tree: no restore replaced it before the start."]
+    order += ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "Timeline", "allowed", "because"]
     order += ["Verdict under each reading", "Steps"]
     places = [text.index(one) for one in order]
 

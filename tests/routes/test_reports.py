@@ -43,14 +43,14 @@ def test_only_the_first_line_has_the_verdict():
     first, second, *rest = report_lines("one-violation")
 
     assert first.startswith(f"violates CKPT-CAPTURE-ONLINE {DATA / 'one-violation.jsonl'}:5 ")
-    assert second.endswith("Port = 1 (expected: Port = 2)")
+    assert second.startswith("  At line 5 (400 s), N2 has the tree from before line 3 (2 s)")
     assert not any(line.startswith("violates") for line in rest)
 
 
 def test_a_warning_follows_the_verdict_and_the_loss():
     words = [line.split()[0] for line in report_lines("warning-first")[:3]]
 
-    assert words == ["violates", "Mismatch", "warning"]
+    assert words == ["violates", "At", "warning"]
 
 
 @pytest.mark.parametrize("option", ["--diagnose", "--format=junit"])

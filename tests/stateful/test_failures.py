@@ -236,7 +236,7 @@ def test_ctrl_c_prints_the_shortest_failure(printed, method, after):
 
     assert len(resets) <= after + 1
     assert lines[0] == "Machine: interrupted. The shortest failure so far:"
-    assert "RuleBroken: Mismatch in " in lines[1]
+    assert "RuleBroken: At step " in lines[1]
     assert checked(lines).exit_code == 1
 
 

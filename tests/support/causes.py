@@ -24,7 +24,7 @@ from tests.support.simulation.runs import faulty_run
 
 _RESTORE, _OFFLINE = "RESTORE-BEFORE-ONLINE|CRYPTO", "OFFLINE-OVERWRITTEN"
 _CAPTURE, _SAVE = "CAPTURE-|CRYPTO", "SAVE-AT-OFFLINE|CRYPTO"
-_NOT_RESTORED = "no restore|restore was skipped|late restore|not restore the latest"
+_NOT_RESTORED = "no restore|restore was skipped|late restore|not restore"
 _NOT_CAPTURED = "no capture|not captured|copy lacks the change"
 _NOT_SAVED = "did not save"
 

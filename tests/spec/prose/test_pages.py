@@ -196,7 +196,7 @@ def test_rule_is_complete(rule: Rule) -> None:
     text = section("reference/rules.md", rule.id)
     expected = [
         f"**{rule.title}** ({rule.grade})",
-        f"\n> {escaped(rule.sentence)}\n",
+        f"\n> {escaped(rule.sentence)}\n" if rule.is_quotation else f"\n{escaped(rule.citation)}\n",
         *(escaped(step) for step in rule.example.steps),
         escaped(rule.example.ending),
         *(f"[{clause.name}](" for clause in clauses_for(rule.id)),

@@ -121,8 +121,7 @@ def test_a_finding_names_a_second_rule() -> None:
 
     lines = text(msgspec.structs.replace(document, findings=(finding,)))
 
-    second = lines.index("      or CKPT-RESTORE-BEFORE-ONLINE (one of these two)")
-    assert lines[second - 1].startswith("violates CKPT-CAPTURE-ONLINE: no reading allows")
+    assert lines[-2] == "CKPT-RESTORE-BEFORE-ONLINE may be violated instead of CKPT-CAPTURE-ONLINE"
 
 
 def test_artifacts_reproduce_the_violation(tmp_path: Path) -> None:

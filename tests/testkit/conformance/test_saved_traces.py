@@ -236,6 +236,6 @@ def test_a_violation_comes_first_and_a_summary_last(only):
     lines = text(report(run_quick(done, done.initialize(), Plan((MSCS_PAGE,)), QuickOptions())))
 
     assert lines[0].startswith("violates: ")
-    assert lines[2].startswith("Mismatch in ")
-    assert "\nviolates CKPT-CAPTURE-ONLINE: no reading allows" in "\n".join(lines[2:5])
+    assert lines[2].startswith("At step ")
+    assert "\nviolates CKPT-CAPTURE-ONLINE: no reading allows" in "\n".join(lines[2:6])
     assert lines[-1].startswith("violates CKPT-CAPTURE-ONLINE: 1 case in ")

@@ -185,7 +185,8 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
 
 def _print_violation(console: Console, violation: ViolationRecord) -> None:
     broken = rule(violation.rule)
-    _print(console, f"  got      {violation.event}: {violation.got}")
+    if not violation.cause.endswith(f": {violation.got}."):
+        _print(console, f"  got      {violation.event}: {violation.got}")
     for number, allowed in enumerate(violation.allowed):
         _print(console, f"  {'allowed' if number == 0 else 'or     '}  {allowed}")
     _print(

@@ -23,7 +23,7 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
 
-_NAME_WIDTH: Final = 60
+_NAME_WIDTH: Final = 100
 """The most characters of a name in the first sentence of a report."""
 
 _YEAR_2001, _YEAR_2286 = 1e9, 1e10

@@ -103,7 +103,10 @@ def _ruled_out(trace: PreparedTrace, line: TraceLine, violation: Violation) -> C
     if violation.is_about_status:
         return Cause("At {line}, {call} returned a status that the earlier lines rule out.", fields)
     if (wrong := violation.mismatch) is None:
-        return Cause("At {line}, no run of the cluster explains this {call} line.", fields)
+        is_guard = isinstance(line, Step) and line.broken is not None
+        shown = "the earlier lines rule out this {call}"
+        shown = "the log shows what no correct cluster does: {got}" if is_guard else shown
+        return Cause(f"At {{line}}, {shown}.", fields | {"got": violation.got})
     template = "At {line}, the earlier lines rule out the observed {what}"
     fields["what"] = f"data of {wrong.what}" if wrong.part is Part.REGISTRY else wrong.what
     if last := _last_change(trace, source_of(line), wrong.subject, wrong.part):

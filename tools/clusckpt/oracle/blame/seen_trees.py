@@ -9,6 +9,7 @@ observes corrects that run. No verdict depends on it.
 from collections import defaultdict, deque
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import count
 from typing import Final, Literal, NamedTuple
 
 from clusckpt.oracle.common.calls import call_failed, resource_of
@@ -77,6 +78,7 @@ class CheckpointHistory:
     """The versions of one checkpoint.
 
     `restored_on` is the node of its last start, and `replaced` that node's registry just before.
+    `restore_number` orders the last starts of all checkpoints.
     """
 
     resource: Folded
@@ -86,6 +88,7 @@ class CheckpointHistory:
     versions: deque[Version] = field(default_factory=lambda: deque(maxlen=MAX_VERSIONS))
     restored_on: Folded | None = None
     replaced: RegistryKey = EMPTY_KEY
+    restore_number: int = 0
 
     def split(self) -> tuple[list[Version], list[Version]]:
         """Return the versions before the last start, and those from it on."""
@@ -189,6 +192,7 @@ class SeenTrees:
         self._groups: dict[Folded, Folded] = {}
         self._running: dict[Folded, Folded] = {}
         self._stopping: set[Folded] = set()
+        self._restores = count(1)
         # A start is applied only when a line needs it, because its node may not be known yet.
         self._starting: dict[Folded, TraceLine] = {}
         histories: dict[object, CheckpointHistory] = {}
@@ -394,6 +398,7 @@ class SeenTrees:
             if (copy := find(history.versions[-1].tree, history.root)) is not None:
                 self.nodes[node] = put_key(self.nodes[node], history.root, copy)
             history.restored_on, history.replaced = node, own
+            history.restore_number = next(self._restores)
         self._record(name, "start", line, node)
         for history in self._watching(node):  # another instance captures what this one restores
             is_changed = find(own, history.root) != find(self.nodes[node], history.root)

@@ -15,6 +15,7 @@ resource moves to N2:
 from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import takewhile
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
@@ -35,8 +36,8 @@ from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import Cause, Mismatch, OtherRule, Violation
 from clusckpt_model.logs.cluster import capture_seconds
-from clusckpt_model.names import lies_under
-from clusckpt_model.registry import EMPTY_KEY, find, key_path, put_key
+from clusckpt_model.names import lies_under, overlap
+from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find, key_path, put_key
 from clusckpt_model.rules import Part
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.events import RunEvent, Stopped
@@ -101,6 +102,8 @@ class WrongTree:
         covering = [*filter(self._covers, self._trees.histories)]
         if self._is_copy:
             return self._wrong_copy(covering[0]) if covering else None
+        if self._violation.rule in _REMOVALS:
+            return self._cause("data on {node} has changed although its checkpoint was removed")
         if not self._wrong:
             return None
         if not covering:
@@ -109,7 +112,7 @@ class WrongTree:
         if not started or self._violation.rule is RuleID.LOCAL_REGISTRY:
             return self._without_start()
         # Of several instances that share the key, the one that started last has restored it.
-        history = max(started, key=lambda h: (_rank(h.split()[1][0]), len(h.root)))
+        history = max(started, key=attrgetter("restore_number"))
         return self._after_start(history)
 
     def _covers(self, history: CheckpointHistory) -> bool:
@@ -129,8 +132,6 @@ class WrongTree:
         return Cause(f"At {{line}}, {template}.", self._fields | given, rules)
 
     def _outside(self) -> Cause:
-        if self._violation.rule in _REMOVALS:
-            return self._cause("data on {node} has changed although its checkpoint was removed")
         other = next(self._nodes_with_wrong_data(), None)
         return self._cause(
             "a key outside every checkpoint has changed on {node}"
@@ -165,8 +166,8 @@ class WrongTree:
     def _wrong_copy(self, history: CheckpointHistory) -> Cause | None:
         self._look_at(history, stored_slots(self._observed, history))
         versions = [*history.versions]
-        self._wrong = _differences(versions[-1:], self._seen)
-        if not (versions and self._wrong):
+        self._wrong = self._unexpected(versions) if versions else {}
+        if not self._wrong:
             return None
         if not any(self._seen.values()):
             return self._cause("{resource} has no stored copy of {root}")
@@ -220,11 +221,8 @@ class WrongTree:
     def _explanation(self, history: CheckpointHistory, past: list[Version]) -> _Explanation:
         """Compare the observed tree with the node's own, and with the versions before its start."""
         seen, capture = self._seen, self._capture_rule()
-        own = history.replaced
-        is_application = isinstance(source_of(self._line).event, RunEvent)
-        if is_application and seen.get((history.root, None)) and not find(own, history.root):
-            own = put_key(own, history.root, EMPTY_KEY)  # It creates its key before it reads.
-        wrong = _differences(self._allowed(past), seen) or _differences(past[-1:], seen)
+        own = self._own_tree(history)
+        wrong = self._unexpected(past)
         is_own, is_kept = matches(own, seen), matches(own, wrong)
         is_merged = is_kept and not any(data_at(past[-1].tree, slot) for slot in wrong)
         # Without times, only the suspects tell an offline change from the old data of another node.
@@ -263,12 +261,26 @@ class WrongTree:
         elif is_kept and all(wrong.values()):
             fact = f"{{node}} has the copy, except for {_counted(wrong)} of its own old tree"
             restore = "the restore skipped a part"
+        elif other := self._other_checkpoint(history):
+            fact, restore = other, "the start did not restore its own copy"
+            return explained(fact, restore, store="the capture stored the other data")
         else:
-            fact = self._other_source(history) or f"on {{node}}, {_changes(past, wrong)}"
+            fact = self._passive_write() or f"on {{node}}, {_changes(past, wrong)}"
             restore, store = "the restore wrote wrong data", "the capture stored wrong data"
         return explained(
             fact, restore, store=store, is_store_likelier=not _has_lost_type(past, wrong)
         )
+
+    def _own_tree(self, history: CheckpointHistory) -> RegistryKey:
+        """Return what the node would show without a restore. An application creates its key."""
+        own, root = history.replaced, history.root
+        is_application = isinstance(source_of(self._line).event, RunEvent)
+        is_created = is_application and self._seen.get((root, None)) and not find(own, root)
+        return put_key(own, root, EMPTY_KEY) if is_created else own
+
+    def _unexpected(self, past: list[Version]) -> Slots:
+        """Return the data that no allowed version has, or else that in which the last differs."""
+        return _differences(self._allowed(past), self._seen) or _differences(past[-1:], self._seen)
 
     def _allowed(self, past: list[Version]) -> list[Version]:
         """Return the versions that the stored copy may be: none of the later ones had to be."""
@@ -335,27 +347,32 @@ class WrongTree:
         nodes = self._trees.nodes if seen else ()
         return any(seen and self._wrong.keys() <= node_slots(seen, n).keys() for n in nodes)
 
-    def _other_source(self, history: CheckpointHistory) -> str:
-        """Describe the wrong data if it comes from a passive node or from another checkpoint."""
+    def _passive_write(self) -> str:
+        """Describe the wrong data if it comes from a node that did not run the resource."""
         if write := self._unwatched_write(is_offline=False):
             self._fields["write"] = write
             return "{node} has the change of {write}, made where {resource} was not online"
+        return ""
+
+    def _other_checkpoint(self, history: CheckpointHistory) -> str:
+        """Describe the wrong data if another checkpoint has had it, or has the whole tree."""
         for other in self._trees.histories if any(self._wrong.values()) else ():
             resource = self._nearest.resources.get(other.resource)
-            copy = other.versions and find(other.versions[-1].tree, other.root)
-            if resource and copy and matches(put_key(EMPTY_KEY, history.root, copy), self._seen):
+            if other is history or not (resource and other.versions):
+                continue
+            copy = find(other.versions[-1].tree, other.root)
+            is_shared = overlap(other.root, history.root)
+            if (is_shared and not _differences(other.versions, self._wrong)) or (
+                copy and matches(put_key(EMPTY_KEY, history.root, copy), self._seen)
+            ):
                 self._fields |= {"other root": other.entry.given, "other": resource.name}
-                return "{node} has the tree of another checkpoint, {other root} of {other}"
+                return "{node} has the data of another checkpoint, {other root} of {other}"
         return ""
 
     def other_rule(self, rule: RuleID) -> OtherRule:
         """Return a second rule, with what would distinguish a wrong copy from a wrong restore."""
         root, resource = self._fields["root"], self._fields["resource"]
         return OtherRule(rule, f'the stored copy of {root} of {resource} ("stored")')
-
-
-def _rank(version: Version) -> int:
-    return getattr(version.line, "rank", 0) or (version.line.number if version.line else 0)
 
 
 def _differences(versions: Sequence[Version], seen: Slots) -> Slots:
