@@ -149,7 +149,7 @@ class WrongTree:
         """Describe a change that no restore was due to make."""
         other = next(self._nodes_with_wrong_data(), None)
         if self._violation.rule is _RESTORE and other:
-            template = "{node} has the data of {other}, although no resource has started there"
+            template = "{node} has the data of {other}, although no restore was due"
             return self._cause(template, other=other)
         template = "{node} does not have the data that was last written there"
         if _RESTORE in self._violation.suspects:
@@ -212,7 +212,8 @@ class WrongTree:
             self._fields["last stop"] = end
         found = self._explanation(history, past)
         stored = stored_slots(self._observed, history)
-        if not found.store or (stored and matches(past[-1].tree, stored)):
+        is_stored = stored and any(matches(v.tree, stored) for v in self._allowed(past))
+        if is_stored or not found.store:
             return self._cause(f"{found.fact}: {found.restore}", found.restore_rule)
         causes = [(found.restore, found.restore_rule), (found.store, found.store_rule)]
         (first, rule), (second, other) = causes[::-1] if found.is_store_likelier else causes
@@ -238,10 +239,11 @@ class WrongTree:
         restored = [v if find(v.tree, history.root) else v._replace(tree=own) for v in past]
         store, later = "", versions_after(restored, seen)
         if later:
-            lost, (store, capture) = self._lost(later), self._unsaved(past, later)
+            store, capture = self._unsaved(past, later)
         elif missed := _missed_write(past, wrong):
             self._fields["write"], store = missed, "the copy lacks the change of {write}"
         explained = partial(_Explanation, store=store, store_rule=capture)
+        lost = later and self._lost(later)
         if is_own:
             restore = "no restore replaced it before the start"
             # Only data that no other tree has shows that the restore is at fault.
@@ -263,7 +265,7 @@ class WrongTree:
             restore = "the restore skipped a part"
         elif other := self._other_checkpoint(history):
             fact, restore = other, "the start did not restore its own copy"
-            return explained(fact, restore, store="the capture stored the other data")
+            store = "the capture stored the other data"
         else:
             fact = self._passive_write() or f"on {{node}}, {_changes(past, wrong)}"
             restore, store = "the restore wrote wrong data", "the capture stored wrong data"
