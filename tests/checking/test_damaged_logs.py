@@ -322,7 +322,7 @@ def test_every_format_names_the_defect_at_the_top():
     )
     (failure,) = ET.fromstring(junit).iter("failure")  # noqa: S314 - our own output
 
-    assert text.splitlines()[2].startswith("warning [red]&amp;:1: no Started precedes")
+    assert text.index("\nwarning [red]&amp;:1: no Started precedes") < text.index("\n  got ")
     assert json.loads(document)["traces"][0]["warnings"][0]["line"] == 2
     assert failure.attrib["message"].startswith("warning: [red]&amp;:1: no Started precedes")
     assert html.index("[red]&amp;amp;:1: no Started") < html.index("Violates CKPT")

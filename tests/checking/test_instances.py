@@ -124,7 +124,7 @@ def test_an_overwrite_names_only_what_was_lost_and_advice_that_works(tmp_path, m
     assert_facts(
         lost,
         "A0 lost",
-        'Database = "data0" in Software\\Litware',
+        "Database = 'data0' in Software\\Litware",
         "N0",
         "N0.jsonl:33",
         "A1 started",

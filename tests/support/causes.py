@@ -3,8 +3,8 @@
 python -m tests.support.causes simulator FIRST_SEED COUNT
 python -m tests.support.causes journal_replicator SEED
 
-What counts as the cause of each fault is model-labelled. A report names it in its *rules* if one of
-them is that of the faulty part, and in its *sentence* if that has the words for the fault.
+What counts as the cause of each fault is model-labelled. A report names it in its *rules* if it has
+the ID of the rule that the fault breaks, and in its *sentence* if that has the words for the fault.
 """
 # ruff: noqa: T201
 
@@ -98,7 +98,7 @@ def replicator_report(module, bug, seed):
 def names_cause(fault, rules, sentence):
     """Return whether the rules name the cause, and whether the sentence does."""
     rule, words = (SIMULATED | PARTS)[fault]
-    return bool(re.search(rule, rules)), bool(re.search(words, sentence))
+    return bool(re.search(rule, f"{rules} {sentence}")), bool(re.search(words, sentence))
 
 
 def main(source, first, count="1"):

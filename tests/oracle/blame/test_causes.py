@@ -83,6 +83,15 @@ def test_a_write_that_never_returned_is_among_the_allowed_values():
     assert "twice" not in text
 
 
+def test_a_log_whose_writes_all_have_two_lines_gets_no_advice_to_log_them_twice(tmp_path):
+    lines = (DATA / "unfinished-write.jsonl").read_text().splitlines(keepends=True)
+    (tmp_path / "log.jsonl").write_text("".join(x for x in lines if '"a2"' not in x))
+
+    (warning,) = clusckpt.check(tmp_path / "log.jsonl").traces[0].warnings
+
+    assert warning.text == "no line wrote Port = 7, and the header does not have it"
+
+
 def test_a_pass_mentions_what_was_lost():
     assert "Seal = REG_BINARY 00ff" in report_on("binary-printed-as-python.jsonl")
     assert "Software\\Acme lost 11 writes" in report_on("crash-loses-everything.jsonl")
@@ -116,7 +125,8 @@ START = {"N1": {KEY: {"a": 1}}, "N2": {KEY: {"z": 9}}}
         ({"z": 9}, (RESTORE, None), "N2 still has its own old tree: no restore"),
         ({"a": 2, "b": 3, "z": 9}, (RESTORE, None), "the restore merged the two."),
         ({"a": 1}, (CAPTURE, RESTORE), "from before line 3, so the last 2 writes before the stop"),
-        ({"a": 2}, (CAPTURE, RESTORE), f"the stop at line 5 ({SAVE})"),
+        ({"a": 1}, (CAPTURE, RESTORE), f"the stop at line 5 ({SAVE}) did not save it"),
+        ({"a": 2}, (SAVE, RESTORE), "the stop at line 5 did not save the new tree"),
         ({"a": 1, "b": 3}, (CAPTURE, RESTORE), "the copy lacks the change of line 3"),
         ({"a": 7, "b": 3}, (CAPTURE, RESTORE), "one value arrived changed"),
         ({"a": 2, "b": 3, "c": 4}, (CAPTURE, RESTORE), "one value appeared"),

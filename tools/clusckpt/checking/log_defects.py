@@ -195,7 +195,7 @@ def _missing_logs(trace: TraceFile, violation: Violation) -> Iterator[LogWarning
     # A cut line has its own warning, and may be that write.
     elif unwritten and not trace.cuts and _has_death(trace):
         text = f"no line wrote {unwritten}, and the header does not have it"
-        if not any(line.returned == UNKNOWN or line.done is not None for line in _writes(trace)):
+        if not _logs_writes_twice(trace):
             text += (
                 '; if a process was killed during that write, log each write twice: with "begin" '
                 'before it and "end" after it'
@@ -203,8 +203,12 @@ def _missing_logs(trace: TraceFile, violation: Violation) -> Iterator[LogWarning
         yield LogWarning("no write", violation.line, text)
 
 
-def _writes(trace: TraceFile) -> Iterator[TraceLine]:
-    return (line for line in trace.lines if line.event.traits.is_write)
+def _logs_writes_twice(trace: TraceFile) -> bool:
+    """Return whether a write has no end, or most writes took the place of a "begin" line too."""
+    numbers = {line.number for line in trace.lines}
+    writes = [line for line in trace.lines if line.event.traits.is_write]
+    is_joined = (line.done is not None and line.number - 1 not in numbers for line in writes)
+    return any(line.returned == UNKNOWN for line in writes) or 2 * sum(is_joined) > len(writes)
 
 
 def has_failure(trace: TraceFile) -> bool:

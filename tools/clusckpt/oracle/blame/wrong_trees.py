@@ -333,9 +333,9 @@ class WrongTree:
         self._fields["stop"] = end.line
         lifetime = takewhile(lambda version: version is not end, later)
         is_due = self._is_late(later[0], end) or any(v.kind == "wait" for v in lifetime)
-        # Only times, and an earlier write that has arrived, clear a suspected capture.
-        is_cleared = self._line.at is not None and versions[-len(later) - 1].kind == "write"
-        is_due |= self._violation.rule is RuleID.CAPTURE_ONLINE and not is_cleared
+        # Only an earlier write that has arrived clears a suspected capture.
+        has_captured = versions[-len(later) - 1].kind == "write"
+        is_due |= self._violation.rule is RuleID.CAPTURE_ONLINE and not has_captured
         is_due |= not (rules.delays_captures and rules.reading.saves_at_offline)
         is_container = self._mismatch.part is Part.CONTAINER  # Only a stop saves one.
         rule = capture if is_due or is_container else _SAVE
