@@ -16,7 +16,7 @@ from clusckpt.testkit.conformance.generators.awkward_data import catalogue_progr
 from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster
 from clusckpt.testkit.conformance.generators.histories import history_programs
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.conformance.programs.reduction import shrink_calls, shrink_program
+from clusckpt.testkit.conformance.programs.reduction import shrink_program
 from clusckpt.testkit.next_steps import exclusion_advice
 from clusckpt.testkit.systems.objects import ObjectSystem, event_of, method_of, operations_of
 from clusckpt_spec.formats.adapter import ResetParams
@@ -221,17 +221,17 @@ def test_a_pass_says_that_no_history_ran():
     assert "Passed without any small history: they come late in a run." in text
 
 
-def advice_after(shrink, start, key, needs):
-    calls = (event_of("set_value", "N1", key, "v", 1), event_of("move", "G1", "N2"))
+def advice_after_shrinking(root, needs):
+    calls = (event_of("set_value", "N1", root, "v", 1), event_of("move", "G1", "N2"))
 
     def fails(program):
         resources = program.start.cluster.resources
-        roots = [root.key for resource in resources for root in resource.registry_checkpoints]
+        roots = [entry.key for resource in resources for entry in resource.registry_checkpoints]
         keys = [call.key for call in program.events if hasattr(call, "key")]
-        is_covered = any(key.startswith(root) for key in keys for root in roots)
-        return (is_covered or shrink is shrink_calls) and any(needs in key for key in keys)
+        is_covered = any(key.startswith((*roots,)) for key in keys)
+        return is_covered and any(needs in key for key in keys)
 
-    shrunk = shrink(Program(start, calls), fails)
+    shrunk = shrink_program(Program(start_with(root), calls), fails)
     return re.findall('"(.+?)"', "".join(exclusion_advice(shrunk.start, shrunk.events)))
 
 
@@ -245,8 +245,4 @@ def advice_after(shrink, start, key, needs):
     ],
 )
 def test_only_an_exclusion_that_the_failure_needs_is_advised(root, needs, kinds):
-    assert advice_after(shrink_program, start_with(root), root, needs) == kinds
-
-
-def test_the_machine_renames_a_test_key_outside_its_cluster():
-    assert advice_after(shrink_calls, start_with(), "Software\\App later\\a", "") == []
+    assert advice_after_shrinking(root, needs) == kinds

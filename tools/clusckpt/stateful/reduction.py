@@ -55,10 +55,6 @@ def reduce_case(
         tree = {key: item for key, item in (case.large_tree | {name: size}).items() if item}
         return attempt(large_tree=tree)
 
-    def with_calls(program: Program) -> bool:
-        """The cluster is the user's, so its roots are not renamed."""
-        return program.start.cluster == case.cluster and attempt(events=program.events)
-
     before = None
     while case != before:
         before = case
@@ -66,7 +62,8 @@ def reduce_case(
         attempt(cluster=simplest)
         sizes = {name: size for name, size in case.large_tree.items() if isinstance(size, int)}
         needed = [name for name in sizes if not with_size(name, 0)]
-        shrink_calls(Program(ResetParams(case.cluster), case.events), with_calls, own_value)
+        start = ResetParams(case.cluster)
+        shrink_calls(Program(start, case.events), lambda p: attempt(events=p.events), own_value)
         while case.cluster != simplest and any(
             attempt(cluster=c) for c in _smaller_clusters(case, simplest)
         ):

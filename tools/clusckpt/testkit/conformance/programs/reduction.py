@@ -68,7 +68,7 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
     while program != before and not attempts.has_stalled:
         before = program
         program = _with_fewer_items(_with_fewer_calls(program, attempts), attempts)
-        passes = _with_root_at_the_start, _with_simpler_start
+        passes = _with_root_at_the_start, _with_simpler_start, _with_plain_roots
         program = _shrunk_calls(_simplified(program, attempts, *passes), attempts, None)
     return program
 
@@ -119,8 +119,7 @@ def _shrunk_calls(program: Program, fails: _Attempts, own_value: WrittenValue | 
     program = _with_fewer_calls(program, fails)
     program = _simplified(program, fails, _with_uniform_writes, _without_detours)
     plain_values = partial(_with_plain_values, own_value=own_value)
-    names = _with_plain_roots, _with_shorter_keys, _with_plain_names
-    passes = *names, plain_values, _with_simpler_names
+    passes = _with_shorter_keys, _with_plain_names, plain_values, _with_simpler_names
     return _simplified(program, fails, *passes, *[_with_simpler_data] * (own_value is None))
 
 
