@@ -168,7 +168,7 @@ def test_violation_names_the_logged_line_and_its_slice_violates(tmp_path):
     run("check", str(path), "--slice", str(tmp_path))
 
     assert [(found.line, found.event) for found in report.violations] == [(20, "Started")]
-    assert [told.line for told in report.slice.lines] == [2, 7, 11, 12, 20]
+    assert [told.line for told in report.slice.lines] == [2, 7, 11, 12, 20, 20]
     assert outcome(next(tmp_path.glob("*.slice.jsonl"))) == "violates"
 
 

@@ -137,12 +137,12 @@ BLAME = {
     "stale value is read after another write": (
         [ONLINE, write(2), MOVE, write(5, "w", "N2"), shows(DELAY, "N2", {"v": 1})],
         RESTORE,
-        RuleID.KB_SAVE_AT_OFFLINE,
+        CAPTURE,
     ),
     "stale value is read after a right one": (
         [ONLINE, write(2), shows(MOVE, "N2", {"w": None}), shows(DELAY, "N2", {"v": 1})],
         RESTORE,
-        RuleID.KB_SAVE_AT_OFFLINE,
+        CAPTURE,
     ),
     "lost although the key was right": (
         [shows(ONLINE, "N1", {"v": 1}), shows(write(2), "N1", {"v": 1})],

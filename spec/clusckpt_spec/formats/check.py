@@ -121,10 +121,14 @@ class RestsOn(_Part, frozen=True):
 
 
 class ToldLine(_Part, frozen=True):
-    """A trace line with a plain-text description (`told`)."""
+    """A line of a trace, described in words.
+
+    `is_implied` marks a move or a request that is implied by a later entry for the same line.
+    """
 
     line: int
     told: str
+    is_implied: bool = False
 
 
 class SliceRecord(_Part, frozen=True):

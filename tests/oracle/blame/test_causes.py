@@ -53,7 +53,7 @@ def test_recorded_fault(name, rules, words):
 
 def test_a_timed_report_gives_times_and_keeps_the_lines_of_the_cause():
     trace = clusckpt.check(files("recorded/bad-no-save")).traces[0]
-    lines = [line.line for line in trace.slice.lines]
+    lines = [line.line for line in trace.slice.lines if not line.is_implied]
 
     assert "the stop at line 29 (N1-A.jsonl.gz:28, 10:28:21.631 UTC)" in trace.violations[0].cause
     assert {28, 29, 64} <= {*lines}

@@ -156,4 +156,5 @@ def question_of(silence: SilenceRecord) -> str:
 def describe_counterexample(minimized: SliceRecord, files: Sequence[LogFile] = ()) -> Iterator[str]:
     """Yield a heading that says whether a slice is minimal, followed by its lines."""
     yield f"{'minimal set of lines' if minimized.is_shortest else 'lines'} showing the violation:"
-    yield from (f"{describe_line(line.line, files)}: {line.told}" for line in minimized.lines)
+    logged = (line for line in minimized.lines if not line.is_implied)
+    yield from (f"{describe_line(line.line, files)}: {line.told}" for line in logged)

@@ -153,8 +153,7 @@ def _rests_on(basis: VerdictBasis | None) -> doc.RestsOn | None:
 def _slice(minimized: Slice | None) -> doc.SliceRecord | None:
     if minimized is None:
         return None
-    lines = tuple(doc.ToldLine(number, text) for number, text in describe_slice(minimized))
-    return doc.SliceRecord(minimized.is_shortest, lines)
+    return doc.SliceRecord(minimized.is_shortest, tuple(describe_slice(minimized)))
 
 
 def _evidence(found: TraceEvidence | None) -> doc.EvidenceRecord | None:

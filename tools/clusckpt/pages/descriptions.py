@@ -18,7 +18,7 @@ from clusckpt_model.logs.moments import Part
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ViolationRecord
+from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ToldLine, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
@@ -124,23 +124,19 @@ def describe_status(line: TraceLine) -> str:
     return "" if line.returned is None else status_name(status_number(line.returned))
 
 
-def describe_slice(minimized: Slice) -> Iterator[tuple[int, str]]:
+def describe_slice(minimized: Slice) -> Iterator[ToldLine]:
     """Describe each line of a slice, with its number in the original trace."""
     steps = minimized.steps or minimized.trace.lines
     rows = [*zip(minimized.trace.lines, minimized.lines, steps, strict=True)]
     last = {number: index for index, (_, number, _) in enumerate(rows)}
     for index, (line, number, step) in enumerate(rows):
-        source, time = source_of(step), describe_time(source_of(step))
-        if not isinstance(source.event, events.RunEvent) or source is step:
-            text = _describe_line(line)
-        elif isinstance(line.event, events.Died):
-            text = _origin(step) + _describe_line(line)
-        elif last[number] == index:  # The move and the request that it implies go without saying.
+        source, text = source_of(step), _origin(step) + _describe_line(line)
+        is_implied = bool(_origin(step)) and not isinstance(line.event, events.Died)
+        if is_implied and last[number] == index:
             seen = line.observed and msgspec.structs.replace(line.observed, states={}, owners={})
-            text = _describe_line(TraceLine(number, source.event, observed=seen))
-        else:
-            continue
-        yield number, f"at {time}: {text}" if time else text
+            text, is_implied = _describe_line(TraceLine(number, source.event, observed=seen)), False
+        time = describe_time(source)
+        yield ToldLine(number, f"at {time}: {text}" if time else text, is_implied)
 
 
 def describe_step(line: TraceLine) -> str:

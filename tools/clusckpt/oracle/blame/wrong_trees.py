@@ -335,7 +335,7 @@ class WrongTree:
         is_due = self._is_late(later[0], end) or any(v.kind == "wait" for v in lifetime)
         # Only an earlier write that has arrived clears a suspected capture.
         has_captured = versions[-len(later) - 1].kind == "write"
-        is_due |= self._violation.rule is RuleID.CAPTURE_ONLINE and not has_captured
+        is_due |= RuleID.CAPTURE_ONLINE in self._violation.suspects and not has_captured
         is_due |= not (rules.delays_captures and rules.reading.saves_at_offline)
         is_container = self._mismatch.part is Part.CONTAINER  # Only a stop saves one.
         rule = capture if is_due or is_container else _SAVE
