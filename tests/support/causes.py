@@ -31,7 +31,7 @@ _NOT_SAVED = "did not save"
 SIMULATED = {
     "no restore": (f"{_RESTORE}|{_OFFLINE}", _NOT_RESTORED),
     "late restore": (f"{_RESTORE}|{_OFFLINE}", _NOT_RESTORED),
-    "merging restore": (_RESTORE, "merged"),
+    "merging restore": (f"{_RESTORE}|{_OFFLINE}", "merged"),
     "stale copy": (_RESTORE, "not restore the latest"),
     "no save": (_SAVE, _NOT_SAVED),
     "no capture": (_CAPTURE, _NOT_CAPTURED),

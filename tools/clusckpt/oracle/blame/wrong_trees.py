@@ -232,8 +232,8 @@ class WrongTree:
         if is_possible and write:
             self._fields["write"] = write
             fact = "{node} has the change of {write}, made while {resource} was offline"
-            has_merged = is_merged and not is_own
-            restore = "the restore merged the trees" if has_merged else "no restore overwrote it"
+            merge = f"the restore {'was skipped or ' * is_own}merged the trees"
+            restore = merge if is_merged else "no restore overwrote it"
             return _Explanation(fact, restore, "it was captured", _OFFLINE, _OFFLINE)
         # Where a version lacks the root, its restore leaves the node's own tree.
         restored = [v if find(v.tree, history.root) else v._replace(tree=own) for v in past]
