@@ -247,6 +247,10 @@ def test_a_pass_of_a_class_mentions_no_refusal():
     assert "always refused" not in str(report)
 
 
+def test_a_pass_says_if_no_small_history_ran():
+    assert "passed without any small history" in str(clusckpt.conform(Correct, budget=2))
+
+
 def test_more_examples_are_advised_only_if_the_cluster_allows_the_situation():
     run_state_machine_as_test(machine_of(Correct), settings=bounded(4, 20))
     (line,) = (line for line in take_reports()[-1].splitlines() if "three nodes" in line)

@@ -208,7 +208,7 @@ def _rules_tested(document: ConformanceReport) -> str:
 def _details(document: ConformanceReport) -> Iterator[str]:
     if document.resumed:
         yield f"  {_resumed(document)}"
-    if document.small_histories and document.verdict == "conforms":
+    if document.verdict == "conforms" and not document.suite:
         yield f"  passed {histories_text(document.small_histories, document.possible_histories)}"
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
