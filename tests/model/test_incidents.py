@@ -82,8 +82,14 @@ def test_another_outcome_would_break_a_rule(
     assert (report.violation.line, report.violation.rule) == (line + 1, rule)
 
 
-@pytest.mark.parametrize("name", ["rc05-backup-record-stays", "rc05-checkpoint-added"])
-def test_a_record_follows_only_with_a_checkpoint(name: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("name", "rule"),
+    [
+        ("rc05-backup-record-stays", "CKPT-LOCAL-REGISTRY"),
+        ("rc05-checkpoint-added", "CKPT-RESTORE-BEFORE-ONLINE"),
+    ],
+)
+def test_a_record_follows_only_with_a_checkpoint(name: str, rule: str, tmp_path: Path) -> None:
     """RC05: a record that moves or stays contrary to the checkpoint list violates a rule."""
     lines = _lines(name)
     tree = lines[-1]["observed"]["registry"]["NODE2"]
@@ -92,7 +98,7 @@ def test_a_record_follows_only_with_a_checkpoint(name: str, tmp_path: Path) -> N
     report = _verdict(lines, WINDOWS_OBSERVED_RULES, tmp_path)
 
     assert report.violation is not None
-    assert report.violation.rule == "CKPT-RESTORE-BEFORE-ONLINE"
+    assert report.violation.rule == rule
 
 
 @pytest.mark.rule("CKPT-ROOT-DELETED", "CKPT-RESTORE-BEFORE-ONLINE")
