@@ -113,7 +113,9 @@ def test_a_bug_shrinks_to_five_steps(bug):
     notes = failure.value.__notes__
     steps = [note for note in notes if note.startswith("state.") and "teardown" not in note]
 
-    assert (", or CKPT-" in str(failure.value)) is ("\n   or rule  " in str(failure.value))
+    cause, _, details = str(failure.value).partition("\n   got  ")
+    assert cause.startswith("At step ")
+    assert "either" in cause or "\n   or rule  " not in details
     assert 1 < len(steps) <= 5
     assert any("skipped operations: delete_value" in note for note in notes)
     with pytest.raises(RuleBroken, match=failure.value.rule):
