@@ -131,7 +131,7 @@ def test_counterexample_keeps_a_group_together(tmp_path):
     moved = check_invariant(stays, design=design)
 
     assert moved.steps == ("move", "move")
-    assert "move(A, East)" in str(moved)
+    assert "move A to East, with the group G" in str(moved)
     assert "move(B, East)" in str(moved)
     assert check_invariant(split, design=design).verdict == "unreachable"
 

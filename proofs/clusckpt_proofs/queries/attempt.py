@@ -181,29 +181,34 @@ class Attempt:
 
     def _violation(self, share: float = 1) -> QueryResult | None:
         """Search for a run that refutes the query, or that reaches its state."""
-        verdict = QueryVerdict.REACHABLE if self._query.asks_reachable else QueryVerdict.VIOLATED
-        title = f"{self._query.name} is {verdict} under {self._system.reading.name}"
         found, trace = None, None
         # Prefer a run that has a trace. If none has one, report the first run.
         for violation in self._runs_violating(self.task.formula, share):
-            trace = violation.trace(title)
+            trace = violation.trace(self._title)
             found = violation if trace or not found else found
             if trace:
                 break
         if found is None:
             return None
+        return self._found(found.heading, found.actions, found.describe(), trace)
+
+    @property
+    def _verdict_of_run(self) -> QueryVerdict:
+        return QueryVerdict.REACHABLE if self._query.asks_reachable else QueryVerdict.VIOLATED
+
+    @property
+    def _title(self) -> str:
+        return f"{self._query.name} is {self._verdict_of_run} under {self._system.reading.name}"
+
+    def _found(
+        self, heading: str, actions: tuple[str, ...], lines: tuple[str, ...], trace: Trace | None
+    ) -> QueryResult:
         warning = (
             "the transition system allows this run, but the reference model did not reproduce it, "
             "so there is no trace"
         )
-        return self._result(
-            verdict,
-            found.heading,
-            found.actions,
-            found.describe(),
-            trace,
-            () if trace else (warning,),
-        )
+        warnings = () if trace else (warning,)
+        return self._result(self._verdict_of_run, heading, actions, lines, trace, warnings)
 
     def _proved(self) -> QueryResult:
         if self._query.asks_reachable:

@@ -20,7 +20,11 @@ from clusckpt_proofs.queries.printing import formula_text
 from clusckpt_proofs.queries.query import Property, Query, as_query
 from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
 from clusckpt_proofs.queries.suspicions import formula_warnings
-from clusckpt_proofs.queries.without import excluded_actions, specification_without
+from clusckpt_proofs.queries.without import (
+    excluded_actions,
+    operator_warnings,
+    specification_without,
+)
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.state import State
@@ -97,10 +101,11 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
         warnings=(
             *formula_warnings(formula, evaluation, asks_reachable=first.asks_reachable),
             *result.warnings,
+            *operator_warnings(result.steps if result.trace else (), excluded),
         ),
         formula=formula_text(formula, asks_reachable=first.asks_reachable),
     )
-    return with_limits(result, cluster, chosen, is_step=first.is_step) if cluster else result
+    return with_limits(result, cluster, chosen) if cluster else result
 
 
 def _checked_names(queries: Iterable[Query], design: Design | None, reading: Reading) -> set[Name]:

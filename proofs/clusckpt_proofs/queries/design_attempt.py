@@ -1,4 +1,4 @@
-"""Check one query about one design: a quick proof, a search in a few parts, then a slow proof."""
+"""Check one query about one design: a quick proof, a search for runs, then a slow proof."""
 
 import math
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -26,6 +26,7 @@ from clusckpt_proofs.queries.design_system import ProofFacts, SearchFacts
 from clusckpt_proofs.queries.formulas import normalized, state_symbols
 from clusckpt_proofs.queries.induction import FIRST_TRY
 from clusckpt_proofs.queries.names import Name
+from clusckpt_proofs.queries.plain_runs import has_plain_runs, plain_run
 from clusckpt_proofs.queries.query import Query
 from clusckpt_proofs.queries.replay import describe
 from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
@@ -40,6 +41,9 @@ _MAX_REJECTIONS: Final = 3
 
 _SHARE_FOR_SEARCH: Final = 0.7
 """The share of the remaining effort that the search may use. The rest is for the slow proof."""
+
+_SHARE_FOR_SHORT_RUN: Final = 0.1
+"""The same before the plain runs. The solver's run is shorter, and usually found at once."""
 
 _STEPS_PER_MEMBER: Final = 3
 """About how many steps each further member of a group adds to a run, to start, stop or move it."""
@@ -154,6 +158,7 @@ class DesignAttempt(Attempt):
             self._induction,
             facts=self._facts.axioms,
             between_moves=[self._facts.groups_are_together],
+            group_moves=self._facts.group_moves(self._system) if self._query.is_step else {},
             time_limit=time_limit,
         )
 
@@ -165,7 +170,7 @@ class DesignAttempt(Attempt):
         """Return a proof, a run, or else why there is neither."""
         if self._failure() is None:
             return self._proved()
-        if (violation := self._violation(_SHARE_FOR_SEARCH)) is not None:
+        if (violation := self._run()) is not None:
             return violation
         whole, places = self.design.whole, self._places
         can_name = max(len(whole.members), len(whole.roots)) <= MAX_NAMED
@@ -191,6 +196,20 @@ class DesignAttempt(Attempt):
             f"{reason} Runs were searched only for: {'; '.join(parts) or 'none'}.",
             warnings=(*self._warnings(),),
         )
+
+    def _run(self) -> QueryResult | None:
+        """Search for a short run, then try the plain runs, and then search with more effort."""
+        if has_plain_runs(self.design, self.task):
+            if (short := self._violation(_SHARE_FOR_SHORT_RUN)) is not None:
+                return short
+            if run := plain_run(self.design, self.task, self._excluded):
+                heading = "A run of this design that only moves groups and starts resources:"
+                trace = run.trace(self._title)
+                return self._found(heading, run.actions, run.describe(), trace)
+            if not self._has_timed_out:
+                return None
+            self._has_timed_out = False
+        return self._violation(_SHARE_FOR_SEARCH)
 
     def _for_proof(self, formula: Term, query: Query, /) -> Term:
         return normalized(self._facts.translated(formula, has_parameters=bool(query.variables)))

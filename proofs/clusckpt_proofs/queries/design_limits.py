@@ -16,17 +16,13 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import replicates
 
 
-def with_limits(
-    result: QueryResult, design: Design, reading: Reading, *, is_step: bool
-) -> QueryResult:
+def with_limits(result: QueryResult, design: Design, reading: Reading) -> QueryResult:
     """Return a result with the assumptions that were made about the design.
 
     A proved, unreachable or reachable result also lists the findings of `clusckpt review` that a
     query cannot see, such as a shared key container.
     """
     assumptions, warnings = [*result.assumptions, *design.assumptions], [*result.warnings]
-    if is_step and len({member.group for member in design.members}) < len(design.members):
-        assumptions.append("In a proof, the members of a group move in separate steps.")
     if result.verdict in {"proved", "unreachable", "reachable"}:
         assumed, warned = _review_limits(design.written, replicates=replicates(reading))
         assumptions, warnings = assumptions + assumed, warnings + warned

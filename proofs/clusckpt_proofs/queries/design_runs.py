@@ -1,11 +1,12 @@
 """Turn a run of a part into a run of its design: for the check, as text, and as a trace."""
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import accumulate, product
+from itertools import accumulate, groupby, product
 from operator import attrgetter
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -23,13 +24,115 @@ from clusckpt_proofs.queries.query import Query
 from clusckpt_proofs.queries.replay import StartedCluster, violating_trace
 from clusckpt_proofs.queries.whole_design import Element, WholeDesign
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
-from clusckpt_spec.formats.trace import Header, Trace
+from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.formats.values import WrittenTree
+from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.terms import Term
 
 _SORTS = {action.name: [sort for _, sort in action.parameters] for action in CHECKPOINTS.actions}
+
+
+_WORK: Final = {
+    **dict.fromkeys(("begin_online", "restore", "complete_online"), "start"),
+    **dict.fromkeys(("begin_offline", "save", "complete_offline"), "stop"),
+}
+"""What each action is a part of. Any other is named by itself."""
+
+
+class GroupSteps:
+    """Steps on the whole design that a report does not list one by one."""
+
+    def __init__(self, whole: WholeDesign) -> None:
+        """Start without steps."""
+        self._whole = whole
+        self.taken: list[tuple[str, Member, tuple[str, ...]]] = []
+
+    def take(self, action: str, member: Member, *rest: str) -> bool:
+        """Take a step if the design allows it, and return whether it does."""
+        convert = folded_path if "key" in _SORTS[action] else fold
+        if is_taken := self._whole.take(action, fold(member.name), *map(convert, rest)):
+            self.taken.append((_WORK.get(action, action), member, rest))
+        return is_taken
+
+    def lines(self, before: int) -> Iterator[str]:
+        """Yield a line for each start, stop or move in a group, such as `3-6. start Disk, IP`."""
+        for (work, group), same in groupby(self.taken, lambda step: (step[0], step[1].group)):
+            steps = [*same]
+            text = f"{work} {abbreviated_list([*dict.fromkeys(m.name for _, m, _ in steps)])}"
+            if work in {"move", "failover"}:
+                text = f"{text} to {steps[0][2][0]}, with the group {group}"
+            last = f"-{before + len(steps)}" if steps[1:] else ""
+            yield f"{before + 1}{last}. {text}"
+            before += len(steps)
+
+
+def completed_cluster(
+    design: Design, owners: Mapping[str, str], chosen: Mapping[str, Sequence[str]]
+) -> Cluster:
+    """Fill in what a design omits, from the `owners` and the possible owners of some groups."""
+    first = dict(owners)
+    for member in design.members:
+        targets = (node for node in design.nodes if member.targets.may_include(fold(node)))
+        first.setdefault(member.group, next(targets, design.nodes[0]))
+
+    def completed(resource: Resource) -> Resource:
+        member = design.by_name[fold(resource.name)]
+        more = () if member.owners.known else chosen.get(member.group, design.nodes)
+        nodes = [n for n in design.nodes if n in more or fold(n) in member.owners.at_least]
+        return replace(resource, possible_owners=tuple(nodes), not_known=())
+
+    return replace(
+        design.cluster,
+        groups=tuple(replace(g, owner=g.owner or first.get(g.name)) for g in design.cluster.groups),
+        resources=tuple(map(completed, design.cluster.resources)),
+        not_known=(),
+    )
+
+
+def with_written_roots(design: Design, cluster: Cluster) -> Cluster:
+    """Return a cluster for a trace, whose lines give each root as its path in the registry."""
+    resources = tuple(
+        replace(
+            resource,
+            # A file cannot say that a resource runs nowhere. The run never starts it.
+            possible_owners=resource.possible_owners or None,
+            registry_checkpoints=tuple(
+                map(RegistryCheckpoint, design.by_name[fold(resource.name)].roots)
+            ),
+        )
+        for resource in cluster.resources
+    )
+    return replace(cluster, resources=resources)
+
+
+def accepted_trace(header: Header, lines: tuple[TraceLine, ...], reading: Reading) -> Trace | None:
+    """Return a trace if the reference model accepts it."""
+    policy = Policy((rulebook(reading),), budget=1)
+    return Trace(header, lines) if decide(header, BudgetedLines(lines), policy).has_passed else None
+
+
+def is_violated(
+    design: Design,
+    whole: WholeDesign,
+    query: Query,
+    written: Term,
+    elements: Mapping[str, Sequence[Element]],
+) -> bool:
+    """Return whether a run ends in a violation, for parameters among some elements, by sort."""
+    names = {
+        name.term.decl().name(): (folded_path if name.sort == "key" else fold)(
+            design.meanings(name)[0]
+        )
+        for name in names_in(written)
+    }
+    selected = {fold(member.name) for member in design.members[: design.selected]}
+    choices = {**elements, "resource": [r for r in elements["resource"] if r in selected]}
+    constants, body = opened(written) if query.variables else ([], written)
+    parameters = {c.decl().name(): choices[c.sort().name().lower()] for c in constants}
+    likely = {sort.capitalize(): chosen for sort, chosen in elements.items()}
+    return whole.violates(normalized(body), names, parameters, likely, is_step=query.is_step)
 
 
 class DesignRun:
@@ -54,12 +157,12 @@ class DesignRun:
             for key, number in zip(self._elements["key"], tree, strict=True)
         }
         self._whole = WholeDesign(self._cluster, run.program.reading, excluded, data)
-        self._further: list[list[str]] = []
+        self._further: list[GroupSteps] = []
 
     @cached_property
     def _cluster(self) -> Cluster:
         """The design, with the owners and possible owners that it omits taken from the run."""
-        design, part, tables = self._design, self._part, self._tables
+        part, tables = self._part, self._tables
         rows = zip(part.members, tables["owner"], tables["possible"], strict=True)
         owners, chosen = {}, dict[str, list[str]]()
         for member, owner, possible in rows:
@@ -67,39 +170,22 @@ class DesignRun:
             chosen.setdefault(member.group, []).extend(
                 node for node, is_possible in zip(part.nodes, possible, strict=True) if is_possible
             )
-        for member in design.members:
-            targets = (node for node in design.nodes if member.targets.may_include(fold(node)))
-            owners.setdefault(member.group, next(targets, design.nodes[0]))
-
-        def completed(resource: Resource) -> Resource:
-            member = design.by_name[fold(resource.name)]
-            more = () if member.owners.known else chosen.get(member.group, design.nodes)
-            nodes = [n for n in design.nodes if n in more or fold(n) in member.owners.at_least]
-            return replace(resource, possible_owners=tuple(nodes), not_known=())
-
-        return replace(
-            design.cluster,
-            groups=tuple(
-                replace(g, owner=g.owner or owners.get(g.name)) for g in design.cluster.groups
-            ),
-            resources=tuple(map(completed, design.cluster.resources)),
-            not_known=(),
-        )
+        return completed_cluster(self._design, owners, chosen)
 
     def refutes(self, query: Query, written: Term) -> bool:
         """Replay the run on the whole design, and return whether it violates the formula."""
         for action, numbers in self._run.steps:
             arguments = [self._elements[s][n] for s, n in zip(_SORTS[action], numbers, strict=True)]
-            self._further.append([])
+            self._further.append(GroupSteps(self._whole))
             if _SORTS[action][:1] == ["resource"]:
                 self._prepare(action, *arguments)
             if not self._whole.take(action, *arguments):
                 return False
-        self._further.append([])
+        self._further.append(GroupSteps(self._whole))
         if self._violates(query, written):
             return True
         self._vacate(self._design.named(names_in(written), "node"))
-        return bool(self._further[-1]) and self._violates(query, written)
+        return bool(self._further[-1].taken) and self._violates(query, written)
 
     def _vacate(self, nodes: Collection[str]) -> None:
         """Move all other groups off some nodes, for a question such as "can all leave N4?"."""
@@ -111,21 +197,7 @@ class DesignRun:
                 any(self._try(move, member, n) for n in targets for move in ("move", "failover"))
 
     def _violates(self, query: Query, written: Term) -> bool:
-        design, elements = self._design, self._elements
-        names = {
-            name.term.decl().name(): (folded_path if name.sort == "key" else fold)(
-                design.meanings(name)[0]
-            )
-            for name in names_in(written)
-        }
-        selected = {fold(member.name) for member in design.members[: design.selected]}
-        choices = elements | {"resource": [r for r in elements["resource"] if r in selected]}
-        constants, body = opened(written) if query.variables else ([], written)
-        parameters = {c.decl().name(): choices[c.sort().name().lower()] for c in constants}
-        likely = {sort.capitalize(): chosen for sort, chosen in elements.items()}
-        return self._whole.violates(
-            normalized(body), names, parameters, likely, is_step=query.is_step
-        )
+        return is_violated(self._design, self._whole, query, written, self._elements)
 
     def _prepare(self, action: str, name: Folded, *rest: Element) -> None:
         """Take the steps outside the part that must come before an action.
@@ -162,10 +234,7 @@ class DesignRun:
                 self._try(action, member, root)
 
     def _try(self, action: str, member: Member, *rest: str) -> bool:
-        convert = folded_path if "key" in _SORTS[action] else fold
-        if is_taken := self._whole.take(action, fold(member.name), *map(convert, rest)):
-            self._further[-1].append(f"{action}({', '.join((member.name, *rest))})")
-        return is_taken
+        return self._further[-1].take(action, member, *rest)
 
     def with_names(self, lines: Iterable[str]) -> Iterator[str]:
         """Replace the names `N1`, `R1` and `K1` in a description, and add the further steps."""
@@ -182,15 +251,15 @@ class DesignRun:
             for node, can_host in enumerate(row, 1)
             if not can_host and replicates(self._run.program.reading)
         }
-        further, taken = iter(self._further), 0
+        further, taken, none = iter(self._further), 0, GroupSteps(self._whole)
         for line in (line for line in lines if line.strip() not in only_written):
             text = re.sub(r"\b[NRK]\d+\b", lambda match: names[match[0]], line)
             if line[0].isdigit():
-                yield from _numbered(steps := next(further, []), taken)
-                taken += len(steps) + 1
+                yield from (steps := next(further, none)).lines(taken)
+                taken += len(steps.taken) + 1
                 text = f"{taken}.{text.partition('.')[2]}"
             yield text
-        yield from _numbered(next(further, []), taken)
+        yield from next(further, none).lines(taken)
 
     @property
     def actions(self) -> tuple[str, ...]:
@@ -215,28 +284,11 @@ class DesignRun:
         )
         if not (trace := violating_trace(small, run, formula, title, is_step=is_step)):
             return None
-        header = self._whole_header(trace.header)
-        policy = Policy((rulebook(run.program.reading),), budget=1)
-        has_passed = decide(header, BudgetedLines(trace.lines), policy).has_passed
-        return Trace(header, trace.lines) if has_passed else None
+        return accepted_trace(self._whole_header(trace.header), trace.lines, run.program.reading)
 
     def _whole_header(self, small: Header) -> Header:
-        """Return the header of a part's trace, extended to the whole design.
-
-        The lines of the trace give each root as its path in the registry, so the header does too.
-        """
+        """Return the header of a part's trace, extended to the whole design."""
         members, paths = self._design.by_name, self._elements["key"]
-        resources = tuple(
-            replace(
-                resource,
-                # A file cannot say that a resource runs nowhere. The run never starts it.
-                possible_owners=resource.possible_owners or None,
-                registry_checkpoints=tuple(
-                    map(RegistryCheckpoint, members[fold(resource.name)].roots)
-                ),
-            )
-            for resource in self._cluster.resources
-        )
         roots = dict.fromkeys(root for member in members.values() for root in member.roots)
         registry: dict[str, WrittenTree] = {}
         for node in self._design.nodes:
@@ -247,15 +299,8 @@ class DesignRun:
             present = (r for r in roots if not any(folded_path(r)[: len(p)] == p for p in absent))
             registry[node] = {root: {} for root in present} | (tree or {})
         return replace(
-            small, cluster=replace(self._cluster, resources=resources), registry=registry
+            small, cluster=with_written_roots(self._design, self._cluster), registry=registry
         )
-
-
-def _numbered(steps: Sequence[str], taken: int) -> Iterator[str]:
-    """Yield one line for some further steps, such as `3-4. move(Disk, N2), move(IP, N2)`."""
-    if steps:
-        last = f"-{taken + len(steps)}" if steps[1:] else ""
-        yield f"{taken + 1}{last}. {abbreviated_list(steps)}"
 
 
 def _key_paths(run: FiniteRun, roots: Sequence[str]) -> tuple[str, ...]:

@@ -1,9 +1,10 @@
 """A design as axioms and initial states of the transition system: for a proof, and for a search.
 
 A proof has exactly the nodes of the design. Resources, keys and data stay unbounded, and tables say
-what is true of each. The system moves resources one at a time and has no dependencies, which allows
-more than a cluster does. A proof is still valid, and `SearchFacts` keeps such runs out of
-counterexamples.
+what is true of each. The system moves resources one at a time and has no dependencies, so it has
+more states than a cluster does. A proof of an invariant is still valid, and `SearchFacts` keeps
+such runs out of counterexamples. But it lacks the step in which a whole group moves, so a step
+property is proved for `group_moves` instead.
 
 If the reading replicates copies, `possible` is a resource's own list of possible owners, because
 its copies reach them all. A separate predicate then says where it can run.
@@ -30,15 +31,17 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.checkpoints import axioms, initial
 from clusckpt_spec.system.clause import Action, Claim, Transition, invariant
+from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.invariants.instances import alone_means_apart
 from clusckpt_spec.system.invariants.well_formedness import hosted_by_active_possible_owner
 from clusckpt_spec.system.state import State, exists, online, pending, running, stopping
 from clusckpt_spec.system.symbols import DELETED, bound, unbounded
-from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term
 
 HOSTS: Final = "design_hosts"
 _SELECTED: Final = z3.Function("design_selected", unbounded().resource, z3.BoolSort())
+_MOVES_ALONG: Final = z3.Function("design_moves_along", unbounded().resource, z3.BoolSort())
 FIRST_OWNER: Final = z3.Function("design_first_owner", unbounded().resource, unbounded().node)
 
 NUMBER: Final = z3.Function("design_number", unbounded().resource, z3.IntSort())
@@ -209,6 +212,41 @@ class ProofFacts(DesignTerms):
         s, (r, q) = self.s, bound(self.s, "resource", "r q")
         return ForAll([r, q], Implies(self._are_mates(r, q), s.owner(r) == s.owner(q)))
 
+    def group_moves(self, system: TransitionSystem) -> dict[str, Term]:
+        """Return, by action, the relation of a move or a failover of a whole group.
+
+        A resource that the file does not list may be in any group.
+        """
+        design, (r,) = self.design, bound(self.s, "resource", "r")
+        if (
+            len({m.group for m in design.members}) == len(design.members)
+            and not design.has_unlisted_resources
+        ):
+            return {}
+
+        def together(action: Action) -> Term:
+            def clause(s: State, resource: Term, node: Term) -> Transition:
+                are_listed = And(self._is_listed(r), self._is_listed(resource))
+                is_idle = And(s.owner(r) == s.owner(resource), Not(running(s, r)))
+                guard = And(
+                    action.clause(s, resource, node).guard,
+                    _MOVES_ALONG(resource),
+                    ForAll(
+                        [r], Implies(are_listed, _MOVES_ALONG(r) == self._are_mates(r, resource))
+                    ),
+                    ForAll([r], Implies(_MOVES_ALONG(r), is_idle)),
+                )
+                moved = s.updated(owner=lambda q: If(_MOVES_ALONG(q), node, s.owner(q)))
+                return Transition(guard=guard, after=with_history(s, moved))
+
+            return replace(action, clause=clause).relation(system.before, system.after)
+
+        actions = system.specification.actions_under(system.reading)
+        return {a.name: together(a) for a in actions if a.name in {"move", "failover"}}
+
+    def _is_listed(self, r: Term) -> Term:
+        return And(NUMBER(r) >= 0, NUMBER(r) < len(self.design.members))
+
     def has_first_root(self, r: Term) -> Term:
         """Return the formula that some key is the first root of resource `r`, if `r` has roots."""
         k = z3.FreshConst(self.s.sorts.key)
@@ -227,7 +265,7 @@ class ProofFacts(DesignTerms):
     def _of_resources(self) -> Iterator[Term]:
         s, design = self.s, self.design
         (n,), (r, q) = bound(s, "node", "n"), bound(s, "resource", "r q")
-        is_listed = And(NUMBER(r) >= 0, NUMBER(r) < len(design.members))
+        is_listed = self._is_listed(r)
         yield ForAll([r], Or(is_listed, design.has_unlisted_resources))
         yield ForAll([r, q], Implies(And(is_listed, NUMBER(r) == NUMBER(q)), r == q))
         yield ForAll([r], _SELECTED(r) == And(NUMBER(r) >= 0, NUMBER(r) < design.selected))

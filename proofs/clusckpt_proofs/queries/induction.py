@@ -1,7 +1,7 @@
 """Prove a formula by induction, with the shipped invariants and the user's lemmas."""
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
@@ -38,7 +38,9 @@ class Induction:
     Attributes:
         facts: further axioms, which describe a design.
         between_moves: facts that hold only while no group is halfway through a move. A query is
-            about such states, but the induction step may not assume these facts.
+            about such states, but the induction step of an invariant may not assume these facts.
+        group_moves: by action, the relation in which a whole group moves. A step property is about
+            such steps, while an invariant must also survive the steps of each member.
         example: searches a small scope for a step of an action that satisfies some terms.
         time_limit: the seconds allowed for the initial states, and for each action.
         unproved: the names of the lemmas that could not be proved, and so were not used.
@@ -48,6 +50,7 @@ class Induction:
     effort: Effort
     facts: Sequence[Term] = ()
     between_moves: Sequence[Term] = ()
+    group_moves: Mapping[str, Term] = field(default_factory=dict)
     example: Callable[[Sequence[Term], Action], FiniteRun | None] = lambda *_: None
     time_limit: float = math.inf
     unproved: list[str] = field(default_factory=list)
@@ -72,7 +75,7 @@ class Induction:
 
     def assuming(self, formula: Term, assumed: Sequence[Term], *, is_step: bool) -> Failure | None:
         """Try to prove a formula, assuming others before each step. Return None on success."""
-        between_moves = () if is_step or assumed else self.between_moves
+        between_moves = () if assumed and not is_step else self.between_moves
         return self._steps(formula, assumed, between_moves, is_step=is_step)
 
     def _steps(
@@ -98,13 +101,17 @@ class Induction:
         )
         for action in system.specification.actions_under(system.reading):
             terms = [*after_action(system, action, claim), *hypothesis, *assumed]
-            if (satisfiable := self._solve(terms, FIRST_TRY)) is False:
+            is_small = all(map(is_finite, (formula, *assumed)))
+            if is_step and action.name in self.group_moves:
+                relation, is_small = self.group_moves[action.name], False
+                terms = [*axioms, system.invariant, relation, negation, *assumed]
+            # A finite scope has none of the tables of a design, so its example does without them.
+            known = [*terms, *between_moves] if is_step else terms
+            if (satisfiable := self._solve(known, FIRST_TRY)) is False:
                 continue
-            example = (
-                self.example(terms, action) if all(map(is_finite, (formula, *assumed))) else None
-            )
+            example = self.example(terms, action) if is_small else None
             if not (satisfiable or example) and self.time_limit > FIRST_TRY:
-                satisfiable = self._solve(terms, self.time_limit)
+                satisfiable = self._solve(known, self.time_limit)
             if example or satisfiable is not False:
                 return Failure(action, bool(satisfiable or example), example)
         return None

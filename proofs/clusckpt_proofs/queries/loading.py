@@ -7,9 +7,10 @@ import sys
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
+from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.util import module_from_spec
 from itertools import count
 from pathlib import Path
-from types import ModuleType
 from typing import Any, Final
 
 from clusckpt.files.source_text import read_source
@@ -35,7 +36,9 @@ def load_queries(path: str | Path) -> list[Query]:
     with located(str(path), None):
         is_utf16 = source.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
         tree = ast.parse(source.decode("utf-16") if is_utf16 else source, str(path))
-        module = sys.modules[MODULE_NAME] = ModuleType(MODULE_NAME)  # dataclasses look it up
+        # Dataclasses look the module up, and a traceback needs its loader.
+        spec = ModuleSpec(MODULE_NAME, SourceFileLoader(MODULE_NAME, str(path)))
+        module = sys.modules[MODULE_NAME] = module_from_spec(spec)
         names = vars(module)
         names |= {"__file__": str(path), FOLDER: str(Path(path).resolve().parent)}
         declared = _Declarations(names)

@@ -4,7 +4,7 @@ Queries assume these lemmas, as they assume the shipped invariants. `test_query_
 each one under every reading, with only the actions removed that it needs.
 """
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
@@ -85,6 +85,13 @@ def excluded_actions(names: str | Iterable[str]) -> tuple[str, ...]:
             raise UnusableInput(source, None, problem, ", ".join(choices), advice)
         excluded.update(choices[name])
     return tuple(sorted(excluded))
+
+
+def operator_warnings(steps: Collection[str], excluded: Collection[str]) -> Iterator[str]:
+    """Point out that a run without faults still rests on an operator who replaces a stored copy."""
+    for name in ("recreate", "remove_checkpoint") if {*FAULTS} <= {*excluded} else ():
+        if name in steps:
+            yield f"the run has {name}, which is no fault; to exclude it, add --without {name}"
 
 
 def specification_without(excluded: tuple[str, ...]) -> Specification:

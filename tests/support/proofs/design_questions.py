@@ -1,7 +1,8 @@
 """Ask a reviewer's questions about random designs, and compare with answers computed directly.
 
-`python -m tests.support.proofs.design_questions FIRST_SEED COUNT` asks ten queries about each of
-COUNT designs. The direct answers use neither Z3 nor any code of clusckpt.
+`python -m tests.support.proofs.design_questions FIRST_SEED COUNT` asks 15 queries about each of
+COUNT designs. The direct answers use neither Z3 nor any code of clusckpt. Each proof is also
+compared with a random run of `WholeDesign`.
 """
 # ruff: noqa: T201
 
@@ -9,6 +10,7 @@ import json
 import sys
 import time
 from collections import Counter
+from itertools import permutations
 from pathlib import Path
 from random import Random
 from statistics import median
@@ -16,9 +18,27 @@ from tempfile import TemporaryDirectory
 
 from z3 import And, Implies, Not
 
+from clusckpt_model.names import fold
 from clusckpt_proofs import check_invariant
-from clusckpt_proofs.queries import invariant, reachable, there_exists
+from clusckpt_proofs.queries import (
+    ONLINE,
+    for_all,
+    invariant,
+    reachable,
+    step_property,
+    there_exists,
+)
+from clusckpt_proofs.queries.design import folded_path, load_design
+from clusckpt_proofs.queries.design_runs import is_violated
+from clusckpt_proofs.queries.names import names_in
+from clusckpt_proofs.queries.query import as_query
+from clusckpt_proofs.queries.whole_design import WholeDesign
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+from clusckpt_spec.system.checkpoints import CHECKPOINTS
+from clusckpt_spec.system.state import State
+from clusckpt_spec.system.symbols import declare, unbounded
 
+_USUAL = {"move", "begin_online", "restore", "complete_online", "begin_offline", "complete_offline"}
 DATA = {"other": "resource", "p": "key", "k": "key"}
 
 
@@ -139,14 +159,91 @@ def queries(design, seed):
         yield name, invariant(formula, **variables), "proved" if is_true else "violated"
         opposite = reachable(lambda s, f=formula, **rest: Not(f(s, **rest)), **variables)
         yield f"not {name}", opposite, "unreachable" if is_true else "reachable"
+    yield from group_queries(design, seed)
 
 
-def ask(folder, seed):
+def group_queries(design, seed):
+    """Yield the same for step properties about owners, and for many resources online."""
+    rng, hosts = Random(seed), hosts_of(design)  # noqa: S311 - repeatable
+    group = {resource["name"]: resource["group"] for resource in design["resources"]}
+    every = [*permutations(sorted(group), 2)]
+    mates = [pair for pair in every if group[pair[0]] == group[pair[1]]]
+    (a, b), (c, d) = rng.choice(mates or every), rng.choice(rng.choice([mates or every, every]))
+    node = rng.choice(sorted(hosts[a]))
+
+    def moves(s, t, r):
+        return t.owner(r) != s.owner(r)
+
+    for name, formula, is_true in (
+        (
+            "stays behind",
+            lambda s, t: Implies(moves(s, t, a), Not(moves(s, t, b))),
+            group[a] != group[b] or len(hosts[a]) == 1,
+        ),
+        (
+            "moves along",
+            lambda s, t: Implies(moves(s, t, c), moves(s, t, d)),
+            group[c] == group[d] or len(hosts[c]) == 1,
+        ),
+        (
+            "moves stopped",
+            lambda s, t: Implies(moves(s, t, c), Not(s.online(d))),
+            group[c] == group[d] or len(hosts[c]) == 1,
+        ),
+    ):
+        yield name, step_property(formula), "proved" if is_true else "violated"
+    yield (
+        "all online",
+        reachable(lambda s: for_all(lambda r: s.status(r) == ONLINE, r="resource")),
+        "reachable",
+    )
+    yield (
+        "all on one node",
+        reachable(lambda s: for_all(lambda r: And(s.online(r), s.owner(r) == node), r="resource")),
+        "reachable" if all(node in nodes for nodes in hosts.values()) else "unreachable",
+    )
+
+
+def is_refuted_by_a_run(path, query, seed):
+    """Return whether a random run of the whole design violates a query."""
+    rng, design = Random(seed), load_design(path)  # noqa: S311 - repeatable
+    whole = WholeDesign(design.cluster, WINDOWS_OBSERVED, (), {})
+    query = as_query(query)
+    formula = query.formula(declare(State, unbounded(), WINDOWS_OBSERVED))
+    named = {fold(name) for name in design.named(names_in(formula), "resource")}
+    chosen = [m for m in design.members if fold(m.name) in named] or rng.sample(design.members, 2)
+    members = [m for m in design.members if m.group in {other.group for other in chosen}]
+    elements = {
+        "node": [*map(fold, design.nodes)],
+        "resource": [fold(member.name) for member in members],
+        "key": [folded_path(root) for m in members for root in m.roots] or [("SOFTWARE",)],
+        "data": range(5),
+    }
+    actions = CHECKPOINTS.actions_under(WINDOWS_OBSERVED)
+    weights = [8 if action.name in _USUAL else 1 for action in actions]
+    for action in rng.choices(actions, weights, k=150):
+        arguments = [rng.choice(elements[sort]) for _, sort in action.parameters]
+        is_taken = whole.take(action.name, *arguments)
+        if is_taken and action.name in {"move", "failover"}:
+            group = design.by_name[arguments[0]].group
+            for mate in (fold(m.name) for m in members if m.group == group):
+                if mate != arguments[0]:
+                    whole.take(action.name, mate, arguments[1])
+        if is_taken and is_violated(design, whole, query, formula, elements):
+            return True
+    return False
+
+
+def ask(folder, seed, source=queries):
     """Yield the name of each query about one design, the right verdict, and the result."""
     design, path = random_design(seed), Path(folder, f"design-{seed}.json")
     path.write_text(json.dumps(design), "utf-8")
-    for name, query, expected in queries(design, seed):
-        yield name, expected, check_invariant(query, design=path)
+    for name, query, expected in source(design, seed):
+        result = check_invariant(query, design=path)
+        if result.verdict in {"proved", "unreachable"} and is_refuted_by_a_run(path, query, seed):
+            yield name, "refuted by a run", result
+        else:
+            yield name, expected, result
 
 
 def main(first, count):

@@ -1,0 +1,73 @@
+"""A verdict about a design is true of runs in which each group moves as a whole."""
+
+import warnings
+from pathlib import Path
+
+import pytest
+from z3 import Implies
+
+import clusckpt
+from clusckpt.files.errors import UnusableInput
+from clusckpt_proofs import check_invariant
+from clusckpt_proofs.queries import invariant, load_queries, step_property
+from clusckpt_proofs.queries.design_system import ProofFacts
+from tests.support.proofs.design_questions import ask, group_queries
+
+pytestmark = pytest.mark.thorough
+
+DATA = Path(__file__).parents[1] / "data/queries/groups"
+
+
+def answer(name, design):
+    (query,) = load_queries(DATA / name)
+    return check_invariant(query, design=DATA / design)
+
+
+def test_no_member_stays_behind_when_its_group_moves():
+    result = answer("group_move.py", "web3.json")
+
+    assert result.verdict == "violated"
+    assert clusckpt.check(result.trace, other_readings=False).passed
+
+
+def test_a_member_moves_along():
+    query = step_property(
+        lambda s, t: Implies(t.owner("Site") != s.owner("Site"), t.owner("IP") != s.owner("IP"))
+    )
+
+    assert check_invariant(query, design=DATA / "web3.json").verdict == "proved"
+
+
+def test_a_long_plain_run_has_one_line_for_each_group():
+    result = answer("all_online.py", "pin5.json")
+
+    assert result.verdict == "reachable"
+    assert len(result.counterexample) < len(result.steps) / 2
+    assert clusckpt.check(result.trace, other_readings=False).passed
+
+
+def test_a_mistake_is_reported_with_warnings_as_errors():
+    with warnings.catch_warnings(action="error"):
+        (query,) = load_queries(DATA / "query_typo.py")
+        with pytest.raises(UnusableInput, match=r"query_typo\.py"):
+            check_invariant(query)
+
+    assert query.function.__globals__["__spec__"].loader
+
+
+def test_a_run_without_faults_says_that_it_rests_on_an_operator():
+    query = step_property(
+        lambda s, t, r, p: Implies(s.stored(r, p), t.stored(r, p)), r="resource", p="key"
+    )
+    result = check_invariant(query, without=["faults", "delete", "restore_database"])
+
+    assert "--without remove_checkpoint" in "".join(result.warnings)
+    assert not check_invariant(invariant(lambda s, n: s.up(n), n="node")).warnings
+
+
+@pytest.mark.parametrize("seed", [0, 3])
+def test_random_designs_notice_members_that_move_one_by_one(tmp_path, seed, monkeypatch):
+    monkeypatch.setattr(ProofFacts, "group_moves", lambda *_: {})
+    _, expected, result = next(ask(tmp_path, seed, group_queries))
+
+    assert (expected, result.verdict) == ("refuted by a run", "proved")
