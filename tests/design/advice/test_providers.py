@@ -24,11 +24,11 @@ def warned(*resources):
     return "".join(sorted(place.resource.name for place in places.get("shared-key-file", ())))
 
 
-def test_sample_passes_with_a_warning_that_cites_both_sources():
+def test_sample_is_undecided_with_a_warning_that_cites_its_sources():
     status, text, _ = review(SAMPLE)
 
-    assert status == 0
-    assert "(jensign.com UniqueKeyContainer page; Windows CE page on" in " ".join(text.split())
+    assert status == 3
+    assert "(IdentityModel RSA proxy; Key Storage and Retrieval;" in " ".join(text.split())
 
 
 @pytest.mark.parametrize(

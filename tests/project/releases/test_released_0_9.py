@@ -88,7 +88,7 @@ def test_the_warning_about_providers_keeps_its_fingerprint():
     (now,), (then,) = documents(Path("now.json")), documents(FILES / "review-providers.json")
     prose = {"advice", "places", "reason", "source", "title"}
 
-    assert status == 0
+    assert status == 3  # The pass of 0.9.0 was wrong: the two providers share their containers.
     assert has_all(without_prose(now["advice"], prose), without_prose(then["advice"], prose))
 
 

@@ -1,6 +1,6 @@
 """Advice about one container name under several of Windows' own RSA providers.
 
-The sources disagree on whether these are one container, so they are not reported as a collision.
+No document says that these are one container, so the pair is undecided and not a collision.
 """
 
 from collections.abc import Iterator, Sequence
@@ -9,6 +9,7 @@ from itertools import chain
 from msgspec.structs import replace
 
 from clusckpt.design.advice.definitions import Advice, Place, example_design
+from clusckpt.design.collisions.containers import RSA_PROVIDER
 from clusckpt.design.collisions.hosts import Hosts, common_hosts, hosts_of_resources
 from clusckpt.files.messages import quoted
 from clusckpt_model.containers import DEFAULT_PROVIDERS
@@ -48,25 +49,21 @@ SHARED_KEY_FILE = Advice(
     id="shared-key-file",
     title="Two resources use one container name under different RSA providers",
     reason=(
-        "One source derives the name of the key file from the container name and the machine "
-        "alone. If so, each resource's restore can replace the other's keys. A Windows CE page "
-        "says that each provider has its own store, so this is not reported as a collision."
+        "These providers keep their machine keys in one folder, and Microsoft's own code opens the "
+        "container of one under another. So each resource's restore can probably replace the "
+        "other's keys."
     ),
     advice=(
         "Give the containers different names, or use possible owners to keep the resources on "
         "different nodes."
     ),
-    source=("jensign.com UniqueKeyContainer page; Windows CE page on providers"),
+    source=(
+        "IdentityModel RSA proxy; Key Storage and Retrieval; jensign.com UniqueKeyContainer page"
+    ),
     example=replace(
         _TWO,
         resources=(_TWO.resources[0], replace(_TWO.resources[1], crypto_checkpoints=(_ENHANCED,))),
     ),
-    # A canonical root omits the default provider. The smart card provider keeps keys on the card.
-    roots=(
-        r"\\(?:(?:1|12|24)\\|[0-9]++\\MICROSOFT (?:"
-        r"(?:BASE|ENHANCED) CRYPTOGRAPHIC PROVIDER V1\.0|"
-        r"(?:STRONG|RSA SCHANNEL|ENHANCED RSA AND AES) CRYPTOGRAPHIC PROVIDER(?: \(PROTOTYPE\))?"
-        r"))\\.+"
-    ),
+    roots=rf"\\{RSA_PROVIDER}\\.+",
     among=_meeting_another_provider,
 )

@@ -10,10 +10,11 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from operator import attrgetter
 
-from clusckpt.design.collisions.containers import possibly_same_containers
+from clusckpt.design.collisions.containers import containers_in_one_folder, possibly_same_containers
 from clusckpt.design.collisions.hosts import ANYWHERE, combined_reach, reach_of_resources
 from clusckpt.design.collisions.overlaps import Overlap, overlap_sets, pairs_to_classify
 from clusckpt.design.collisions.pairs import (
+    ONE_KEY_FOLDER,
     PROVIDER_LEFT_OUT,
     Conflict,
     Pair,
@@ -141,10 +142,13 @@ def find_conflicts(cluster: Cluster, *, replicates: bool = False) -> Analysis:
     ('A', 'B')
     """
     classifier = PairClassifier(cluster, replicates=replicates)
-    unclear = _bounded(possibly_same_containers(cluster))
+    unclear = dict.fromkeys(_bounded(possibly_same_containers(cluster)))
+    related = _bounded(containers_in_one_folder(cluster))
+    related = (pair for pair in related if pair not in unclear and pair[::-1] not in unclear)
     classified = [
         *map(classifier.classify, _bounded(_overlaps(cluster, classifier))),
         *classifier.undecided_pairs(unclear, PROVIDER_LEFT_OUT),
+        *classifier.undecided_pairs(related, ONE_KEY_FOLDER),
     ]
     classified.sort(key=attrgetter("sort_key"))
     undecided = tuple(pair for pair in classified if isinstance(pair, Undecided))

@@ -4,9 +4,17 @@ r"""Find key container names that differ but may refer to the same container.
 documented default, and treats the names with and without that provider as one container. A machine
 can be configured with another default, so it is unknown whether `1\Some Provider\MyKey` is the same
 container (A20).
+
+Windows' software RSA providers keep their containers in one folder, and Microsoft's own code opens
+a container of one under another. The DSS providers have one folder too. So one name under two of
+them is probably one container, although no document says so.
 """
 
+import re
+from collections import defaultdict
 from collections.abc import Iterator
+from itertools import combinations, product
+from typing import Final
 
 from clusckpt.design.collisions.overlaps import Overlap
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root, checkpointed_root
@@ -14,6 +22,31 @@ from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 Entries = list[CheckpointedRoot]
+
+
+RSA_PROVIDER: Final = (
+    r"(?:(?:1|12|24)\\|[0-9]++\\MICROSOFT (?:(?:BASE|ENHANCED) CRYPTOGRAPHIC PROVIDER V1\.0|"
+    r"(?:STRONG|RSA SCHANNEL|ENHANCED RSA AND AES) CRYPTOGRAPHIC PROVIDER(?: \(PROTOTYPE\))?))"
+)
+"""The start of a folded root, which omits a default provider. A smart card keeps its own keys."""
+
+_FOLDERS: Final = re.compile(
+    rf"(?:(?P<rsa>{RSA_PROVIDER})|(?:3|13|18)\\|[0-9]++\\MICROSOFT (?:BASE DSS|DH SCHANNEL|"
+    r"(?:BASE|ENHANCED) DSS AND DIFFIE-HELLMAN) CRYPTOGRAPHIC PROVIDER)\\(?P<name>.+)",
+    re.DOTALL,
+)
+
+
+def containers_in_one_folder(cluster: Cluster) -> Iterator[Overlap]:
+    """Yield pairs of containers of two resources that differ only in a provider of one family."""
+    alike: dict[tuple[bool, str], dict[Root, Entries]] = defaultdict(lambda: defaultdict(list))
+    for resource in cluster.resources:
+        for entry in {entry.root: entry for entry, _ in _distinct_containers(resource)}.values():
+            if match := _FOLDERS.fullmatch(entry.root.folded[0]):
+                alike[bool(match["rsa"]), match["name"]][entry.root].append(entry)
+    for by_root in alike.values():
+        for first, second in combinations(by_root.values(), 2):
+            yield from ((a, b) for a, b in product(first, second) if a.resource != b.resource)
 
 
 def possibly_same_containers(cluster: Cluster) -> Iterator[Overlap]:

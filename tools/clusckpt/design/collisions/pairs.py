@@ -88,6 +88,11 @@ PROVIDER_LEFT_OUT = (
     "the provider of the other (A20)"
 )
 
+ONE_KEY_FOLDER = (
+    "these providers of Windows keep their containers in one folder, so one name is probably one "
+    "container; give the containers different names"
+)
+
 
 class PairClassifier:
     """Classifies the pairs of one design, and caches their common hosts."""

@@ -17,7 +17,7 @@ from clusckpt.design.collisions import Analysis, Undecided, find_conflicts
 from clusckpt.design.collisions.conflicts import has_complete_lists, incompletely_known
 from clusckpt.design.collisions.hosts import stranded_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import has_32bit_keys
-from clusckpt.design.collisions.pairs import PROVIDER_LEFT_OUT
+from clusckpt.design.collisions.pairs import ONE_KEY_FOLDER, PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
@@ -154,7 +154,7 @@ def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undeci
 
 def deciding_command(given: ReviewInput, pair: Undecided) -> str:
     """Return the command that collects what an undecided pair lacks, or an empty string."""
-    unpublished = pair.reason in {PROVIDER_LEFT_OUT, VIEW_NOT_KNOWN}
+    unpublished = pair.reason in {ONE_KEY_FOLDER, PROVIDER_LEFT_OUT, VIEW_NOT_KNOWN}
     return "" if unpublished or given.hand_written else _supported_command(given, LIST_OWNERS)
 
 
