@@ -8,11 +8,13 @@ import pytest
 from tests.support.importers.printed_clusters import (
     PROVIDER,
     design,
+    false_claim,
     lost_finding,
     passed_collision,
     reviewed,
-    table,
+    useless_advice,
 )
+from tests.support.importers.printed_tables import table
 
 DATA = Path(__file__).parents[1] / "data" / "cut"
 DESIGN, CUT, COMMAND = (
@@ -56,7 +58,7 @@ def test_a_cut_row_without_a_command_is_reported():
     assert status(DESIGN, CUT.partition("\n")[2]) == 3
 
 
-@pytest.mark.parametrize(("name", "expected"), [("Mine", 0), ("Min", 3)])
+@pytest.mark.parametrize(("name", "expected"), [("Mine", 0), ("Mind", 3)])
 def test_only_a_full_listing_that_has_the_container_covers_its_row(name, expected):
     rows = [("Fax", PROVIDER, "1", "Seal"), ("Mail", PROVIDER, "1", "Mine")]
     cut = shown("Get-ClusterCheckpoint", HEADER, [(*rows[1][:3], name)], 79, is_even=True)
@@ -83,7 +85,7 @@ def test_a_column_that_is_too_narrow_for_an_ellipsis_may_be_cut(width):
     ],
 )
 def test_a_row_of_which_every_cell_is_wrapped_is_not_two_rows(row):
-    output = shown("Get-ClusterCheckpoint", HEADER, [row], 79, is_even=True, wraps=True)
+    output = shown("Get-ClusterCheckpoint", HEADER, [row], 79, is_even=True, options=["Wrap"])
 
     assert status(DESIGN, output) == 3
 
@@ -167,7 +169,7 @@ def test_a_cut_resource_type_does_not_matter():
 
 @pytest.mark.parametrize("width", range(20, 25))
 def test_a_table_whose_last_columns_do_not_fit_is_reported(width):
-    rows = [("Mail and Fax Service", KEY)]
+    rows = [("Mail and Fax Service", KEY), ("Mail", PROVIDER)]
     output = shown("Get-ClusterCheckpoint", HEADER[:2], rows, width).removesuffix("PS C:\\> ")
     nodes = shown("Get-ClusterNode", ("Name", "State"), [("N1", "Up"), ("N2", "Up")], 79)
 
@@ -180,6 +182,35 @@ def test_a_file_that_is_cut_beyond_use_does_not_hide_a_finding():
     output = output.replace("A long resource name", "A long resource n...")
 
     assert (status(output), status(DESIGN, COMMAND, output)) == (2, 1)
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        (f"Mail Service {PROVIDER}    1 Seal", 3),
+        ("Mail Service Microsoft Strong C... 1    Litware-Do...", 3),
+        (f"Mail Service {KEY}", 3),
+        (f"Our key is {KEY}", 0),
+        ("Mail Service {LON-NODE-1, LON-NODE-2}", 3),
+        ("Mail Service Online Role of Fax Service Generic Service", 3),
+        ("Mail Service is Online again, as you can see below.", 0),
+        (f"We use the {PROVIDER}", 0),
+    ],
+)
+def test_a_row_without_header_and_command_is_not_prose(line, expected):
+    nodes = [("LON-NODE-1", "Up"), ("LON-NODE-2", "Up")]
+    output = shown("Get-ClusterNode", ("Name", "State"), nodes, 79)
+
+    assert status(APART, f"{line}\n\n{output}") == expected
+
+
+@pytest.mark.parametrize(("stage", "expected"), [("", 3), (" | Format-Table Name, State", 0)])
+def test_a_column_that_does_not_fit_is_lost(stage, expected):
+    rows = [("Fax Service", "Online"), ("Mail Service", "Online")]
+
+    assert (
+        status(APART, shown(f"Get-ClusterResource{stage}", ("Name", "State"), rows, 79)) == expected
+    )
 
 
 SEEDS = [
@@ -202,3 +233,35 @@ def test_true_output_never_removes_a_finding(seeds):
 
     assert [seed for seed in seeds if lost_finding(seed, reached)] == []
     assert reached["with a finding", 1] > 40
+
+
+@pytest.mark.parametrize("seeds", SEEDS[:2], ids=str)
+def test_true_output_gives_no_false_finding_and_no_invented_name(seeds):
+    reached = Counter()
+
+    assert [seed for seed in seeds if false_claim(seed, reached)] == []
+    assert all(reached[status] > 3 for status in (0, 1, 3))
+
+
+@pytest.mark.parametrize("seeds", SEEDS[:2], ids=str)
+def test_the_advised_output_makes_up_for_damaged_output(seeds):
+    reached = Counter()
+
+    assert [seed for seed in seeds if useless_advice(seed, reached)] == []
+    assert reached["helps"] > 8
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("first", [0, 200])
+@pytest.mark.parametrize(
+    ("check", "target", "mutant"),
+    [
+        (passed_collision, "design.review.damaged_rows.ClusterOutput.open_parts", lambda *_: ()),
+        (useless_advice, "design.review.damaged_rows.ClusterOutput.has_in_full", lambda *_: False),
+        (false_claim, "importers.powershell.table_rows.cell_value", lambda cell: cell),
+    ],
+)
+def test_the_generated_cases_notice_a_planted_fault(monkeypatch, first, check, target, mutant):
+    monkeypatch.setattr(f"clusckpt.{target}", mutant)
+
+    assert any(check(seed, Counter()) for seed in range(first, first + 60))

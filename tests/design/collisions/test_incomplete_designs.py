@@ -1,6 +1,7 @@
 """A resource is free of collisions only if it and its possible neighbours are fully described."""
 
 import pytest
+from msgspec.structs import replace
 
 from clusckpt.design.collisions import find_conflicts
 from clusckpt_spec.formats.cluster import (
@@ -47,6 +48,13 @@ def test_complete_design_without_overlap_is_collision_free() -> None:
 def test_partial_checkpoint_list_prevents_a_proof() -> None:
     """Neither the resource nor any that may share a node with it is proved collision-free."""
     assert free(resource("A", "Software\\A"), resource("B", lacks=True)) == ()
+
+
+@pytest.mark.parametrize("unknown", OPEN)
+def test_one_partial_kind_of_checkpoint_prevents_a_proof(unknown: UnknownOfResource) -> None:
+    both = replace(resource("A", "Software\\A"), crypto_checkpoints=("1\\Provider\\Seal",))
+
+    assert free(both, replace(resource("B"), not_known=(unknown,))) == ()
 
 
 def test_partial_list_is_irrelevant_without_common_node() -> None:

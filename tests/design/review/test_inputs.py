@@ -113,7 +113,7 @@ def test_invalid_checkpoint_rows_are_listed_as_unreadable(tmp_path: Path) -> Non
             [
                 f"Resource  {'Name':<900}Type  Key",
                 f"--------  {'----':<900}----  ---",
-                f"A         {'Provider':<900}RSA   Key",
+                f"A         {'Provider':<900}RSA   Seal",
                 rf"A         {chr(92) + 'Software':<900}",
                 f"A         {'Cut...':<900}",
                 f"A         {deep}",

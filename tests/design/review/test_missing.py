@@ -59,7 +59,7 @@ def test_resources_without_checkpoint_lists_prove_nothing() -> None:
 def test_complementary_files_prove_no_collision() -> None:
     """One file lists the resources and another lists every checkpoint."""
     names = Facts(platform="x64", resources=(listed("A"), listed("B")))
-    keys = Facts(resources=(listed("a", "Software\\X"),), whole=ALL_KINDS)
+    keys = Facts(resources=(listed("a", "Software\\X"),), whole=ALL_KINDS, is_unfiltered=True)
     review = reviewed(a=names, b=keys)
 
     assert (review.free, review.status, review.not_known) == (("A", "B"), 0, ())

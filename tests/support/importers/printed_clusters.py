@@ -1,4 +1,4 @@
-"""Random clusters, printed as PowerShell prints them at a random width.
+"""Random clusters, printed by PowerShell at a random width and in a random style.
 
 python -m tests.support.importers.printed_clusters FIRST_SEED COUNT
 """
@@ -7,6 +7,7 @@ import json
 import sys
 from collections import Counter
 from copy import deepcopy
+from functools import partial
 from itertools import combinations
 from pathlib import Path
 from random import Random
@@ -14,6 +15,8 @@ from tempfile import TemporaryDirectory
 
 import clusckpt
 from clusckpt.files.errors import UnusableInput
+from clusckpt.importers.powershell.columns import PRINT_IN_FULL
+from tests.support.importers.printed_tables import ELLIPSIS, table
 
 PROVIDER = "Microsoft Strong Cryptographic Provider"
 NODES = (("N1", "N2", "N3", "N4"), tuple(f"LON-PROD-NODE-{number:02}" for number in range(1, 7)))
@@ -25,6 +28,7 @@ CHECKPOINTS = (
     *(rf"1\{PROVIDER}\Litware-Document-Service-Signing-Key-{end}" for end in "AB"),
     r"24\Microsoft Enhanced RSA and AES Cryptographic Provider\Vault",
 )
+INVENTORY = "nodes", "groups", "members", "owners", "checkpoints"
 
 
 def draw_cluster(random):
@@ -88,52 +92,35 @@ def design(cluster):
     )
 
 
-def table(header, rows, width, *, ellipsis="...", is_even=False, wraps=False):
-    """Format rows as Format-Table does.
-
-    With `is_even`, the columns share the width equally. Otherwise each is as wide as its longest
-    cell, and the last ones shrink or are dropped. A header is always wrapped, and never cut.
-    """
-    widths = [max(map(len, column)) for column in zip(header, *rows, strict=True)]
-    if is_even:
-        widths = [(width + 1) // len(header) - 1] * len(header)
-    while (extra := sum(widths) + len(widths) - 1 - width) > 0:
-        widths[-1:] = [widths[-1] - extra] if widths[-1] > extra else []
-
-    def lines(row, *, wraps):
-        cells = [
-            [cell[at : at + size] for at in range(0, len(cell), size)]
-            if wraps or len(cell) <= size
-            else [cell[: size - len(ellipsis)] + ellipsis if size > len(ellipsis) else cell[:size]]
-            for cell, size in zip(row, widths, strict=False)
-        ]
-        for at in range(max(map(len, cells))):
-            parts = ("".join(c[at : at + 1]).ljust(s) for c, s in zip(cells, widths, strict=True))
-            yield " ".join(parts).rstrip()
-
-    dashes = ["-" * min(len(name), size) for name, size in zip(header, widths, strict=False)]
-    body = (line for row in rows for line in lines(row, wraps=wraps))
-    return "\n".join(["", *lines(header, wraps=True), *lines(dashes, wraps=True), *body, "", ""])
-
-
 class Console:
     """Each method returns a command with its true output."""
 
-    def __init__(self, cluster, random):
-        """Each output gets its own width and style."""
+    def __init__(self, cluster, random, *, is_advised=False):
+        """Each output gets its own width and style, or else the one that reports advise."""
         self.cluster, self.resources, self.random = cluster, cluster["resources"], random
+        self.is_advised, self.is_old = is_advised, random.random() < 0.5
 
     def shown(self, command, header, rows):
         """Return a command and its table."""
-        random = self.random
-        ellipsis = random.choice(("...", "\N{HORIZONTAL ELLIPSIS}"))
-        width = random.choice((79, 119, 4096, random.randrange(30, 140), random.randrange(30, 140)))
-        is_even = width < 4096 and random.random() < 0.5
-        wraps = random.random() < 0.1
-        output = rows and table(
-            header, rows, width, ellipsis=ellipsis, is_even=is_even, wraps=wraps
-        )
-        return f"PS C:\\> {command}\n{output or ''}"
+        random, columns = self.random, f"Format-Table {', '.join(header)}"
+        if self.is_advised:
+            width, style = 4096, {"options": ["AutoSize"]}
+            is_mixed = header[-1] == "Key"
+            command += f" | {PRINT_IN_FULL.replace('Format-Table', columns, is_mixed)}"
+        else:
+            width = random.choice((79, 119, 4096, *(random.randrange(30, 140) for _ in "12")))
+            chances = {"AutoSize": 0.15, "Wrap": 0.15, "HideTableHeaders": 0.07}
+            options = [name for name, chance in chances.items() if random.random() < chance]
+            is_even = width < 4096 and "AutoSize" not in options and random.random() < 0.35
+            is_named = random.random() < 0.4
+            style = {"options": options, "is_even": is_even, "is_named": is_named}
+            if rows[1:] and not is_even and random.random() < 0.15:
+                style["pause"] = random.randrange(1, len(rows))
+            if options or is_named:
+                stage = columns if is_named else "Format-Table"
+                command += f" | {' -'.join((stage, *options))}"
+        output = table(header, rows, width, is_old=self.is_old, **style) if rows else ""
+        return f"PS C:\\> {command}\n{output}"
 
     def nodes(self):
         """List the nodes."""
@@ -154,23 +141,22 @@ class Console:
     def owners(self):
         """List the possible owners."""
         # A list shows four items, unless $FormatEnumerationLimit is raised.
+        limit, more = 9 if self.is_advised else 4, "..." if self.is_old else ELLIPSIS
         rows = [
-            (name, f"{{{', '.join(r['owners'][:4])}{'...' * bool(r['owners'][4:])}}}")
+            (name, f"{{{', '.join(r['owners'][:limit])}{more * bool(r['owners'][limit:])}}}")
             for name, r in self.resources.items()
         ]
-        command = "Get-ClusterResource | Get-ClusterOwnerNode"
+        command = "$FormatEnumerationLimit = -1; " * self.is_advised
+        command += "Get-ClusterResource | Get-ClusterOwnerNode"
         return self.shown(command, ("ClusterObject", "OwnerNodes"), rows)
 
     def _checkpoints(self, command, pairs):
         rows = []
         for name, checkpoint in pairs:
             kind, provider, key = (*checkpoint.split("\\", 2), "")[:3]
-            is_container = kind.isdigit()
-            rows.append((name, provider, kind, key) if is_container else (name, checkpoint, "", ""))
-        # Without a view, a table has only the columns of its first row.
-        count = self.random.choice((2, 4)) if rows and not rows[0][3] else 4
-        header = ("Resource", "Name", "Type", "Key")[:count]
-        return self.shown(command, header, [row[:count] for row in rows])
+            cells = (provider, int(kind), key) if kind.isdigit() else (checkpoint, "", "")
+            rows.append((name, *cells))
+        return self.shown(command, ("Resource", "Name", "Type", "Key"), rows)
 
     def checkpoints(self, name=None):
         """List the checkpoints of one resource, or of all."""
@@ -197,11 +183,11 @@ class Console:
 
     def inventory(self):
         """Return the outputs that describe the whole cluster."""
-        return [self.nodes(), self.groups(), self.members(), self.owners(), self.checkpoints()]
+        return [getattr(self, name)() for name in INVENTORY]
 
 
 def outdated(cluster, console, random):
-    """Return the cluster as it was before one change, and a command whose output shows that."""
+    """Return the cluster as it was before one change, and a function that prints that change."""
     old = deepcopy(cluster)
     name, resource = random.choice([*old["resources"].items()])
     others = [r["group"] for r in old["resources"].values() if r["group"] != resource["group"]]
@@ -210,26 +196,32 @@ def outdated(cluster, console, random):
         new = resource["checkpoints"].pop()
         if change == "renamed":
             resource["checkpoints"].append(f"{new}2")
-        shown = console.checkpoints(), console.checkpoints(name), console.addition(name, new)
-        return old, random.choice(shown)
+        shown = partial(console.checkpoints, name), partial(console.addition, name, new)
+        return old, random.choice((console.checkpoints, *shown))
     if change == "group" and name.startswith("Disk"):
         resource["group"] = random.choice(others)
         is_valid = hosts(old, resource["group"])
-        return (old, console.members()) if is_valid else (cluster, console.members())
+        return old if is_valid else cluster, console.members
     resource["owners"] = hosts(old, resource["group"])[: random.randint(1, 3)]
-    return old, console.owners()
+    return old, console.owners
 
 
-def reviewed(files):
-    """Return the exit status, and the pairs of resources that are in one finding."""
+def document_of(files):
+    """Return the review of some texts, or None if they cannot be used."""
     with TemporaryDirectory() as folder:
         paths = [Path(folder, f"{number}.txt") for number in range(len(files))]
         for path, text in zip(paths, files, strict=True):
             path.write_text(text, encoding="utf-8")
         try:
-            document = clusckpt.review(*paths)
+            return clusckpt.review(*paths)
         except UnusableInput:
-            return 2, set()
+            return None
+
+
+def reviewed(files):
+    """Return the exit status, and the pairs of resources that are in one finding."""
+    if (document := document_of(files)) is None:
+        return 2, set()
     pairs = {frozenset(pair) for f in document.findings for pair in combinations(f.resources, 2)}
     return document.status, pairs
 
@@ -246,7 +238,7 @@ def passed_collision(seed, reached):
     for _ in range(200):
         cluster = draw_cluster(random)
         console = Console(cluster, random)
-        old, output = outdated(cluster, console, random)
+        old, show = outdated(cluster, console, random)
         if collisions(cluster) and (seed % 3 == 0 or not collisions(old)):
             break
     else:
@@ -255,8 +247,9 @@ def passed_collision(seed, reached):
         files = as_files(console.inventory(), random)
     else:
         # Sometimes the output is pasted without its command.
-        output = output.partition("\n")[2] if random.random() < 0.2 else output
-        files = [design(old), *as_files([output, console.nodes()][: random.randint(1, 2)], random)]
+        output = show().partition("\n")[2] if random.random() < 0.2 else show()
+        outputs = [output, console.nodes()] if random.random() < 0.5 else [output]
+        files = [design(old), *as_files(outputs, random)]
     status, _ = reviewed(files)
     reached["alone" if seed % 3 == 0 else "beside a design", status] += 1
     return files if status == 0 else None
@@ -272,10 +265,12 @@ def lost_finding(seed, reached):
     addition = console.addition(name, old["resources"][name]["checkpoints"].pop())
     command = addition.partition("\n")[0] + "\n"
     written, outputs = random.choice(
-        (([design(cluster)], []), ([design(old)], [command]), ([], console.inventory()))
+        (([design(cluster)], []), ([design(old)], [command]), ([], []))
     )
+    outputs = outputs if written else console.inventory()
     is_pasted_below = outputs == [command] and random.random() < 0.6
-    more = random.choice((*console.inventory(), console.checkpoints(name), addition))
+    whole = [getattr(console, kind) for kind in INVENTORY]
+    more = random.choice((*whole, partial(console.checkpoints, name), lambda: addition))()
     before = [*written, *filter(None, ["".join(outputs)])]
     if is_pasted_below:
         after = [*written, addition]
@@ -288,7 +283,50 @@ def lost_finding(seed, reached):
     return (before, after) if found - kept else None
 
 
-PROPERTIES = passed_collision, lost_finding
+def false_claim(seed, reached):
+    """Return true output if its review has a false finding, or a name that the cluster lacks."""
+    random = Random(seed)  # noqa: S311 - repeatable
+    cluster = draw_cluster(random)
+    console = Console(cluster, random)
+    if seed % 2:
+        files = as_files(console.inventory(), random)
+    else:
+        shown = [getattr(console, kind)() for kind in random.sample(INVENTORY[2:], 2)]
+        files = [design(cluster), *as_files(shown, random)]
+    document = document_of(files)
+    reached[2 if document is None else document.status] += 1
+    if document is None:
+        return None
+    anywhere = {n: r | {"owners": cluster["nodes"]} for n, r in cluster["resources"].items()}
+    for finding in document.findings:
+        needs_other_owners = finding.severity == "owner-change"
+        true = collisions({"resources": anywhere} if needs_other_owners else cluster)
+        if not all(
+            any(n in p and p <= {*finding.resources} for p in true) for n in finding.resources
+        ):
+            return files
+    named = {*document.free, *(name for part in document.not_known for name in part.resources)}
+    return None if named <= {*cluster["resources"]} else files
+
+
+def useless_advice(seed, reached):
+    """Return output in a random style if it changes the review of the same output in full."""
+    random = Random(seed)  # noqa: S311 - repeatable
+    cluster = draw_cluster(random)
+    while seed % 3 and collisions(cluster):
+        cluster = draw_cluster(random)
+    console, advised = Console(cluster, random), Console(cluster, random, is_advised=True)
+    kind = random.choice((*INVENTORY, *INVENTORY[2:]))
+    first, again = (f"{getattr(shown, kind)()}PS C:\\> " for shown in (console, advised))
+    others = [getattr(advised, other)() for other in INVENTORY if other != kind] if seed % 2 else []
+    rest = ["".join(others) + "PS C:\\> " if others else design(cluster)]
+    wanted = reviewed([*rest, again])
+    reached["helps" if reviewed([*rest, first]) != wanted else "not needed"] += 1
+    files = [*rest, *random.choice(([first, again], [first.removesuffix("PS C:\\> ") + again]))]
+    return None if reviewed(files) == wanted else files
+
+
+PROPERTIES = passed_collision, lost_finding, false_claim, useless_advice
 
 
 def main(first, count):

@@ -1,8 +1,10 @@
 """The checkpoint list of one resource, built from a file that does not show registry views."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import combinations
+from typing import Final
 
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import crypto_fault
@@ -15,6 +17,9 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 Checkpoint = RegistryCheckpoint | str
 r"""A registry checkpoint, or a crypto checkpoint as the string `Type\Name\Key`."""
+
+NEXT_COLUMN: Final = "\0"
+"""Joins two cells that must be neighbouring columns of a full row."""
 
 _ELLIPSIS = re.compile(r"\.{3}|\N{HORIZONTAL ELLIPSIS}")
 
@@ -97,26 +102,42 @@ def is_same(first: Checkpoint, second: Checkpoint) -> bool:
     return _identity(first) == _identity(second)
 
 
-def could_show(cells: Iterable[str], resource: str, checkpoint: Checkpoint) -> bool:
-    r"""Return whether each cell of a damaged row is a part of a checkpoint, or is cut from one.
+def columns_of(checkpoint: Checkpoint) -> tuple[str, ...]:
+    """Return what Get-ClusterCheckpoint prints after the resource: Name, or Name, Type and Key."""
+    if not isinstance(checkpoint, str):
+        return (checkpoint.key,)
+    kind, name, key = (*checkpoint.split(SEPARATOR, 2), "", "")[:3]
+    return name, kind, key
 
-    >>> could_show(["Ma...", "Acme Prov...", "Seal"], "Mail", r"1\Acme Provider\Seal")
+
+def could_show(cells: Iterable[str], columns: Sequence[str]) -> bool:
+    """Return whether each cell of a damaged row is one or more columns of a row, or cut from them.
+
+    Spaces are ignored, because wrapping and pasting add and remove them.
+
+    >>> could_show(["Ma...", "Acme Prov...", "Seal"], ["Mail", "Acme Provider", "1", "Seal"])
     True
-    >>> could_show(["Ma...", "Acme Prov...", "Seal"], "Mail", r"1\Acme Provider\Sealant")
+    >>> could_show(["Ma...", "Acme Prov...", "Seal"], ["Mail", "Acme Provider", "1", "Sealant"])
     False
     """
-    name = checkpoint if isinstance(checkpoint, str) else checkpoint.key
-    # In a row that is out of line, one space may be all that follows the resource.
-    parts = [resource, name, f"{resource} {name}"]
-    parts += name.split(SEPARATOR, 2) if isinstance(checkpoint, str) else ()
-    pieces = (_ELLIPSIS.split(fold(without_hive(cell))) for cell in cells)
-    return all(
-        any(
-            part.startswith(start) and part.endswith(rest[-1]) if rest else part == start
-            for part in map(fold, parts)
-        )
-        for start, *rest in pieces
-    )
+    values = [fold(column).replace(" ", "") for column in columns]
+    spans = [values[start:end] for start, end in combinations(range(len(values) + 1), 2)]
+    parts = {joiner.join(span) for span in spans for joiner in ("", NEXT_COLUMN)}
+    patterns = (_ELLIPSIS.split(fold(without_hive(cell)).replace(" ", "")) for cell in cells)
+    return all(any(_fits(pieces, part) for part in parts) for pieces in patterns)
+
+
+def _fits(pieces: Sequence[str], text: str) -> bool:
+    """Return whether a text consists of some pieces, with anything between them."""
+    first, *rest = pieces
+    if not rest or not text.startswith(first):
+        return text == first
+    position = len(first)
+    for piece in rest[:-1]:
+        if (position := text.find(piece, position)) < 0:
+            return False
+        position += len(piece)
+    return text[position:].endswith(rest[-1])
 
 
 def _identity(checkpoint: Checkpoint) -> tuple[type, Folded]:

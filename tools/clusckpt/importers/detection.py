@@ -106,6 +106,9 @@ def _read_with(reader: Reader, contents: FileContents, readers: tuple[Reader, ..
     try:
         facts = reader.read(contents)
     except NoUsableData as refusal:
+        refusal.is_harmless = refusal.is_harmless and not mentions_checkpoint(contents.text)
+        if refusal.is_harmless:
+            raise
         if SCRIPT in readers and (script := _read_other_script(contents, None)) is not None:
             return script
         if _suffix(contents) in _GUIDES and mentions_checkpoint(contents.text):
@@ -117,7 +120,8 @@ def _read_with(reader: Reader, contents: FileContents, readers: tuple[Reader, ..
             refusal.unread = unread if reader is powershell.PRINTED and is_output else ()
             raise
         # A damaged paste must not end the review of the other files.
-        facts = Facts(unread=tuple(replace(part, decides=True, kinds=NO_KINDS) for part in unread))
+        parts = (p if p.row else replace(p, decides=True, kinds=NO_KINDS) for p in unread)
+        facts = Facts(unread=tuple(parts))
     if reader is SCRIPT or (reader is CLUSTER_EXE and not contents.has_prompt):
         facts = with_notes(facts, contents, is_batch=reader is CLUSTER_EXE)
     if reader.by_line:
@@ -194,7 +198,7 @@ def _report_mentions(contents: FileContents, readers: Iterable[Reader]) -> Facts
     if not unread and _suffix(contents) in _GUIDES and mentions_checkpoint(contents.text):
         return with_one_report(Facts(), contents, "the guide", 1, 1)
     if not unread:
-        raise UnusableInput(
+        raise NoUsableData(
             contents.path,
             None,
             "unrecognized file format",

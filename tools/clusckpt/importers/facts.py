@@ -11,7 +11,7 @@ determines which entries refer to the same object.
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import Enum, StrEnum, auto
-from typing import Final
+from typing import Final, Literal, NamedTuple
 
 from clusckpt.importers.effects import Effect
 from clusckpt_model.names import Path
@@ -26,16 +26,32 @@ NO_KINDS: Final[Kinds] = frozenset()
 ALL_KINDS: Final[Kinds] = frozenset(CheckpointKind)
 
 
+Shown = Literal["checkpoint", "owners", "group", "owner", "name"]
+"""What a row shows: a checkpoint, the owners or group of a resource, a group's node, or a name."""
+
+
+class DamagedRow(NamedTuple):
+    """What is left of a printed row. An ellipsis in its `name` or `cells` marks a lost part.
+
+    The second row of an output with the same cells has `occurrence` 2, and needs two full rows.
+    `may_be_new_resource` is true if it is about a resource whose name is lost.
+    """
+
+    shows: Shown
+    name: str
+    cells: tuple[str, ...]
+    occurrence: int = 1
+    may_be_new_resource: bool = False
+
+
 @dataclass(frozen=True, slots=True)
 class Unread:
     """A part of a file that could not be read, with its line (None in binary files) and the reason.
 
     `decides` is true if the part blocks a clean verdict; it is false if the part cannot affect
     whether checkpoints collide. If the part may list checkpoints, `kinds` holds their possible
-    kinds and `resource` their resource (empty if unknown). A complete list that the cluster
-    gave elsewhere then makes up for it, if it has a checkpoint that fits the `cells` of the row.
-    The second row of an output with the same cells has `occurrence` 2, and needs two checkpoints.
-    `effect` is what a command can change, or what a row would have shown.
+    kinds and `resource` their resource (empty if unknown). Other output that shows its `row` in
+    full can make up for it. `effect` is what a command can change, or what a row would have shown.
     """
 
     line: int | None
@@ -46,8 +62,7 @@ class Unread:
     kinds: Kinds = field(default=NO_KINDS, compare=False)
     effect: Effect = field(default=Effect.CHECKPOINTS, compare=False)
     next_step: str = field(default="", compare=False)
-    cells: tuple[str, ...] = field(default=(), compare=False)
-    occurrence: int = field(default=1, compare=False)
+    row: DamagedRow | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,13 +149,14 @@ class OwnerList:
     Get-ClusterOwnerNode prints the possible owners of a resource and the preferred owners of a
     group in the same way, and a resource and a group can share a name. All rows of one printed
     table are of the same kind; `table` is the first line of that table, or 0 if there is none. If
-    the nodes could not be read, `unclear` gives the reason.
+    the nodes could not be read, `unclear` gives the reason, and `row` what is left.
     """
 
     name: str
     nodes: tuple[str, ...]
     table: int = 0
     unclear: str = ""
+    row: DamagedRow | None = field(default=None, compare=False)
 
 
 class SightingKind(StrEnum):
@@ -278,7 +294,8 @@ class Facts:
     `sightings` are in log order.
 
     `every_group` and `every_resource` are true if the respective list is complete. `whole` holds
-    the checkpoint kinds that are listed completely for every resource. `assumed` holds a message
+    the checkpoint kinds that are listed completely for every resource of the file, or with
+    `is_unfiltered`, for any resource. `created` names new resources. `assumed` holds a message
     for each assumption that the reader had to make. `guessed_words` holds the bytes and the line of
     each word that was read as Windows-1252.
 
@@ -305,3 +322,5 @@ class Facts:
     script: ScriptNotes | None = field(default=None, compare=False)
     guessed_words: tuple[tuple[bytes, int], ...] = field(default=(), compare=False)
     is_design: bool = field(default=False, compare=False)
+    is_unfiltered: bool = field(default=False, compare=False)
+    created: tuple[str, ...] = field(default=(), compare=False)

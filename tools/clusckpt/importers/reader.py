@@ -88,9 +88,13 @@ class Reader:
 
 
 class NoUsableData(UnusableInput):
-    """The input has no usable object. `unread` holds the parts that could not be read."""
+    """The input has no usable object. `unread` holds the parts that could not be read.
+
+    `is_harmless` is true if it is known to say nothing about checkpoints or owners.
+    """
 
     unread: tuple[Unread, ...] = ()
+    is_harmless: bool = False
 
 
 class UnclearInput(Exception):

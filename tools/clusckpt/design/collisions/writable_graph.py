@@ -20,6 +20,8 @@ from clusckpt.design.collisions.roots import CheckpointedRoot
 _FROM_DESIGN: Final = frozenset({"entry", "group", "keys", "nodes", "reason"})
 """The attributes that can hold any text. Those that a user adds are left alone."""
 
+_TO_PYDOT: Final = "networkx.drawing.nx_pydot", "to_pydot"
+
 
 class EntryText(str):  # noqa: SLOT000 - a subclass of `str` cannot have a slot for `entry`
     """A checkpoint as the design spells it, with the attributes of its `CheckpointedRoot`."""
@@ -87,7 +89,8 @@ class WritableDiGraph(nx.DiGraph, WritableGraph):  # type: ignore[type-arg]
 
 def _is_read_by_pydot() -> bool:
     """Return whether the property that calls this function is being read by `to_pydot`."""
-    return sys._getframe(2).f_code.co_name == "to_pydot"  # noqa: SLF001 - documented, despite its name
+    frame = sys._getframe(2)  # noqa: SLF001 - documented, despite its name
+    return (frame.f_globals.get("__name__"), frame.f_code.co_name) == _TO_PYDOT
 
 
 def _for_dot(graph: "nx.Graph[Any]") -> "nx.Graph[str]":

@@ -1,63 +1,89 @@
-"""Decide which rows that PowerShell has cut, or a paste has damaged, prevent a pass.
+"""Decide which rows that PowerShell has cut or wrapped, or a paste has damaged, prevent a pass.
 
-Only other output of the cluster can make up for such a row. A design cannot: the lost part may be
-exactly what contradicts it.
+There is one rule. A damaged row prevents a pass, unless other output of the cluster shows that row
+in full and agrees with what is left of it, or no value of the lost part could change the result.
+A design cannot make up for such a row: the lost part may be exactly what contradicts it.
 """
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from clusckpt.importers.checkpoint_list import Checkpoint, could_show
+from clusckpt.importers.checkpoint_list import Checkpoint, columns_of, could_show
 from clusckpt.importers.effects import Effect
-from clusckpt.importers.facts import NO_KINDS, Facts, Kinds, ResourceFacts, Unread
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, DamagedRow, Facts, Kinds, Shown, Unread
 from clusckpt_model.names import Folded, fold
+
+_FullRow = tuple[str, ...]
 
 
 class ClusterOutput:
     """What the cluster itself has reported in the files of a review.
 
     `relies_on_design` is true if only a design gives the group or the owners of some resource.
+    `of_any_resource` holds the kinds of checkpoint that are listed for all resources there may be.
     """
 
     def __init__(self, files: Collection[Facts]) -> None:
         """Collect the facts of the files that are neither designs nor scripts."""
         outputs = [facts for facts in files if not (facts.is_design or facts.changes)]
-        resources = [resource for facts in outputs for resource in facts.resources]
+        self.of_any_resource = NO_KINDS.union(*(f.whole for f in outputs if f.is_unfiltered))
         self._whole = NO_KINDS.union(*(facts.whole for facts in outputs))
-        self._by_name: dict[Folded, list[ResourceFacts]] = defaultdict(list)
-        for resource in resources:
-            self._by_name[fold(resource.name)].append(resource)
-        has_owners = {fold(r.name) for r in resources if r.possible_owners}
-        has_owners |= {fold(row.name) for f in outputs for row in f.owner_lists if row.nodes}
-        confirmed = has_owners & {fold(r.name) for r in resources if r.group}
+        self._whole_of: dict[Folded, Kinds] = defaultdict(frozenset)
+        self._rows: dict[Shown, dict[Folded, set[_FullRow]]] = defaultdict(lambda: defaultdict(set))
+        # Most reviews have no damaged row.
+        for facts in outputs if any(f.unread or f.owner_lists for f in files) else ():
+            for resource in facts.resources:
+                self._whole_of[fold(resource.name)] |= resource.whole
+            for shown, row in _full_rows(facts):
+                self._rows[shown][fold(row[0])].add(tuple(map(fold, row)))
         designed = {fold(r.name) for facts in files if facts.is_design for r in facts.resources}
+        confirmed = self._rows["owners"].keys() & self._rows["group"].keys()
         self.relies_on_design = not designed <= confirmed
 
     def open_parts(self, facts: Facts) -> Iterator[Unread]:
         """Yield the unreadable parts of a file, except for rows that other output has in full."""
         for part in facts.unread:
-            if part.effect is Effect.PLACEMENT and not part.decides:
-                # Without a design, what the row would have shown is already treated as unknown.
-                effect = part.effect if self.relies_on_design else Effect.CHECKPOINTS
-                yield replace(part, decides=self.relies_on_design, effect=effect)
-            elif not (part.kinds and self._has_in_full(part)):
+            if (row := part.row) is None:
                 yield part
+            elif row.shows == "checkpoint":
+                whole = self._whole | self._whole_of[fold(part.resource)]
+                if not (part.kinds and part.kinds <= whole and self.has_in_full(row)):
+                    yield part
+            elif not self.has_in_full(row):
+                yield self._placement(part, row)
 
-    def _has_in_full(self, row: Unread) -> bool:
-        """Return whether a complete list has a checkpoint of which this could be the row."""
-        own = self._by_name.get(fold(row.resource), []) if row.resource else []
-        whole: Kinds = self._whole.union(*(resource.whole for resource in own))
-        candidates = own if row.resource else [r for rs in self._by_name.values() for r in rs]
-        # Several files may list the same checkpoint, in any letter case.
-        fitting = {
-            (fold(resource.name), fold(str(checkpoint)))
-            for resource in candidates
-            for checkpoint in _checkpoints(resource)
-            if could_show(row.cells, resource.name, checkpoint)
-        }
-        return row.kinds <= whole and (not row.cells or len(fitting) >= row.occurrence)
+    def _placement(self, part: Unread, row: DamagedRow) -> Unread:
+        """Return a row about a resource, a group or a node, with what its lost part can change."""
+        if part.decides or (row.may_be_new_resource and self.of_any_resource != ALL_KINDS):
+            return replace(part, decides=True, effect=Effect.CHECKPOINTS)
+        # What no other file shows is already treated as unknown.
+        names = [row.name] if row.name else []
+        is_disputed = any(could_show(names, [name]) for name in self._rows[row.shows])
+        matters = self.relies_on_design or (is_disputed and row.shows != "name")
+        return replace(part, decides=matters, effect=Effect.PLACEMENT if matters else part.effect)
+
+    def has_in_full(self, row: DamagedRow) -> bool:
+        """Return whether enough full rows agree with a damaged one."""
+        by_name = self._rows[row.shows]
+        named = [by_name[fold(row.name)]] if fold(row.name) in by_name else by_name.values()
+        fitting = [full for rows in named for full in rows if could_show(row.cells, full)]
+        # Files can give one resource or group with different columns.
+        distinct = {full if row.shows == "checkpoint" else full[0] for full in fitting}
+        return not row.cells or len(distinct) >= row.occurrence
 
 
-def _checkpoints(resource: ResourceFacts) -> tuple[Checkpoint, ...]:
-    return (*resource.registry_checkpoints, *resource.crypto_checkpoints)
+def _full_rows(facts: Facts) -> Iterator[tuple[Shown, _FullRow]]:
+    """Yield what the facts of a file would print, by column."""
+    owners = [(row.name, row.nodes) for row in facts.owner_lists if row.nodes]
+    for resource in facts.resources:
+        listed: list[Checkpoint] = [*resource.registry_checkpoints, *resource.crypto_checkpoints]
+        for checkpoint in listed:
+            yield "checkpoint", (resource.name, *columns_of(checkpoint))
+        if resource.group:
+            yield "group", (resource.name, resource.group, resource.type or "")
+        owners += [(resource.name, resource.possible_owners)] if resource.possible_owners else []
+    yield from (("owners", (name, f"{{{', '.join(nodes)}}}")) for name, nodes in owners)
+    yield from (("owner", (group.name, group.owner)) for group in facts.groups if group.owner)
+    names = *(facts.nodes or ()), *(resource.name for resource in facts.resources)
+    yield from (("name", (name,)) for name in names)

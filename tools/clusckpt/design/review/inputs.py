@@ -5,6 +5,7 @@ File formats are detected from the contents. Unreadable parts are reported, neve
 
 import dataclasses
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from hashlib import file_digest
 from pathlib import Path, PurePath
@@ -16,12 +17,13 @@ from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.corrections import PossibleCollision, possible_collisions
 from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.review.changes import Uncounted
+from clusckpt.design.review.damaged_rows import ClusterOutput
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.files.registry_links import with_links_resolved
-from clusckpt.files.source_text import opened
+from clusckpt.files.source_text import empty_file_error, opened
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.code_pages import with_misread_names
 from clusckpt.importers.detection import read_facts
@@ -101,7 +103,8 @@ class ReviewInput:
 def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     """Read and merge the files and folders that describe one design.
 
-    An unusable file inside a folder is reported as unreadable and does not raise an error.
+    An unusable file inside a folder is reported as unreadable and does not raise an error. Nor
+    does an empty or unrecognized file if the others show a collision.
 
     Raises:
         UnusableInput: a file cannot be read, or two files are about different clusters.
@@ -109,6 +112,7 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     """
     files: dict[str, Facts] = {}
     refused: list[UnusableInput] = []
+    fatal: list[UnusableInput] = []
     for path in map(Path, paths):
         is_folder = path.is_dir()
         contents = (
@@ -120,12 +124,37 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
             try:
                 files[str(file)] = read_facts(file)
             except UnusableInput as error:
-                # Output that is cut beyond use must not hide the findings in the other files.
-                if not (is_folder or (isinstance(error, NoUsableData) and error.unread)):
+                if not (is_folder or isinstance(error, NoUsableData) or _is_empty(error)):
                     raise
                 refused.append(error)
-    hashes = {path: _sha256(path) for path in files}
-    return dataclasses.replace(design_of(files, refused), hashes=hashes)
+                if not (is_folder or (isinstance(error, NoUsableData) and error.unread)):
+                    fatal.append(error)
+    # A file without usable data prevents a pass, but must not hide the findings in the others.
+    matters = [error for error in refused if not (files and _cannot_matter(error, files))]
+    given = design_of(files, matters)
+    if (fatal := [error for error in fatal if error in matters]) and not _has_finding(given):
+        raise fatal[0]
+    return dataclasses.replace(given, hashes={path: _sha256(path) for path in files})
+
+
+def _cannot_matter(error: UnusableInput, files: Mapping[str, Facts]) -> bool:
+    """Return whether a refused file is about other things, or has only rows that others show."""
+    if not isinstance(error, NoUsableData):
+        return False
+    has_only_rows = bool(error.unread) and all(part.row for part in error.unread)
+    rows = Facts(unread=error.unread)
+    parts = ClusterOutput([*files.values(), rows]).open_parts(rows)
+    return error.is_harmless or (has_only_rows and not any(part.decides for part in parts))
+
+
+def _is_empty(error: UnusableInput) -> bool:
+    return error.came == empty_file_error(error.path).came
+
+
+def _has_finding(given: ReviewInput) -> bool:
+    with suppress(TooManyOverlaps):
+        return bool(find_conflicts(given.cluster).causes)
+    return False
 
 
 def _sha256(path: str) -> str:

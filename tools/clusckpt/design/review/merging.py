@@ -105,6 +105,7 @@ class DesignMerger:
             for part in self._output.open_parts(facts)
             for entry in self._unless_accepted(path, part)
         ]
+        self._add_created(fold(name) for facts in all_facts for name in facts.created)
         self.every_resource = any(self._has_every_resource(facts) for facts in all_facts)
         self.group_of = self._groups_of_resources()
         groups = self.groups.keys() | set(map(fold, self.group_of.values()))
@@ -115,6 +116,11 @@ class DesignMerger:
         if any(facts.changes for facts in all_facts):
             self._apply_changes(files)
         self.unreadable += self._unknown_owners()
+
+    def _add_created(self, names: Iterable[Folded]) -> None:
+        """A resource that is newer than a complete list has only the checkpoints that it gets."""
+        for name in self.resources.keys() & names:
+            self.resources[name].whole |= self.whole
 
     def _apply_changes(self, files: Mapping[str, Facts]) -> None:
         before, nodes = {*self.resources}, self.cluster.get_list("nodes") or ()
@@ -141,6 +147,7 @@ class DesignMerger:
             tuple(sorted(names.get(group, group) for group in pair)) for pair in applier.temporary
         )
         added = self.resources.keys() - before
+        self._add_created(added)
         self.every_resource &= all(self.resources[name].get_text("group") for name in added)
         self.group_of = self._groups_of_resources()
 
@@ -228,6 +235,7 @@ class DesignMerger:
             )
             resource = self.resources.setdefault(fold(name), PartialResource(name))
             resource.add(resource_facts)
+            resource.whole |= facts.whole
             self._first_file.setdefault(fold(name), path)
             self._report_disputes(path, resource)
 
@@ -288,11 +296,12 @@ class DesignMerger:
                 group.learn("preferred owners", owner_list.nodes)
 
     def _may_widen_design(self, row: OwnerList) -> bool:
-        """Return whether a row that is not used may show an owner that a design leaves out."""
+        """Return whether a row that is not used may show an owner that other files leave out."""
         resource = self.resources.get(fold(row.name))
-        designed = (
-            resource and self._output.relies_on_design and resource.get_list("possible owners")
+        is_open = (
+            not self._output.has_in_full(row.row) if row.row else self._output.relies_on_design
         )
+        designed = resource and is_open and resource.get_list("possible owners")
         nodes = self.cluster.get_list("nodes") if row.unclear else row.nodes
         return bool(designed and {*map(fold, nodes or ())} - {*map(fold, designed)})
 
@@ -323,7 +332,7 @@ class DesignMerger:
         owners = "possible owners"
         if owners in resource.disputed or (not resource.get_list(owners) and self._hosts(resource)):
             yield "possible_owners"
-        whole = self.whole | resource.whole
+        whole = self._output.of_any_resource | resource.whole if self.whole else resource.whole
         if CheckpointKind.REGISTRY not in whole:
             yield "registry_checkpoints"
         if CheckpointKind.CRYPTO not in whole:

@@ -17,7 +17,7 @@ from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, CheckpointList, parse_checkpoint
 from clusckpt.importers.facts import NO_KINDS, Kinds, ResourceFacts
 from clusckpt.importers.powershell.commands import ParsedCommand
-from clusckpt.importers.powershell.objects import CmdletObject, LostValue, text_of, texts_of
+from clusckpt.importers.powershell.objects import CmdletObject, text_of, texts_of
 from clusckpt.importers.powershell.outputs import ShownObjects
 from clusckpt.importers.reader import UnclearInput, reject_if
 from clusckpt_model.containers import DEFAULT_PROVIDERS, TYPE_NOT_SHOWN
@@ -37,7 +37,6 @@ _PREFIXES = {
     CheckpointKind.CRYPTO: re.compile(r"[0-9]+\\"),
 }
 """How a checkpoint starts. Any other text after a comma may be part of the previous name."""
-_CELL_END = re.compile(r"  |\||(?<=\.{3}) |(?<=\N{HORIZONTAL ELLIPSIS}) ")
 _IN_QUOTES = re.compile(r"'.*'|\".*\"")
 _JOINED = re.compile(r"(?<!\s)\s*+[,;|]\s*+")
 """The separators that people use to join a list into one table cell."""
@@ -85,14 +84,6 @@ def checkpoint_of(obj: CmdletObject) -> Checkpoint:
     several = _has_second_checkpoint(_JOINED, name, CheckpointKind.REGISTRY)
     reject_if(several, f"the Name may be several keys: {quoted(name)}")
     return parse_checkpoint(name, CheckpointKind.REGISTRY)
-
-
-def cells_of(obj: CmdletObject) -> tuple[str, ...]:
-    """Return what a damaged row still shows of a checkpoint and its resource."""
-    values = (obj.properties.get(name) for name in ("resource", "name", "type", "key"))
-    texts = (value.shown if isinstance(value, LostValue) else value for value in values)
-    cells = _CELL_END.split(obj.text) if obj.unclear else texts
-    return tuple(cell.strip() for cell in cells if isinstance(cell, str) and cell.strip())
 
 
 def is_checkpoint(written: str) -> bool:

@@ -87,7 +87,7 @@ def _pushed_cells(line: str, start: int, widths: list[int]) -> Iterator[tuple[st
             yield from ((cell, *rest) for rest in _pushed_cells(line, end + 1, others))
 
 
-_DASHED = re.compile(r" *+-{2,}+(?: ++-{2,}+)++ *+")
+_DASHED = re.compile(r" *+-{2,}+(?: ++-{2,}+)*+ ++-++ *+| *+-{2,}+(?: ++-{2,}+)++ *+")
 _PIPED = re.compile(r" *+\|?+ *+:?+-++:?+ *+\|[-:| ]*+")
 _PIPE = re.compile(r"(?<!\\)\|")
 _DASHES = re.compile("-+")
@@ -158,9 +158,6 @@ def cell_value(cell: str) -> str | LostValue:
     return LostValue(f"is truncated: {quoted(written)}; print it {again}", written)
 
 
-_CONSOLE_WIDTHS: Final = (79, 80, 119, 120)
-"""The default widths of a console, with and without the column that PowerShell leaves free."""
-
 COLUMN_LIMIT = 100
 """The maximum number of columns in a table. The cmdlets print four."""
 
@@ -181,7 +178,7 @@ class Columns:
 
     @classmethod
     def of(cls, header: str, dashed: str) -> Self:
-        """Determine the columns from a header and the dashed line under it.
+        """Determine the columns from a header, which may be wrapped, and the dashed line under it.
 
         >>> Columns.of("Resource  Name", "--------  ----")
         Columns(names=('resource', 'name'), starts=(0, 10), ends=(8, 14), pushes=False)
@@ -190,12 +187,13 @@ class Columns:
             names = tuple(cell.lower() for cell in _between_pipes(header))
             return cls(properties_of(names) or names, ())
         starts, ends = zip(*(match.span() for match in _DASHES.finditer(dashed)), strict=True)
-        names = tuple(cell.strip(" ").lower() for cell in _cut(header, starts))
+        parts = zip(*(_cut(line, starts) for line in header.split("\n")), strict=True)
+        names = tuple("".join(cell.strip(" ") for cell in cells).lower() for cells in parts)
         widths = (end - start for start, end in zip(starts, ends, strict=True))
         properties = properties_of(names, *widths)
         return cls(properties or names, starts, ends, properties is not None)
 
-    def cells(self, line: str) -> dict[str, str]:
+    def cells(self, line: str, *, allows_indent: bool = False) -> dict[str, str]:
         """Split a row into cells, by column name.
 
         Raises:
@@ -223,14 +221,9 @@ class Columns:
             for name, cell in cut.items()
         )
         reject_if(
-            _runs_over(line, starts) or any(shifted),
+            _runs_over(line, starts) or (any(shifted) and not allows_indent),
             "the columns do not line up with the dashed line",
         )
-        # Windows PowerShell shortens the last column to fit, and has no room for "..." in three
-        # characters. Of the names that are read, only Key is that short.
-        is_full = len(line.rstrip()) == len(line) == self.ends[-1]
-        if is_full and self.names[-1] == "key" and len(line) in _CONSOLE_WIDTHS:
-            cut["key"] += "..."
         return {name: cell.strip(" ") for name, cell in cut.items()}
 
     def unclear_row(self, number: int, line: str, reason: str) -> CmdletObject:
@@ -246,6 +239,8 @@ class Columns:
         """
         if not self.starts:
             return 1 < len(_between_pipes(line)) <= len(self.names)
+        if len(self.starts) == 1:
+            return False
         if len(self.starts) > len(("name", "value")) and len(line.rstrip()) > self.starts[-1]:
             return not _runs_over(line, self.starts)
         before = (line[max(start - 2, 0) : start] for start in self.starts)

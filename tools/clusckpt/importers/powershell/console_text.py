@@ -9,9 +9,10 @@ Sources: the examples in the FailoverClusters module reference, and about_Format
 """
 
 import re
+from dataclasses import replace
 from itertools import pairwise, takewhile
 
-from clusckpt.importers.backstop import is_title, mentions_checkpoint
+from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_checkpoint_subject
 from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT, is_structured, strip_colours
@@ -41,14 +42,22 @@ from clusckpt.importers.powershell.console_lines import (
     command_in_prose,
     ends_output,
 )
+from clusckpt.importers.powershell.damaged_cells import FRAGMENTS, kind_of_stray_row
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.list_format import ListEntry, is_property
-from clusckpt.importers.powershell.objects import CmdletObject, is_header
+from clusckpt.importers.powershell.objects import (
+    CONTINUED,
+    DEFAULT_COLUMNS,
+    CmdletObject,
+    ObjectKind,
+    are_known_columns,
+    is_header,
+)
 from clusckpt.importers.powershell.outputs import CommandOutput, names_a_key, text_before_key
 from clusckpt.importers.powershell.table_rows import (
     CELL_GAP,
     CHECKPOINT_COLUMNS,
-    RowParser,
+    Table,
     row_with_resource,
 )
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row, with_plain_dashes
@@ -61,6 +70,7 @@ _EQUIVALENT_CMDLET = {
     "node": "Get-ClusterNode",
 }
 _DASHED = re.compile(r"^ *+(?:-{2,}+ ++--|\|?+ *+:?+-++:?+ *+\|).*$", re.MULTILINE)
+_NO_HEADER = f"the table has no header; print it with {PRINT_IN_FULL}"
 _NO_TABLE = "the line is not part of a table or list"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
 _TABBED = re.compile(r"^ *+-{2,}+(?:\t-{2,}+)++[ \t\r]*+$", re.MULTILINE)
@@ -83,12 +93,15 @@ _CUT_HEADER = re.compile(
     re.MULTILINE,
 )
 """A header whose last columns did not fit, above its dashes or the rest of a wrapped name."""
+_WITHOUT_COLUMNS = re.compile(r"get-cluster[^\n]*?(?: -h\w*+|\s++Name\s++-{4})", re.IGNORECASE)
+"""A command that hides the header of its table, or prints only names."""
 _PROPERTIES = re.compile(
     r"\| *+(?:select(?:-object)?|format-\w++|f[lt]) [\w ,*-]*+(?=\||$)", re.IGNORECASE
 )
 """A pipeline stage that only names the properties to print."""
 _TITLE_LINES = 3
 """The maximum distance in lines from a title to its table."""
+_MAX_HEADER_LINES = 20
 _DOUBLE_SPACED = 2
 _CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
@@ -108,6 +121,7 @@ def _recognises(contents: FileContents) -> bool:
         or _CUT_HEADER.search(text)
         or _has_only_rows(text)
         or _shows_change(text)
+        or (contents.has_prompt and _WITHOUT_COLUMNS.search(text))
     )
 
 
@@ -125,13 +139,30 @@ def _read(contents: FileContents) -> Facts:
         parser.outputs = [CommandOutput(commands=(ParsedCommand("checkpoint"),), line=1)]
     if _ends_mid_row(lines):
         lines[-1] += "..."
-    for number, (line, below) in enumerate(pairwise([*lines, "", ""]), 1):
+    for (number, line), (_, below) in pairwise(
+        [*_with_whole_headers(lines), (len(lines) + 1, ""), (0, "")]
+    ):
         parser.feed(number, line, below)
     parser.finish()
     contents.understood.update(
         number for number in range(1, len(lines) + 1) if number not in parser.skipped
     )
     return build_facts(contents.path, parser.outputs, parser.unread)
+
+
+def _with_whole_headers(lines: list[str]) -> list[tuple[int, str]]:
+    """Number the lines. Those of a header that PowerShell has wrapped become one."""
+    numbered: list[tuple[int, str]] = []
+    for number, line in enumerate(lines, 1):
+        above = takewhile(lambda pair: pair[1].strip(), reversed(numbered[-_MAX_HEADER_LINES:]))
+        header = [*above][::-1] if "|" not in line and is_dashed(line) else []
+        for first in range(len(header) - 1):
+            text = "\n".join(text for _, text in header[first:])
+            if are_known_columns(Columns.of(text, line).names):
+                numbered[first - len(header) :] = [(header[-1][0], text)]
+                break
+        numbered.append((number, line))
+    return numbered
 
 
 def _without_tabs(text: str) -> str:
@@ -162,7 +193,8 @@ class _ConsoleParser:
         self._command_lines: list[int] = []
         self._by_contents = False
         self._double_spaced = False
-        self._rows = RowParser(self.skipped)
+        self._tables: list[Table] = []
+        self._headerless: tuple[ObjectKind, str] | None = None
         self._possible_rows: list[tuple[int, str, CommandOutput]] = []
         self._columns: Columns | None = None
         self._entry: ListEntry | None = None
@@ -182,15 +214,20 @@ class _ConsoleParser:
             return
         awaited, self._dashed_next = self._dashed_next, False
         if not line.strip():
-            self._after_gap, self._owners = True, None
+            self._after_gap, self._owners, self._headerless = True, None, None
             return
-        special = (self._read_command_line, self._read_owner, self._read_underline)
+        special = (
+            self._read_command_line,
+            self._read_owner,
+            self._read_underline,
+            self._read_headerless_row,
+        )
         if any(read(number, line) for read in special):
             return
-        if is_dashed(line):
+        if is_dashed(line) or (awaited and _ONE_COLUMN.fullmatch(line)):
             if not awaited:
                 self._report(number, line, "the dashed line has no header above it")
-        elif is_dashed(below):
+        elif is_dashed(below) or self._begins_names(line, below):
             self._begin_table(number, line, below)
             self._dashed_next = True
         elif is_header(line.lower().replace("|", " ").split()):
@@ -219,6 +256,8 @@ class _ConsoleParser:
 
     def _begin_table(self, number: int, header: str, dashed: str) -> None:
         self._columns, self._after_gap = Columns.of(header, dashed), False
+        self._tables.append(Table(self._columns, self.outputs[-1], self.skipped))
+        self._headerless = None
         self.outputs[-1].tables.append(number)
         squeezed = "  " not in header.strip() and bool(self._columns.starts)
         self._by_contents = squeezed and self._columns.names in CHECKPOINT_COLUMNS
@@ -227,12 +266,18 @@ class _ConsoleParser:
         if number - above <= _TITLE_LINES and is_title(text):
             self.skipped.discard(above)
 
+    def _begins_names(self, line: str, below: str) -> bool:
+        """Return whether a line is the header of a command's table that has only names."""
+        is_header_of_names = line.strip().lower() == "name" and _ONE_COLUMN.fullmatch(below)
+        return bool(is_header_of_names and self.outputs[-1].command)
+
     def _read_cut_header(self, number: int, line: str) -> None:
-        """Report a table that lost columns. Below an addition, it still shows that this ran."""
-        output = self.outputs[-1]
-        output.failed |= not any(c.edit and c.edit.adds for c in output.commands or ())
-        reason = f"columns are missing; print it with {PRINT_IN_FULL}"
-        self.unread.append(Unread(number, line, reason))
+        """Begin a table that lost columns. Nothing in its rows can be used."""
+        kind: ObjectKind = "checkpoint" if line.startswith("Resource") else "owners"
+        self._columns, self._headerless = None, (kind, FRAGMENTS)
+        self._add_headerless(
+            number, "", kind, f"columns are missing; print it with {PRINT_IN_FULL}"
+        )
 
     def _read_underline(self, number: int, line: str) -> bool:
         """Consume a dashed line whose header is missing, or up to two lines above it."""
@@ -277,21 +322,39 @@ class _ConsoleParser:
         ):
             self._after_gap = False
             self._read_row(self._columns, number, line)
-        elif not TRANSCRIPT_BANNER.fullmatch(line) and not self._read_headerless_row(number, line):
+        elif not TRANSCRIPT_BANNER.fullmatch(line):
             self._read_prose(number, line)
 
     def _read_headerless_row(self, number: int, line: str) -> bool:
-        """Consume a checkpoint row directly below its command, or below another such row."""
+        """Consume a row whose table has no header."""
         output = self.outputs[-1]
-        follows = self._expects_rows()
-        if follows and line.strip().lower() == "name":
-            return True
-        row = checkpoint_row(line) if follows else None
-        if row is None:
-            return False
-        output.objects.append(CmdletObject(row, number, line))
-        output.failed = True  # if the header was removed, rows may have been removed too
-        return True
+        kinds = [command.kind for command in output.commands or () if command.kind]
+        reason = FRAGMENTS if output.formats_with("wrap") else _NO_HEADER
+        if ERROR.match(line) or is_property(line):
+            self._headerless = None
+        elif (
+            kinds
+            and output.formats_with("hidetableheaders")
+            and self._prose[0] < (output.line or 0)
+        ):
+            self._headerless = kinds[-1], reason
+        elif self._expects_rows() and names_checkpoint_subject(line) and not line.endswith(":"):
+            self._headerless = self._headerless or ("checkpoint", reason)
+        if self._headerless and not _RULE.fullmatch(line) and line.strip("- "):
+            self._add_headerless(number, line, *self._headerless)
+        return self._headerless is not None
+
+    def _add_headerless(self, number: int, line: str, kind: ObjectKind, reason: str) -> None:
+        """Add a damaged row. Only a registry key shows by itself where its column starts."""
+        rows, cells = self.outputs[-1].objects, checkpoint_row(line)
+        if (kind, reason) == ("checkpoint", _NO_HEADER) and cells and "key" not in cells:
+            rows.append(CmdletObject(cells, number, line))
+            # Whoever removed the header may have removed rows too.
+            self.outputs[-1].failed |= not self.outputs[-1].formats_with("hidetableheaders")
+            return
+        if rows and rows[-1].line == number - 1 and not CELL_GAP.search(line):
+            rows[-1] = replace(rows[-1], unclear=rows[-1].unclear or CONTINUED)
+        rows.append(CmdletObject(dict.fromkeys(DEFAULT_COLUMNS[kind]), number, line, reason))
 
     def _read_command_line(self, number: int, line: str) -> bool:
         """Consume a line that starts or continues a command."""
@@ -346,7 +409,7 @@ class _ConsoleParser:
         self.outputs[-1].in_script = (self._in_script and not prompted) or self._in_guide
         self._command, self._prompted, self._columns = command, prompted, None
         self._command_lines.clear()
-        self._owners = None
+        self._owners = self._headerless = None
 
     def finish(self) -> None:
         """Resolve the ambiguous lines, using the names found elsewhere in the file.
@@ -360,17 +423,19 @@ class _ConsoleParser:
             if fold(text_before_key(line)) in names:
                 output.failed = True
                 self.unread.append(Unread(number, line, _NO_TABLE))
-        self._rows.resolve_ambiguous(every)
+        groups = {obj.properties.get("ownergroup") for obj in every}
+        for table in self._tables:
+            table.finish(groups)
 
     def _read_row(self, columns: Columns, number: int, line: str) -> None:
         if columns.pushes:
-            self._rows.add_pushed_row(self.outputs[-1].objects, columns, number, line)
+            self._tables[-1].add_pushed_row(number, line)
         elif line.strip() in {"...", "\N{HORIZONTAL ELLIPSIS}"}:
             self._report(number, line, "the line marks omitted rows")
         elif self._by_contents and (row := row_with_resource(line)):
             self.outputs[-1].objects.append(CmdletObject(row, number, line))
         else:
-            self._rows.add_row(self.outputs[-1].objects, columns, number, line)
+            self._tables[-1].add_row(number, line)
 
     def _read_prose(self, number: int, line: str) -> None:
         """Check a line of prose for errors and commands, and report it if it could be a row."""
@@ -391,6 +456,8 @@ class _ConsoleParser:
             self._begin_command(number, line, prompted=False)
         elif "  " in line.strip() and names_a_key(line):
             self._report(number, line, _NO_TABLE)
+        elif kind := kind_of_stray_row(line):
+            self._add_headerless(number, line, kind, _NO_TABLE)
         elif names_a_key(line):
             self._possible_rows.append((number, line, self.outputs[-1]))
 

@@ -14,26 +14,26 @@ from typing import Final
 
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
-from clusckpt.importers.checkpoint_list import could_show
+from clusckpt.importers.checkpoint_list import columns_of, could_show
 from clusckpt.importers.effects import NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
-    NO_KINDS,
     Facts,
+    ResourceFacts,
     Unread,
 )
-from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, cells_of, is_checkpoint
+from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, is_checkpoint
 from clusckpt.importers.powershell.cluster_identity import ClusterIdentity
-from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS
+from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, PRINT_IN_FULL
 from clusckpt.importers.powershell.commands import ParsedCommand, unapplied_commands
+from clusckpt.importers.powershell.damaged_cells import damaged_row
 from clusckpt.importers.powershell.edits import CheckpointEdit
 from clusckpt.importers.powershell.inventory import Inventory
 from clusckpt.importers.powershell.objects import (
     CMDLETS,
-    CONTINUED,
     SETTING,
-    WRAPPED,
     CmdletObject,
+    LostValue,
     ObjectKind,
     kind_of,
     missing_column,
@@ -45,6 +45,7 @@ from clusckpt.importers.powershell.outputs import (
     complete_lists,
     describe_assumption,
     names_a_key,
+    owned_kind,
     possible_kinds,
 )
 from clusckpt.importers.reader import NoUsableData, UnclearInput, reject_if
@@ -65,6 +66,13 @@ _COMMON = {"cluster", "id", "name", "ownernode", "state"}
 _FROM_CMDLETS = {"clusterobject", "dependencyexpression", "resource", "resourcetype"}
 """Properties that imply x64: only the cmdlets have them, and those start with 64-bit 2008 R2."""
 
+_LISTS_OTHERS = re.compile(
+    r"get-cluster(?:access|availabledisk|faultdomain|log|network(?:interface)?|quorum"
+    r"|resourcetype|sharedvolume(?:state)?)?(?![\w-])",
+    re.IGNORECASE,
+)
+_NAMES_PROPERTIES = re.compile(r"\| *+(?:select|format-|f[lt]\b)[\w-]*+ ++(?:-p\w*+ ++)?\w")
+_CREATES = re.compile(r"add-cluster(?:resource|\w+role)\b", re.IGNORECASE)
 _CHANGES_OWNERS = re.compile("set-clusterownernode|cluster .*/(?:add|remove)owner")
 
 
@@ -81,7 +89,7 @@ def build_facts(
     Raises:
         UnusableInput: Nothing in the file can be used.
     """
-    builder = _FactsBuilder(path, unread)
+    builder, outputs = _FactsBuilder(path, unread), [*outputs]
     for output in outputs:
         builder.add_output(output)
     facts = builder.facts()
@@ -92,7 +100,16 @@ def build_facts(
     advice = f"save the cmdlet output with ConvertTo-Json, or print it with: {LIST_CHECKPOINTS}"
     refusal = NoUsableData(path, first.line, problem, f"the output of {CMDLETS}", advice)
     refusal.unread = facts.unread
+    shown = [output for output in outputs if output.objects or output.command.strip()]
+    refusal.is_harmless = bool(shown) and not facts.unread and all(map(_is_about_others, shown))
     raise refusal
+
+
+def _is_about_others(output: CommandOutput) -> bool:
+    """Return whether a command lists only things that have no checkpoints, such as networks."""
+    has_kind = any(command.kind or command.changes for command in output.commands or ())
+    is_known = _LISTS_OTHERS.match(output.command.strip()) is not None
+    return is_known and not (has_kind or output.failed or mentions_checkpoint(output.command))
 
 
 class _FactsBuilder:
@@ -106,6 +123,7 @@ class _FactsBuilder:
         self._platform: Platform | None = None
         self._complete: set[ObjectKind] = set()
         self._assumed: list[str] = []
+        self._created: list[str] = []
         self._output = CommandOutput()
         self._commands: tuple[ParsedCommand, ...] = ()
         self._changed = False
@@ -120,20 +138,28 @@ class _FactsBuilder:
         self._cluster.begin(self._commands)
         self._inventory.checkpoints.begin(adding=any(command.changes for command in self._commands))
         shown: dict[ObjectKind, ShownObjects] = {}
+        reported = len(self._inventory.unread)
         for obj in map(self._with_resource_from_command, output.objects):
             kind = kind_of(obj.properties) or self._kind_from_command(obj)
             if kind is None:
                 self._skip_unrecognized(obj)
                 output.ended = False  # it may be a requested object with unknown properties
             else:
-                self._add_object(kind, obj, shown.setdefault(kind, ShownObjects(obj.line)))
+                row = self._with_dropped_group(obj) if kind == "resource" else obj
+                self._add_object(kind, row, shown.setdefault(kind, ShownObjects(obj.line)))
                 self._check_other_properties(obj)
+        if self._commands and all(command.changes for command in self._commands):
+            self._note_echo(shown, reported)
         output.failed |= self._cluster.mismatch(CmdletObject({})) != ""
         if not output.refused:
             self._apply_changes(shown="checkpoint" in shown)
         lists = [*complete_lists(output, shown)]
         if lists and output.commands is None:
             self._assumed.append(describe_assumption(self._path, lists))
+        self._add_complete(lists)
+
+    def _add_complete(self, lists: list[tuple[ParsedCommand, ShownObjects]]) -> None:
+        """Record the lists that an output shows completely."""
         self._renew({command.kind for command, _ in lists if not command.names})
         for command, objects in lists:
             if command.kind == "checkpoint":
@@ -144,6 +170,14 @@ class _FactsBuilder:
                 self._complete.add(command.kind)
             if command.kind == "node":
                 self._cluster.check_node_list(objects)
+
+    def _note_echo(self, shown: Mapping[ObjectKind, ShownObjects], reported: int) -> None:
+        """A command prints what it has changed. Its own words say what matters about that."""
+        parts = self._inventory.unread[reported:]
+        self._inventory.unread[reported:] = (part for part in parts if part.decides)
+        if _CREATES.search(self._output.command):
+            edited = (command.edit.resource for command in self._commands if command.edit)
+            self._created += (*edited, *shown.get("resource", ShownObjects(None)).names)
 
     def _renew(self, kinds: set[ObjectKind | None]) -> None:
         """Note that complete lists of some kinds follow the changes that were not applied."""
@@ -217,6 +251,8 @@ class _FactsBuilder:
             every_resource="resource" in self._complete,
             whole=whole,
             assumed=tuple(self._assumed),
+            is_unfiltered=True,
+            created=tuple(self._created),
         )
         return self._backstop.add_reports(facts)
 
@@ -262,25 +298,39 @@ class _FactsBuilder:
             shown.names[fold(name)] = name
             self._inventory.add(kind, name, obj, self._output)
         except UnclearInput as unclear:
-            kinds = possible_kinds(obj)
-            if kind != "checkpoint":
-                shown.mark_lost(name, kinds)
-                self._inventory.report(obj, str(unclear), name, is_placement=True)
-            elif not self._repeats_addition(cells := cells_of(obj)):
-                shown.damaged[cells] += 1
-                shown.mark_lost(name, kinds)
-                self._inventory.checkpoints.mark_lost(name, kinds)
-                # The key of a wrapped row is in the file, and may contradict other lists.
-                kinds = NO_KINDS if _is_wrapped(obj) else kinds
-                text, occurrence = obj.display_text(), shown.damaged[cells]
-                row = Unread(obj.line, text, str(unclear), resource=name, kinds=kinds)
-                self._inventory.unread.append(replace(row, cells=cells, occurrence=occurrence))
+            self._add_damaged(kind, obj, name, str(unclear), shown)
+
+    def _add_damaged(
+        self, kind: ObjectKind, obj: CmdletObject, name: str, reason: str, shown: ShownObjects
+    ) -> None:
+        """Report an object that could not be read. `name` is its subject, if that could."""
+        row, kinds = damaged_row(obj, kind), possible_kinds(obj)
+        if kind == "checkpoint" and self._repeats_addition(row.cells):
+            return
+        shown.mark_lost(name, kinds)
+        shown.damaged[row.cells] += 1
+        row = row._replace(occurrence=shown.damaged[row.cells])
+        if kind == "checkpoint":
+            self._inventory.checkpoints.mark_lost(name, kinds)
+            text = obj.display_text()
+            self._inventory.unread.append(
+                Unread(obj.line, text, reason, resource=name, kinds=kinds, row=row)
+            )
+        elif name and kind == "dependencies":  # They only keep a resource from running.
+            self._inventory.resources.append(ResourceFacts(name))
+            self._inventory.report(obj, reason)
+        else:
+            is_resource = (
+                kind not in {"group", "node"} and owned_kind(obj, self._commands) != "group"
+            )
+            row = row._replace(may_be_new_resource=is_resource and not name)
+            self._inventory.report(obj, reason, name, row=row)
 
     def _repeats_addition(self, cells: tuple[str, ...]) -> bool:
         """Return whether a damaged row is the echo of a command that names its checkpoint."""
-        edits = (command.edit for command in self._commands if command.edit)
+        edits = (command.edit for command in self._commands if command.edit and command.edit.adds)
         return all(command.changes for command in self._commands) and any(
-            edit.adds and edit.checkpoint and could_show(cells, edit.resource, edit.checkpoint)
+            edit.checkpoint and could_show(cells, (edit.resource, *columns_of(edit.checkpoint)))
             for edit in edits
         )
 
@@ -317,6 +367,17 @@ class _FactsBuilder:
         for name in _unknown_lists(tuple(obj.properties)):
             self._backstop.check(obj.line, _format_properties({name: obj.properties[name]}))
 
+    def _with_dropped_group(self, obj: CmdletObject) -> CmdletObject:
+        """Mark the group of a resource as lost if the command prints it and the table lacks it."""
+        command = self._output.command.lower()
+        named = _NAMES_PROPERTIES.search(command)
+        is_asked = not named or "group" in command[named.start() :]
+        is_shown = not {"group", "ownergroup"}.isdisjoint(obj.properties)
+        if is_shown or not (self._commands and is_asked and self._output.table_of(obj)):
+            return obj
+        lost = LostValue(f"does not fit in the table; print it with {PRINT_IN_FULL}", "...")
+        return replace(obj, properties={**obj.properties, "ownergroup": lost})
+
     def _with_resource_from_command(self, obj: CmdletObject) -> CmdletObject:
         """Add a missing Resource property to a checkpoint if its command names one resource."""
         if "name" in obj.properties and obj.properties.keys() <= {"name", "type", "key"}:
@@ -326,10 +387,6 @@ class _FactsBuilder:
                 ):
                     return replace(obj, properties={"resource": resource, **obj.properties})
         return obj
-
-
-def _is_wrapped(obj: CmdletObject) -> bool:
-    return obj.unclear == CONTINUED or WRAPPED in obj.properties.values()
 
 
 def _subject(edit: CheckpointEdit) -> tuple[str, str]:

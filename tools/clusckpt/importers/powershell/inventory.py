@@ -2,16 +2,18 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeVar
+from typing import Any, Final, TypeVar
 
 from clusckpt.files.messages import quoted
-from clusckpt.importers.effects import Effect
+from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.facts import (
     NO_KINDS,
+    DamagedRow,
     GroupFacts,
     Kinds,
     OwnerList,
     ResourceFacts,
+    Shown,
     Unread,
 )
 from clusckpt.importers.powershell.checkpoints import (
@@ -20,6 +22,7 @@ from clusckpt.importers.powershell.checkpoints import (
     checkpoint_of,
     checkpoints_in,
 )
+from clusckpt.importers.powershell.damaged_cells import damaged_row, shown_text
 from clusckpt.importers.powershell.objects import (
     WRAPPED,
     CmdletObject,
@@ -38,6 +41,14 @@ from clusckpt_model.state import CheckpointKind
 
 _ONLINE = {"online", "2"}
 """The Online state of a resource, as text and as its number in CLUSTER_RESOURCE_STATE."""
+
+_SHOWS: Final[dict[str, Shown]] = {
+    "OwnerGroup": "group",
+    "Group": "group",
+    "PossibleOwners": "owners",
+    "OwnerNode": "owner",
+}
+"""The optional properties that say where a resource can run."""
 
 _Value = TypeVar("_Value")
 _Entry = TypeVar("_Entry", GroupFacts, ResourceFacts)
@@ -84,11 +95,15 @@ class Inventory:
         try:
             nodes = node_names_of(obj, "OwnerNodes")
         except UnclearInput as unclear:  # this matters only for possible owners
-            if owned_kind(obj, commands) != "group":
-                self.owner_lists.append(OwnerList(name, (), table, str(unclear)))
+            if (kind := owned_kind(obj, commands)) != "group":
+                row = damaged_row(obj, "owners")
+                self.owner_lists.append(OwnerList(name, (), table, str(unclear), row))
+                self.resources += [ResourceFacts(name)] * (kind == "resource")
             return
         if nodes is None:
-            self.report(obj, "the object has no OwnerNodes", is_placement=True)
+            self.report(
+                obj, "the object has no OwnerNodes", row=DamagedRow("owners", name, (name,))
+            )
             return
         match owned_kind(obj, commands):
             case "group":
@@ -149,7 +164,12 @@ class Inventory:
         try:
             return read(obj, name)
         except UnclearInput as unclear:
-            self.report(obj, str(unclear), is_placement=name not in {"Id", "ResourceType"})
+            subject = shown_text(obj, "name")
+            if name == "OwnerNode":  # of a group, or of the group of a resource
+                subject = shown_text(obj, "ownergroup") or shown_text(obj, "group") or subject
+            cell = f"{subject}{NEXT_COLUMN}{shown_text(obj, name.lower())}"
+            row = DamagedRow(_SHOWS[name], subject, (cell,)) if name in _SHOWS else None
+            self.report(obj, str(unclear), row=row)
             return None
 
     def report(
@@ -160,17 +180,17 @@ class Inventory:
         kinds: Kinds = NO_KINDS,
         *,
         decides: bool = False,
-        is_placement: bool = False,
+        row: DamagedRow | None = None,
     ) -> None:
         """Report an unreadable object. It blocks a clean verdict if it may hold checkpoints.
 
-        With `is_placement`, the lost part shows where resources can run.
+        With a `row`, other output can make up for it.
         """
         lists = not obj.properties.keys().isdisjoint(map(str.lower, WMI_LIST_PROPERTIES.values()))
         decides |= bool(kinds) or lists
-        effect = Effect.PLACEMENT if is_placement and not decides else Effect.CHECKPOINTS
+        row = DamagedRow("checkpoint", resource, ()) if kinds else None if lists else row
         text = obj.display_text()
-        self.unread.append(Unread(obj.line, text, reason, decides, resource, kinds, effect))
+        self.unread.append(Unread(obj.line, text, reason, decides, resource, kinds, row=row))
 
 
 def _latest(entries: list[_Entry], *fields: str) -> list[_Entry]:

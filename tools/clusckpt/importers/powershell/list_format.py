@@ -6,7 +6,7 @@ is shown to be at a space. Otherwise the value is not used.
 """
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import pairwise
 
 from clusckpt.importers.powershell.columns import cell_value
@@ -76,6 +76,8 @@ class ListEntry:
         for name, lines in self._lines.items():
             if lines[1:] and _breaks_at_spaces(lines, self.colon + 2):
                 self.properties[name] = cell_value(" ".join(map(str.strip, lines)))
+            elif lines[1:] and self.properties[name] == WRAPPED:
+                self.properties[name] = replace(WRAPPED, shown=" ".join(map(str.strip, lines)))
         return CmdletObject(self.properties, self.line, self.text)
 
 

@@ -17,7 +17,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import accumulate
-from typing import Literal
+from typing import Final, Literal
 
 from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import listed, quoted
@@ -205,6 +205,22 @@ def missing_column(names: Collection[str]) -> str:
         return ""
     needed = (column for name, column in _NEEDS.items() if name in names)
     return next((column for column in needed if column.lower() not in names), "")
+
+
+DEFAULT_COLUMNS: Final[dict[ObjectKind, tuple[str, ...]]] = {
+    "owners": ("clusterobject", "ownernodes"),
+    "dependencies": ("resource", "dependencyexpression"),
+    "checkpoint": ("resource", "name"),
+    "resource": ("name", "ownergroup"),
+    "group": (*_GROUP,),
+    "node": ("name", "state"),
+}
+"""Columns by which `kind_of` recognizes each kind."""
+
+
+def are_known_columns(names: Collection[str]) -> bool:
+    """Return whether each lower-case word is the name of a column of the cmdlets."""
+    return _COLUMNS.issuperset(names)
 
 
 def is_header(names: Collection[str]) -> bool:

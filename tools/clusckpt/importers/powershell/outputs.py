@@ -19,11 +19,19 @@ from typing import Final
 from clusckpt.files.messages import escaped, listed
 from clusckpt.importers.facts import ALL_KINDS, Kinds
 from clusckpt.importers.powershell.commands import ParsedCommand
-from clusckpt.importers.powershell.objects import CmdletObject, ObjectKind, kind_of, make_object
+from clusckpt.importers.powershell.objects import (
+    CmdletObject,
+    LostValue,
+    ObjectKind,
+    kind_of,
+    make_object,
+)
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind
 
 _KEY = re.compile(r"\b(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE)
+_FORMAT_TABLE = re.compile(r"\| *+(?:format-table|ft) [^|]*+")
+_OPTION = re.compile(r" -(\w++)")
 _PLURALS: Final[dict[ObjectKind | None, str]] = {
     "node": "nodes",
     "group": "groups",
@@ -54,6 +62,11 @@ class CommandOutput:
     in_script: bool = False
     prompted: bool = False
 
+    def formats_with(self, option: str) -> bool:
+        """Return whether the command gives Format-Table an option, which may be abbreviated."""
+        stages = _FORMAT_TABLE.findall(self.command.lower())
+        return any(option.startswith(word) for stage in stages for word in _OPTION.findall(stage))
+
     def table_of(self, obj: CmdletObject) -> int:
         """Return the first line of the table that contains an object, or 0 if there is none."""
         place = bisect(self.tables, obj.line or 0)
@@ -66,7 +79,7 @@ class ShownObjects:
 
     For checkpoints, these are the names of their resources. `lost` holds, by name, the checkpoint
     kinds that unreadable objects could have; its key is None if the name is unknown.
-    `damaged` counts the unreadable checkpoint rows by their cells.
+    `damaged` counts the unreadable rows by their cells.
     """
 
     line: int | None
@@ -105,6 +118,9 @@ def possible_kinds(obj: CmdletObject) -> Kinds:
     >>> sorted(possible_kinds(CmdletObject({"name": "", "type": "", "key": "K"})))
     [<CheckpointKind.CRYPTO: 'crypto'>]
     """
+    name = obj.properties.get("name")
+    if _KEY.match(name.shown if isinstance(name, LostValue) else str(name)):
+        return frozenset({CheckpointKind.REGISTRY})
     if obj.unclear or not {"type", "key"} <= obj.properties.keys():
         return ALL_KINDS
     crypto = obj.properties["type"] or obj.properties["key"]

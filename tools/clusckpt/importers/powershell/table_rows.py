@@ -1,18 +1,24 @@
 """Convert the rows of printed tables to objects, allowing for wrapped and misaligned rows."""
 
 import re
-from collections.abc import Iterable
-from itertools import pairwise
+from collections.abc import Container, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from types import MappingProxyType
+from typing import Final
 
+from clusckpt.files.messages import quoted
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.columns import (
     CHECKPOINT_LISTING,
+    PRINT_IN_FULL,
     Columns,
     cell_value,
     empty_required_column,
     possible_splits,
 )
-from clusckpt.importers.powershell.objects import CONTINUED, CmdletObject
+from clusckpt.importers.powershell.objects import CONTINUED, WRAPPED, CmdletObject, LostValue
+from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row
 from clusckpt.importers.reader import UnclearInput
 
@@ -20,110 +26,160 @@ CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (
 CELL_GAP = re.compile(r"\S(?:  +|\|)\S")
 """A separator between cells, which distinguishes a row from the continuation of one cell."""
 
+_NO_ROOM_FOR_ELLIPSIS: Final = 3
+"""Windows PowerShell cuts a column of this width or less without a mark."""
 
-class RowParser:
-    """Appends an object to `rows` for each table row, marked as unclear if it cannot be split."""
+_WINDOWS_PROVIDER = re.compile(r"Microsoft [\w -]+ Provider")
 
-    def __init__(self, skipped: set[int]) -> None:
-        """Start a file. The numbers of lines that are not understood are added to `skipped`."""
-        self._skipped = skipped
-        self._ambiguous: list[tuple[list[CmdletObject], int, list[CmdletObject]]] = []
 
-    def add_row(self, rows: list[CmdletObject], columns: Columns, number: int, line: str) -> None:
-        """Add a row of a Format-Table or Markdown table."""
+@dataclass(slots=True)
+class Table:
+    """Appends an object to an output for each row of one table, marked if it is damaged.
+
+    `skipped` gets the numbers of the lines that are not understood.
+    """
+
+    columns: Columns
+    output: CommandOutput
+    skipped: set[int]
+    _above: tuple[int, Mapping[str, str]] = 0, MappingProxyType({})
+    """The number and the cells of the last line that belongs to a row."""
+    _widest: int = 0
+    """The least width of the last column."""
+    _filled: list[int] = field(default_factory=list)
+    """The rows whose last cell fills a column that is too narrow for an ellipsis."""
+    _ambiguous: list[tuple[int, list[CmdletObject]]] = field(default_factory=list)
+
+    def add_row(self, number: int, line: str) -> None:
+        """Add a line of a Format-Table or Markdown table."""
+        rows, columns = self.output.objects, self.columns
         if _is_comment(line):
-            self._skipped.add(number)
+            self.skipped.add(number)
         try:
             cells = columns.cells(line)
         except UnclearInput as unclear:
-            self._skipped.add(number)
-            shifted = columns.names in CHECKPOINT_COLUMNS and CELL_GAP.search(line)
-            if shifted and (row := row_with_resource(line)):
-                self._skipped.discard(number)
-                rows.append(CmdletObject(row, number, line))
-            elif not _is_comment(line):
-                if not CELL_GAP.search(line):
-                    _mark_previous_unclear(rows, columns, number)
-                rows.append(columns.unclear_row(number, line, str(unclear)))
+            self._add_misaligned(number, line, str(unclear))
             return
         missing = empty_required_column(cells)
-        if rows and rows[-1].line == number - 1 and _may_be_wrapped(rows[-1], columns, cells):
-            missing = missing or _missing_start(rows[-1], cells)
         if _is_comment(line):
             if missing is None:
                 rows.append(columns.unclear_row(number, line, "the line may be a comment or a row"))
-        elif missing is None:
-            rows.append(
-                CmdletObject({name: cell_value(cell) for name, cell in cells.items()}, number, line)
-            )
+        elif self._follows_row(number) and (missing or self._continues(cells)):
+            self._join(number, line, cells)
+        elif missing:
+            self._add_unclear(number, line, f"the row has no {missing}", may_continue=True)
         else:
-            _mark_previous_unclear(rows, columns, number)
-            self._skipped.add(number)
-            reason = f"the row has no {missing}; it may continue the previous line"
-            rows.append(columns.unclear_row(number, line, reason))
+            self._note_cells(number, line, cells)
+            values = {name: cell_value(cell) for name, cell in cells.items()}
+            rows.append(CmdletObject(values, number, line))
 
-    def add_pushed_row(
-        self, rows: list[CmdletObject], columns: Columns, number: int, line: str
-    ) -> None:
+    def _note_cells(self, number: int, line: str, cells: Mapping[str, str]) -> None:
+        self._above = number, cells
+        if starts := self.columns.starts:
+            self._widest = max(self._widest, len(line) - starts[-1])
+            is_filled = len(cells[self.columns.names[-1]]) == self.columns.ends[-1] - starts[-1]
+            self._filled += [len(self.output.objects)] * is_filled
+
+    def _add_misaligned(self, number: int, line: str, reason: str) -> None:
+        is_shifted = self.columns.names in CHECKPOINT_COLUMNS and CELL_GAP.search(line)
+        if is_shifted and (row := row_with_resource(line)):
+            self.output.objects.append(CmdletObject(row, number, line))
+            return
+        if self._follows_row(number) and self.output.formats_with("wrap"):
+            with suppress(UnclearInput):  # The rest of a cell can begin with a space.
+                self._join(number, line, self.columns.cells(line, allows_indent=True))
+                return
+        self.skipped.add(number)
+        if not _is_comment(line):
+            self._add_unclear(number, line, reason, may_continue=not CELL_GAP.search(line))
+
+    def _add_unclear(self, number: int, line: str, reason: str, *, may_continue: bool) -> None:
+        """Add a line that is no row. The row above is unclear too if the line may continue it."""
+        rows = self.output.objects
+        is_below = rows and rows[-1].line == number - 1 and not rows[-1].text.rstrip().endswith("|")
+        if may_continue and is_below:
+            rows[-1] = self.columns.unclear_row(number - 1, rows[-1].text, CONTINUED)
+        self.skipped.add(number)
+        rows.append(self.columns.unclear_row(number, line, reason))
+
+    def _follows_row(self, number: int) -> bool:
+        return bool(self.columns.starts) and self._above[0] == number - 1 > 0
+
+    def _continues(self, cells: Mapping[str, str]) -> bool:
+        """Return whether a line with every required cell is only the rest of the row above."""
+        above, starts = self._above[1], self.columns.starts
+        if (owners := above.get("ownernodes", "")) and "ownernodes" in cells:
+            has_ended = owners != cell_value(owners) or owners.endswith("}")
+            return not has_ended and (owners.startswith("{") or self._is_joined())
+        if any(cell != cell_value(cell) for cell in cells.values()):
+            return False  # A table either cuts or wraps.
+        # PowerShell wraps a cell only if its next word does not fit.
+        ends = (*starts[1:], starts[-1] + self._widest + 1)
+        could_wrap = all(
+            len(f"{above[name]} {cell.partition(' ')[0]}") >= end - start and above[name]
+            for (name, cell), start, end in zip(cells.items(), starts, ends, strict=True)
+            if cell
+        )
+        if self.columns.names not in CHECKPOINT_COLUMNS:
+            return could_wrap and "state" not in cells and self.output.formats_with("wrap")
+        may_wrap = self.output.commands is None or self.output.formats_with("wrap")
+        may_wrap |= "key" in cells and "\\" not in cells["name"]  # A view can wrap too.
+        is_start = is_checkpoint(cells["name"]) or _WINDOWS_PROVIDER.match(cells["name"])
+        has_type = str(self.output.objects[-1].properties.get("type")).isdecimal()
+        is_container = cells.get("type") or (cells.get("key") and not has_type)
+        return could_wrap and may_wrap and not (is_start or is_container)
+
+    def _is_joined(self) -> bool:
+        return self.output.objects[-1].line != self._above[0]
+
+    def _join(self, number: int, line: str, cells: Mapping[str, str]) -> None:
+        """Add the rest of some cells to the last row. Whether a space was there is not known."""
+        row, reason = self.output.objects[-1], f"{WRAPPED.reason}; print it with {PRINT_IN_FULL}"
+        values = dict(row.properties)
+        for name in filter(cells.get, cells):
+            start = value.shown if isinstance(value := values[name], LostValue) else value
+            values[name] = LostValue(reason, f"{start} {cells[name]}")
+        self.output.objects[-1] = replace(row, properties=values, text=f"{row.text} {line.strip()}")
+        self._above = number, cells
+
+    def add_pushed_row(self, number: int, line: str) -> None:
         """Add a row of a cluster.exe table, in which a long name shifts the later cells."""
+        rows, columns = self.output.objects, self.columns
         splits = [
             CmdletObject(dict(zip(columns.names, cells, strict=True)), number, line)
             for cells in possible_splits(line, columns.starts)
             if columns.names != CHECKPOINT_LISTING or is_checkpoint(cells[-1])
         ]
-        if not splits:
-            _mark_previous_unclear(rows, columns, number)
-        elif len(splits) > 1:
-            self._ambiguous.append((rows, len(rows), splits))
-        doubt = columns.unclear_row(
-            number, line, "the row cannot be split into columns unambiguously"
-        )
-        rows.append(splits[0] if len(splits) == 1 else doubt)
+        if len(splits) == 1:
+            rows.append(splits[0])
+            return
+        reason = "the row cannot be split into columns unambiguously"
+        self._add_unclear(number, line, reason, may_continue=not splits)
+        self.skipped.discard(number)
+        self._ambiguous.append((len(rows) - 1, splits))
 
-    def resolve_ambiguous(self, objects: Iterable[CmdletObject]) -> None:
-        """Resolve each row that has several splits, if just one gives a group seen elsewhere."""
-        groups = {obj.properties.get("ownergroup") for obj in objects}
-        for rows, place, splits in self._ambiguous:
+    def finish(self, groups: Container[object]) -> None:
+        """Settle the rows that depend on later ones. `groups` are all that the file names."""
+        rows = self.output.objects
+        for place, splits in self._ambiguous:
             known = [obj for obj in splits if obj.properties.get("ownergroup") in groups]
             if len(known) == 1:
                 rows[place] = known[0]
+        # The first rows can set the widths, unless -AutoSize waits for all. It makes room for Key.
+        name = self.columns.names[-1]
+        is_sized = self.output.formats_with("autosize") and self._widest >= len(name)
+        is_narrow = self._widest <= _NO_ROOM_FOR_ELLIPSIS and name not in {"id", "state", "type"}
+        for place in self._filled if is_narrow and not is_sized else ():
+            if isinstance(shown := rows[place].properties[name], str):
+                reason = f"may be truncated: {quoted(shown)}; print it with Format-List"
+                values = {**rows[place].properties, name: LostValue(reason, f"{shown}...")}
+                rows[place] = replace(rows[place], properties=values)
 
 
 def row_with_resource(line: str) -> dict[str, object] | None:
     """Split a checkpoint row by its contents. Return None unless it includes the resource."""
     row = checkpoint_row(line)
     return row if row and "resource" in row else None
-
-
-def _may_be_wrapped(previous: CmdletObject, columns: Columns, cells: dict[str, str]) -> bool:
-    """Return whether the Resource of a checkpoint row may be the rest of the one above it.
-
-    PowerShell narrows the first column only if all columns share the width equally. It wraps a
-    cell only if the next word does not fit.
-    """
-    widths = {end - start - 1 for start, end in pairwise(columns.starts)}
-    if columns.names not in CHECKPOINT_COLUMNS or len(widths) != 1:
-        return False
-    word = cells["resource"].partition(" ")[0]
-    return len(f"{previous.properties.get('resource')} {word}") > widths.pop()
-
-
-def _missing_start(previous: CmdletObject, cells: dict[str, str]) -> str | None:
-    """Return what a checkpoint row lacks if it is only the rest of the row above it."""
-    above, name = previous.properties, cell_value(cells["name"])
-    has_type = str(above.get("type")).isdecimal()
-    if cells.get("key") or cells.get("type"):
-        return "Type" if has_type and not cells["type"] else None
-    # Without the column Key, a name that has no backslash may be a provider.
-    is_key = isinstance(name, str) and ("key" in cells or "\\" in name)
-    is_rest = is_key and not is_checkpoint(cells["name"])
-    return "whole Name" if is_rest and (has_type or is_checkpoint(str(above.get("name")))) else None
-
-
-def _mark_previous_unclear(rows: list[CmdletObject], columns: Columns, number: int) -> None:
-    """Mark the previous row as unclear, since this line may continue it, unless it ends in `|`."""
-    if rows and rows[-1].line == number - 1 and not rows[-1].text.rstrip().endswith("|"):
-        rows[-1] = columns.unclear_row(number - 1, rows[-1].text, CONTINUED)
 
 
 def _is_comment(line: str) -> bool:

@@ -1,8 +1,9 @@
 r"""Parse checkpoint tables that were trimmed by people or reformatted by web pages.
 
-The header or the dashed line may be missing, and runs of spaces may have collapsed. Column
+The dashed line may be missing, and runs of spaces may have collapsed. Column
 positions are then meaningless, but a row can still be split by its contents: a key starts with
-`SOFTWARE\` or `SYSTEM\`, and a provider is followed by its type and its container.
+`SOFTWARE\` or `SYSTEM\`, and a provider is followed by its type and its container. A container of
+three characters may have been cut, and only its column could show that.
 """
 
 import re
@@ -11,8 +12,8 @@ from clusckpt.importers.powershell.columns import cell_value
 
 _KEY = re.compile(r"(?<!\S)(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE)
 _CRYPTO = re.compile(
-    r"(?P<resource>.*?) *(?P<name>Microsoft (?:(?!Microsoft)[\w -]){1,60} Provider(?: v1\.0)?)"
-    r"(?: ++(?P<type>[0-9]{1,2}))? ++(?P<key>\S++)"
+    r"(?P<resource>.*?) *(?P<name>Microsoft (?:(?!Microsoft)[\w -]){1,60} Provider(?: v1\.0)?+)"
+    r"(?: ++(?P<type>[0-9]{1,2}) ++|  ++)(?P<key>\S{4,}+)"
 )
 _RULE = re.compile(r"[ -]*+[\u2012-\u2015][ \u2012-\u2015-]*+")
 _SENTENCE = re.compile(r"(?:[,:?!]|(?<!\.)\.)\Z")
