@@ -232,7 +232,7 @@ def test_true_output_never_removes_a_finding(seeds):
     reached = Counter()
 
     assert [seed for seed in seeds if lost_finding(seed, reached)] == []
-    assert reached["with a finding", 1] > 40
+    assert reached["with a finding", 1] > len(seeds) / 2
 
 
 @pytest.mark.parametrize("seeds", SEEDS[:2], ids=str)

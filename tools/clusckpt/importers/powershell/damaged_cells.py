@@ -10,6 +10,9 @@ from clusckpt.importers.powershell.objects import CONTINUED, CmdletObject, LostV
 FRAGMENTS: Final = "the row is wrapped or cut, and its table has no whole header"
 """The reason for a line of which each word may be any part of a cell."""
 
+NO_ROOM_FOR_ELLIPSIS: Final = 3
+"""Windows PowerShell cuts a column of this width or less without a mark."""
+
 _MAX_ROW: Final = 500
 _CELL_END = re.compile(
     r"  |\||(?<=\.{3}) |(?<=\N{HORIZONTAL ELLIPSIS}) "
@@ -59,7 +62,9 @@ def damaged_row(obj: CmdletObject, kind: ObjectKind) -> DamagedRow:
     """Return what is left of an object."""
     shows, first, others = _COLUMNS[kind]
     if obj.unclear:
-        return DamagedRow(shows, "", _unclear_cells(obj))
+        # A review keeps only the name of a node, which has no spaces.
+        text = "".join(obj.text.split()[:1]) if kind == "node" else obj.text
+        return DamagedRow(shows, "", _unclear_cells(text, obj.unclear))
     name = shown_text(obj, first)
     cells = [name, *filter(None, (shown_text(obj, column) for column in others))]
     if kind == "checkpoint":
@@ -75,10 +80,10 @@ def shown_text(obj: CmdletObject, column: str) -> str:
     return value if isinstance(value, str) else "..." * bool(value)
 
 
-def _unclear_cells(obj: CmdletObject) -> tuple[str, ...]:
-    cells = [*filter(None, map(str.strip, _CELL_END.split(_MORE_ITEMS.sub(",...}", obj.text))))]
-    if obj.unclear == FRAGMENTS:
+def _unclear_cells(text: str, reason: str) -> tuple[str, ...]:
+    cells = [*filter(None, map(str.strip, _CELL_END.split(_MORE_ITEMS.sub(",...}", text))))]
+    if reason == FRAGMENTS:
         return tuple(f"...{word}..." for cell in cells for word in cell.split())
-    if obj.unclear == CONTINUED and cells:
-        return (*cells[:-1], f"{cells[-1]}...")
-    return (f"...{cells[0]}",) if len(cells) == 1 else tuple(cells)
+    if cells and (reason == CONTINUED or len(cells[-1].split()[-1]) <= NO_ROOM_FOR_ELLIPSIS):
+        cells[-1] += "..."
+    return (f"...{cells[0]}",) if len(cells) == 1 and reason != CONTINUED else tuple(cells)

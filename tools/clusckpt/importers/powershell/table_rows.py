@@ -5,7 +5,6 @@ from collections.abc import Container, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
-from typing import Final
 
 from clusckpt.files.messages import quoted
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
@@ -17,6 +16,7 @@ from clusckpt.importers.powershell.columns import (
     empty_required_column,
     possible_splits,
 )
+from clusckpt.importers.powershell.damaged_cells import NO_ROOM_FOR_ELLIPSIS
 from clusckpt.importers.powershell.objects import CONTINUED, WRAPPED, CmdletObject, LostValue
 from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row
@@ -26,10 +26,7 @@ CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (
 CELL_GAP = re.compile(r"\S(?:  +|\|)\S")
 """A separator between cells, which distinguishes a row from the continuation of one cell."""
 
-_NO_ROOM_FOR_ELLIPSIS: Final = 3
-"""Windows PowerShell cuts a column of this width or less without a mark."""
-
-_WINDOWS_PROVIDER = re.compile(r"Microsoft [\w -]+ Provider")
+_WINDOWS_PROVIDER = re.compile(r"Microsoft (?:[\w -]+ Provider|(?:Base|Enhanced|Strong|RSA)\b)")
 
 
 @dataclass(slots=True)
@@ -168,7 +165,7 @@ class Table:
         # The first rows can set the widths, unless -AutoSize waits for all. It makes room for Key.
         name = self.columns.names[-1]
         is_sized = self.output.formats_with("autosize") and self._widest >= len(name)
-        is_narrow = self._widest <= _NO_ROOM_FOR_ELLIPSIS and name not in {"id", "state", "type"}
+        is_narrow = self._widest <= NO_ROOM_FOR_ELLIPSIS and name not in {"id", "state", "type"}
         for place in self._filled if is_narrow and not is_sized else ():
             if isinstance(shown := rows[place].properties[name], str):
                 reason = f"may be truncated: {quoted(shown)}; print it with Format-List"
