@@ -1,10 +1,10 @@
-"""The logic of `python -m tests.verdict_mutants`."""
+"""The logic of `python -m tests.support.verdict_mutants`."""
 
 import signal
 
 import pytest
 
-from tests.support.verdict_mutants.__main__ import SOURCES, TESTS
+from tests.support.verdict_mutants.__main__ import COMPARISONS, SOURCES, TESTS, files
 from tests.support.verdict_mutants.probes import probes_of, with_probes
 from tests.support.verdict_mutants.runs import ROOT, Outcome, choose_tests, interpret
 
@@ -22,6 +22,11 @@ def sign(number):
 @pytest.mark.parametrize("pattern", [*SOURCES, *TESTS])
 def test_every_pattern_matches_a_file(pattern):
     assert any(ROOT.glob(pattern))
+
+
+def test_every_source_has_comparisons_that_exist():
+    assert all(any(part in file for part in COMPARISONS) for file in files(SOURCES))
+    assert all((ROOT / t.partition("::")[0]).exists() for ts in COMPARISONS.values() for t in ts)
 
 
 def test_a_call_reaches_only_the_probes_of_the_lines_that_it_needs():

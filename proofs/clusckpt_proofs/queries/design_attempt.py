@@ -58,15 +58,20 @@ class _PartPlace(Place):
     def __init__(
         self, attempt: "DesignAttempt", part: Part, written: Term, *, is_first: bool
     ) -> None:
+        """Prepare two searches for a violation of the formula `written`, as the user wrote it.
+
+        One follows the rules of groups and dependencies. The other ignores them, as a proof does.
+        The first part of a design gets a deeper search than the later ones.
+        """
         task, self.part, self._attempt, self.written = attempt.task, part, attempt, written
         facts = SearchFacts(cast("State", task.system.before), attempt.design, part)
         formula = facts.translated(written, has_parameters=bool(task.query.variables))
-        given = facts.constraints(cast("State", task.system.after))
-        super().__init__(task, bounds_of(part, task.steps, is_first=is_first), formula, given)
+        rules = facts.constraints(cast("State", task.system.after))
+        super().__init__(task, bounds_of(part, task.steps, is_first=is_first), formula, rules)
         self._had_runs = self._breaks_a_group = False
-        alone = replace(given, always=(), at_end=(), each_step=())
-        goal = z3.Not(self.formula)
-        self._without_groups = task.search(self.bounds.scope, goal, alone) if given.at_end else None
+        ungrouped = replace(rules, always=(), at_end=(), each_step=())
+        scope, goal = self.bounds.scope, z3.Not(self.formula)
+        self._without_groups = task.search(scope, goal, ungrouped) if rules.at_end else None
 
     @property
     def needs_groups(self) -> bool:

@@ -99,7 +99,11 @@ class PartChooser:
     def __init__(
         self, system: TransitionSystem, facts: ProofFacts, written: Term, formula: Term
     ) -> None:
-        """`written` has the names of the design, and `formula` the constants of `facts`."""
+        """Take one formula in two forms.
+
+        `written` is as the user wrote it, with names such as "Payroll". In `formula`, each name is
+        replaced by its constant in `facts`, so that the solver can find a state that violates it.
+        """
         self._system, self._facts, self._design = system, facts, facts.design
         self._written = written
         self._negation, self._witnesses = negation_with_witnesses(formula)

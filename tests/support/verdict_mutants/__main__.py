@@ -1,10 +1,11 @@
 """Mutation testing of the code that decides verdicts.
 
-    python -m tests.verdict_mutants --seed 1 --number 60
-    python -m tests.verdict_mutants --seed 1 --number 60 --only 7 12    # rerun two of them
+    python -m tests.support.verdict_mutants --seed 1 --number 60
+    python -m tests.support.verdict_mutants --seed 1 --number 60 --only 7 12    # rerun two of them
 
 The quick tests first run without a mutant, which shows the statements that each test executes.
 Each mutant then gets a temporary copy of the repository, and the tests that execute its statement.
+If it survives those, it meets the seeded comparisons on generated input for its part of the code.
 
 mutmut supplies the mutations. Its own runner cannot draw a sample, and skips decorated functions.
 """
@@ -54,6 +55,27 @@ TESTS: Final = (
     "tests/design/review/test_resource_graph.py",
     "tests/proofs/**/test_*design*.py",
 )
+_DEFINITION = "tests/oracle/decision/test_agreement.py::test_check_agrees_with_the_definition"
+_SIMULATOR = "tests/checking/test_simulated_cluster.py::test_run_gets_its_verdict"
+_ROUTES = "tests/checking/test_one_verdict.py"
+_FOLLOWERS = (
+    "tests/oracle/following/test_follower.py",
+    "tests/oracle/following/test_postponing.py",
+    "tests/checking/test_ordinary_run_random.py",
+)
+COMPARISONS: Final = {
+    "oracle/ordering/": (_DEFINITION, "tests/oracle/ordering/test_linearizability.py", _SIMULATOR),
+    "oracle/following/bounds/": ("tests/oracle/following/test_bounds.py", *_FOLLOWERS),
+    "oracle/following/": _FOLLOWERS,
+    "oracle/": (_DEFINITION, _ROUTES, _SIMULATOR),
+    "model/logs/": (_SIMULATOR, "tests/oracle/ordering/test_model_logs.py"),
+    "settling.py": _FOLLOWERS,
+    "watched.py": (_ROUTES,),
+    "design/collisions/": ("tests/design/collisions",),
+    "queries/": ("tests/proofs/test_query_design_random.py", "tests/proofs/test_query_reviewer.py"),
+}
+"""The comparisons for a mutant, under the first of these texts that its path contains."""
+
 READS_THE_SOURCE: Final = "tests/model/logs/test_guards.py::test_the_manual_lists_every_guard"
 """This test searches the text of modules, which the probes reformat."""
 
@@ -127,14 +149,23 @@ def run_baseline(sources: dict[str, str], cache: Path | None, jobs: int) -> Base
     }
 
 
-def run_mutant(mutation: Mutation, baseline: Baseline, seconds: int) -> tuple[Outcome, str]:
-    """Run the tests that execute the mutated statement."""
+def run_mutant(
+    mutation: Mutation, baseline: Baseline, seconds: int, comparison_seconds: int
+) -> tuple[Outcome, str]:
+    """Run the quick tests that execute the mutated statement, and then the comparisons."""
     probes = probes_of(mutation.file, mutation.module.code, mutation.mutant().line)
     times = {test: time for test, (time, reached) in baseline.items() if probes & reached}
-    if not (tests := choose_tests(times, seconds)):
-        return Outcome.NOT_REACHED, ""
+    comparisons = next(tests for part, tests in COMPARISONS.items() if part in mutation.file)
     with temporary_copy({mutation.file: mutation.source()}) as copy:
-        return run_pytest(copy, tests, 2 * seconds + 15)
+        result = Outcome.NOT_REACHED, ""
+        if tests := choose_tests(times, seconds):
+            result = run_pytest(copy, tests, 2 * seconds + 15)
+        if result[0] in {Outcome.SURVIVED, Outcome.NOT_REACHED} and comparison_seconds:
+            # The comparisons can outlast their time without a mutant, so only a failure counts.
+            outcome, detail = run_pytest(copy, comparisons, comparison_seconds, "not repeated")
+            if outcome is Outcome.KILLED:
+                return outcome, f"by a comparison: {detail}"
+        return result
 
 
 def main() -> None:
@@ -146,6 +177,7 @@ def main() -> None:
     parser.add_argument("--number", type=int, default=40, help="the size of the sample")
     parser.add_argument("--only", type=int, nargs="+", help="run only these mutants of the sample")
     parser.add_argument("--seconds", type=int, default=6, help="CPU time of tests per mutant")
+    parser.add_argument("--comparisons", type=int, default=60, help="the same for comparisons")
     parser.add_argument("--jobs", type=int, default=2, help="the number of processes")
     parser.add_argument("--cache", type=Path, help="a file that keeps the run without a mutant")
     options = parser.parse_args()
@@ -157,7 +189,9 @@ def main() -> None:
     _print(f"{len(baseline)} quick tests pass; {len(sample)} of {len(mutations)} mutants are drawn")
 
     def run(number: int) -> Outcome:
-        outcome, detail = run_mutant(sample[number - 1], baseline, options.seconds)
+        outcome, detail = run_mutant(
+            sample[number - 1], baseline, options.seconds, options.comparisons
+        )
         _print(f"{number}. {outcome}: {sample[number - 1].mutant()}\n{detail}\n")
         return outcome
 

@@ -44,7 +44,9 @@ def temporary_copy(changed: Mapping[str, str]) -> Iterator[Path]:
         yield copy
 
 
-def run_pytest(copy: Path, arguments: Sequence[str], seconds: int) -> tuple[Outcome, str]:
+def run_pytest(
+    copy: Path, arguments: Sequence[str], seconds: int, marks: str = "not thorough and not repeated"
+) -> tuple[Outcome, str]:
     """Run pytest until its first failure, for at most `seconds` of CPU time.
 
     PYTHONPATH precedes the editable installation, so the tests import the copy.
@@ -56,7 +58,7 @@ def run_pytest(copy: Path, arguments: Sequence[str], seconds: int) -> tuple[Outc
         "COLUMNS": "300",
     }
     limited = ["sh", "-c", f'ulimit -c 0; ulimit -S -t {seconds}; exec "$@"', "sh"]
-    options = ["-xq", "--tb=no", "-rfE", "-m", "not thorough and not repeated"]
+    options = ["-xq", "--tb=no", "-rfE", "-m", marks]
     result = subprocess.run(  # noqa: S603 - the tests are our own
         [*limited, sys.executable, "-m", "pytest", *options, *arguments],
         cwd=copy,

@@ -10,6 +10,7 @@ from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import NO_KINDS, Action, Change, Kinds, ResourceFacts
+from clusckpt.importers.pasted_text import ELLIPSIS
 from clusckpt.importers.reader import reject_fault
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.state import CheckpointKind
@@ -21,7 +22,7 @@ r"""A registry checkpoint, or a crypto checkpoint as the string `Type\Name\Key`.
 NEXT_COLUMN: Final = "\0"
 """Joins two cells that must be neighbouring columns of a full row."""
 
-_ELLIPSIS = re.compile(r"\.{3}|\N{HORIZONTAL ELLIPSIS}")
+_ELLIPSIS = re.compile(ELLIPSIS)
 
 
 def parse_checkpoint(written: str, kind: CheckpointKind) -> Checkpoint:

@@ -7,6 +7,7 @@ cluster differ only in these.
 
 import re
 from operator import and_, or_
+from typing import Final
 from unicodedata import normalize
 
 _BLANKS = "\u00a0\u1680\u202f\u205f" + "".join(map(chr, range(0x2000, 0x200B)))
@@ -18,6 +19,12 @@ _PLAIN = dict.fromkeys(map(ord, _BLANKS), " ") | dict.fromkeys(map(ord, _INVISIB
 _QUOTES = dict.fromkeys(range(0x2018, 0x201C), "'") | dict.fromkeys(range(0x201C, 0x2020), '"')
 _DASH = re.compile(r"(?<!\S)[\u2013-\u2015]")
 """A typographic dash before an option. A dash inside a name is left alone."""
+
+ELLIPSES: Final = "...", "\N{HORIZONTAL ELLIPSIS}"
+"""What marks a cut: the first in Windows PowerShell, and the second since PowerShell 6.2."""
+
+ELLIPSIS: Final = f"(?:{'|'.join(map(re.escape, ELLIPSES))})"
+"""The pattern for either mark."""
 
 PROMPT = re.compile(
     r"(?:(?:\[[^\]]*\]: ?)?PS(?: [A-Za-z][\w.\\]*:[^>]*)?|[A-Za-z]:\\[^<>|\"]*)>++(?P<command>.*)"

@@ -88,6 +88,9 @@ from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
 _NO_VALUE: Final = st.none()
+_SHARE_OF_STEP_COUNT: Final = 0.8
+"""A step makes several calls, so the walk ends this early to stay near `stateful_step_count`."""
+
 _OWN_VALUES: Final = st.runner().flatmap(
     lambda machine: _NO_VALUE if machine.values is registry_values() else machine.values
 )
@@ -462,8 +465,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         """
         self._printed, run, first = (), self._run, len(self._calls)
         self._own_steps += 1
-        # The last step goes past the limit.
-        is_long = len(run.lines) >= 0.8 * hypothesis.settings().stateful_step_count
+        is_long = len(run.lines) >= _SHARE_OF_STEP_COUNT * hypothesis.settings().stateful_step_count
         is_long |= self._has_large_tree and len(run.lines) >= CALLS_ON_A_LARGE_TREE
         if self._failure or self._is_skipped or self._has_run_histories or is_long:
             return

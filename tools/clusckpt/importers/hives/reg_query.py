@@ -16,7 +16,7 @@ from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.reg_text import RegExport
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
-from clusckpt.importers.pasted_text import PROMPT
+from clusckpt.importers.pasted_text import ELLIPSES, PROMPT
 from clusckpt_model.buffers import encode_string
 from clusckpt_model.names import MAX_LEVELS, SEPARATOR, Path, fold
 from clusckpt_model.registry import Value
@@ -196,7 +196,7 @@ class _QueryParser:
         content = printed_bytes(printed["type"], data)
         if content is None:
             self._report(number, printed[0], "the data does not match the value type")
-        elif mentions_checkpoint(key.name) and data.endswith(("...", "\N{HORIZONTAL ELLIPSIS}")):
+        elif mentions_checkpoint(key.name) and data.endswith(ELLIPSES):
             self._report(number, printed[0], "the value is truncated")
         else:
             self._above = Value(name, RegistryType[printed["type"]].value, content)

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from itertools import pairwise, zip_longest
 from typing import Final
 
+from clusckpt.importers.pasted_text import ELLIPSIS
 from clusckpt_model.rules.capture import SAVE_FAILED
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 
@@ -51,7 +52,7 @@ _SUBJECTS: Final = {
     ),
 }
 """The key ends before the next sentence or, if that is missing, at the end of its line."""
-_CUT = re.compile(r"(?:\.{3}|\N{HORIZONTAL ELLIPSIS})(?=\s|\Z)")
+_CUT = re.compile(rf"{ELLIPSIS}(?=\s|\Z)")
 _RESOURCE_BEFORE_CUT = _pattern(r"\s*+('[^\n]+'(?= |\Z)|[^\n]+?(?= could))")
 _QUOTES = re.compile(r"['\"\u2018\u201c](.*)['\"\u2019\u201d]")
 _JSON_ESCAPE = re.compile(r"(?<!\\)\\u(00[2-7][0-9a-f])")

@@ -17,6 +17,7 @@ from itertools import islice, pairwise, repeat, zip_longest
 from typing import Final, Self
 
 from clusckpt.files.messages import counted, quoted
+from clusckpt.importers.pasted_text import ELLIPSES
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue
 from clusckpt.importers.reader import reject_if
 
@@ -128,7 +129,6 @@ LIST_CHECKPOINTS: Final = (
 LIST_OWNERS: Final = (
     f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {PRINT_IN_FULL}"
 )
-_ELLIPSES = ("...", "\N{HORIZONTAL ELLIPSIS}")
 
 
 def is_dashed(line: str) -> bool:
@@ -147,8 +147,8 @@ def cell_value(cell: str) -> str | LostValue:
     ('{N1, N2}', False)
     """
     written = cell.strip(" ")
-    at_an_end = written.startswith(_ELLIPSES) or written.rstrip("}").endswith(_ELLIPSES)
-    if not at_an_end and _ELLIPSES[1] not in written:
+    at_an_end = written.startswith(ELLIPSES) or written.rstrip("}").endswith(ELLIPSES)
+    if not at_an_end and ELLIPSES[1] not in written:
         return written
     again = (
         "after setting $FormatEnumerationLimit = -1"

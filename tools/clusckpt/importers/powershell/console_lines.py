@@ -2,7 +2,7 @@
 
 import re
 
-from clusckpt.importers.pasted_text import PROMPT
+from clusckpt.importers.pasted_text import ELLIPSIS, PROMPT
 
 CONTINUATION = re.compile(r">>(?P<command>.*)")
 BARE_COMMAND = re.compile(
@@ -43,7 +43,7 @@ TRANSCRIPT_BANNER = re.compile(
 """The lines that Start-Transcript writes around commands."""
 INCOMPLETE = re.compile(
     r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b.*|[A-Za-z]++-\w++ ?: ?\S.*|Line \|.*"
-    r"|[^\w.]*+(?:\.{3}|\N{HORIZONTAL ELLIPSIS}|(?:snip\w*+|cut|more)\b)\W*+"
+    rf"|[^\w.]*+(?:{ELLIPSIS}|(?:snip\w*+|cut|more)\b)\W*+"
     r"|\W*+(?:\w++\W++){0,4}?(?:omitted|truncated|skipped|shortened|etc|and so on"
     r"|gekürzt|ausgelassen|usw|tronqué|omis)\b\W*+"
     r"|\^C\s*+)",

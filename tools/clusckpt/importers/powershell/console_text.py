@@ -15,7 +15,7 @@ from itertools import pairwise, takewhile
 from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_checkpoint_subject
 from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted_text import PROMPT, is_structured, strip_colours
+from clusckpt.importers.pasted_text import ELLIPSES, PROMPT, is_structured, strip_colours
 from clusckpt.importers.powershell.columns import (
     PRINT_IN_FULL,
     Columns,
@@ -430,7 +430,7 @@ class _ConsoleParser:
     def _read_row(self, columns: Columns, number: int, line: str) -> None:
         if columns.pushes:
             self._tables[-1].add_pushed_row(number, line)
-        elif line.strip() in {"...", "\N{HORIZONTAL ELLIPSIS}"}:
+        elif line.strip() in ELLIPSES:
             self._report(number, line, "the line marks omitted rows")
         elif self._by_contents and (row := row_with_resource(line)):
             self.outputs[-1].objects.append(CmdletObject(row, number, line))

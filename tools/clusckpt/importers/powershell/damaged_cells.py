@@ -5,6 +5,7 @@ from typing import Final
 
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.facts import DamagedRow, Shown
+from clusckpt.importers.pasted_text import ELLIPSIS
 from clusckpt.importers.powershell.objects import CONTINUED, CmdletObject, LostValue, ObjectKind
 
 FRAGMENTS: Final = "the row is wrapped or cut, and its table has no whole header"
@@ -20,7 +21,7 @@ _CELL_END = re.compile(
 )
 """A review does not keep the states, so they only end a cell."""
 
-_MORE_ITEMS = re.compile(r"(?:\.{3}|\N{HORIZONTAL ELLIPSIS})\}")
+_MORE_ITEMS = re.compile(rf"{ELLIPSIS}\}}")
 
 _COLUMNS: Final[dict[ObjectKind, tuple[Shown, str, tuple[str, ...]]]] = {
     "checkpoint": ("checkpoint", "resource", ("name", "type", "key")),
@@ -32,17 +33,17 @@ _COLUMNS: Final[dict[ObjectKind, tuple[Shown, str, tuple[str, ...]]]] = {
 }
 """For each kind of object: what its row shows, the column of its name, and those that matter."""
 
-_CUT: Final = r"(?:\.{3}|\N{HORIZONTAL ELLIPSIS})"
 _STRAY_ROWS: Final[dict[ObjectKind, re.Pattern[str]]] = {
     "checkpoint": re.compile(
-        rf"(?:Provider(?: v1\.0)?|\S{_CUT}) ++[0-9]{{1,2}} ++\S++$|  Microsoft .*Provider\b"
-        rf"|\S ++(?i:Software|System)(?:\\.*)?{_CUT}$|\S ++Microsoft(?: [A-Z]\w*+)++ ?{_CUT}$"
+        rf"(?:Provider(?: v1\.0)?|\S{ELLIPSIS}) ++[0-9]{{1,2}} ++\S++$|  Microsoft .*Provider\b"
+        rf"|\S ++(?i:Software|System)(?:\\.*)?{ELLIPSIS}$"
+        rf"|\S ++Microsoft(?: [A-Z]\w*+)++ ?{ELLIPSIS}$"
         # A sentence has a word in lower case before the key, and a name seldom does.
         r"|(?<!\S)[A-Z0-9(][\w()-]*+ (?:(?i:Software|System)\\.*[\w)]|Microsoft .* Provider)$"
     ),
-    "owners": re.compile(rf"\S ++\{{[\w-]++(?:, [\w-]++)*+(?:,? ?{_CUT}\}}?|\}})$"),
+    "owners": re.compile(rf"\S ++\{{[\w-]++(?:, [\w-]++)*+(?:,? ?{ELLIPSIS}\}}?|\}})$"),
     "resource": re.compile(
-        rf"\S ++(?:Online|Offline|Failed) ++\S.*?(?:\S  +\S|{_CUT}| Generic | Physical Disk$)"
+        rf"\S ++(?:Online|Offline|Failed) ++\S.*?(?:\S  +\S|{ELLIPSIS}| Generic | Physical Disk$)"
     ),
 }
 """What marks a line as a row, although it has neither a header nor a command above it."""

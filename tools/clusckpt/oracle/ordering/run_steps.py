@@ -234,10 +234,12 @@ class RunSteps:
             self._open[resource] = step
 
     def _opening(self, group: Group) -> dict[str, object]:
+        """Return the fields of a step that leaves a group pending, in the thread of its work."""
         thread = self._open[group].thread if group in self._open else len(self.steps)
         return {"thread": thread, "opens": fold(group.name)}
 
     def _closing(self, subject: Resource | Group) -> dict[str, object]:
+        """Return the fields of the step that ends the pending work of a subject, if it has any."""
         opening = self._open.pop(subject, None)
         return {"thread": opening.thread, "closes": True} if opening else {}
 
