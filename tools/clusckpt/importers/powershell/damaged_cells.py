@@ -15,9 +15,10 @@ NO_ROOM_FOR_ELLIPSIS: Final = 3
 """Windows PowerShell cuts a column of this width or less without a mark."""
 
 _MAX_ROW: Final = 500
+_STATES: Final = "Online|Offline|Failed|PartialOnline|Up|Down|Paused"
 _CELL_END = re.compile(
     r"  |\||(?<=\.{3}) |(?<=\N{HORIZONTAL ELLIPSIS}) "
-    r"|(?<!\S)(?:Online|Offline|Failed|PartialOnline|Up|Down|Paused)(?!\S)"
+    rf"|(?<!\S)(?:{_STATES})(?!\S)"
 )
 """A review does not keep the states, so they only end a cell."""
 
@@ -65,6 +66,8 @@ def damaged_row(obj: CmdletObject, kind: ObjectKind) -> DamagedRow:
     if obj.unclear:
         # A review keeps only the name of a node, which has no spaces.
         text = "".join(obj.text.split()[:1]) if kind == "node" else obj.text
+        if obj.unclear == FRAGMENTS and shows in {"group", "owner"}:
+            text = " ".join(word for word in text.split() if word not in _STATES)
         return DamagedRow(shows, "", _unclear_cells(text, obj.unclear))
     name = shown_text(obj, first)
     cells = [name, *filter(None, (shown_text(obj, column) for column in others))]

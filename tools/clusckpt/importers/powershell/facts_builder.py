@@ -26,7 +26,7 @@ from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, is_ch
 from clusckpt.importers.powershell.cluster_identity import ClusterIdentity
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, PRINT_IN_FULL
 from clusckpt.importers.powershell.commands import ParsedCommand, unapplied_commands
-from clusckpt.importers.powershell.damaged_cells import damaged_row
+from clusckpt.importers.powershell.damaged_cells import FRAGMENTS, damaged_row
 from clusckpt.importers.powershell.edits import CheckpointEdit
 from clusckpt.importers.powershell.inventory import Inventory
 from clusckpt.importers.powershell.objects import (
@@ -309,7 +309,8 @@ class _FactsBuilder:
             return
         shown.mark_lost(name, kinds)
         shown.damaged[row.cells] += 1
-        row = row._replace(occurrence=shown.damaged[row.cells])
+        if obj.unclear != FRAGMENTS:  # Equal fragments can be parts of one row.
+            row = row._replace(occurrence=shown.damaged[row.cells])
         if kind == "checkpoint":
             self._inventory.checkpoints.mark_lost(name, kinds)
             text = obj.display_text()
