@@ -272,7 +272,7 @@ def test_rule_one_does_not_use_the_inconsistent_flag():
 
 def test_the_collision_theorem_names_its_exceptions():
     """B gets A's data without a conflict, if its checkpoint is added on A's node."""
-    page = (ROOT / "spec/README.md").read_text("utf-8")
+    page = (ROOT / "spec/reference/model.md").read_text("utf-8")
     (theorem,) = (line for line in page.splitlines() if "The theorem has two limits" in line)
 
     assert clusckpt.check(DATA / "added-on-foreign-node.jsonl").status == 0

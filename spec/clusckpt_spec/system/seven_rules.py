@@ -1,4 +1,4 @@
-"""The one-page specification: Microsoft's seven rules, what else may change, and the main theorem.
+"""The specification: Microsoft's seven rules, what else may change, and the main theorem.
 
 A run starts in a state that satisfies `initial`. Each step, from a state `s` to its successor `t`,
 satisfies all the step properties. They mention only what a user can observe: registries, statuses,
@@ -85,6 +85,43 @@ def collides(s: State, r: Term, k: Term) -> Term:
     (x,), (i,) = bound(s, "resource", "x"), bound(s, "key", "i")
     arrives = And(x != r, pending(s, x), s.owner(x) == s.owner(r))
     return Exists([x, i], And(arrives, s.stored(x, i), overlap(s, i, k)))
+
+
+def restores_key(s: State, t: State, r: Term, p: Term, n: Term, k: Term) -> Term:
+    """A restore of root `p` of `r` writes key `k` on node `n`, or creates it as a parent."""
+    new = t.registry(n, k)
+    replaced = And(s.under(p, k), new == s.copy(r, p, k))
+    created = And(above(s, k, p), Not(exists(s, n, k)), new == s.empty())
+    arrives = And(pending(s, r), s.owner(r) == n)
+    return And(Or(arrives, _is_unused_on_owner(s, t, r, n, k)), Or(replaced, created))
+
+
+def clears_key(s: State, t: State, r: Term, p: Term, n: Term, k: Term) -> Term:
+    """A restore of root `p` of `r` deletes the old key `k` on node `n`, before it writes."""
+    is_unused = _is_unused_on_owner(s, t, r, n, k)
+    return And(is_unused, pending(t, r), s.under(p, k), t.registry(n, k) == s.absent())
+
+
+def _is_unused_on_owner(s: State, t: State, r: Term, n: Term, k: Term) -> Term:
+    return And(t.owner(r) == n, Not(in_use(s, n, k)))
+
+
+def drops_copy(s: State, r: Term, p: Term) -> Term:
+    """An administrator removes root `p` of `r`, or a fault destroys its copy."""
+    return Or(event(s).removes(r, p), event(s).loses(r, p))
+
+
+def captures_tree(s: State, t: State, r: Term, p: Term) -> Term:
+    """The tree under `p` is captured while `r` is online or offline pending."""
+    return And(Or(online(s, r), stopping(s, r)), copies_tree(s, t, r, p))
+
+
+def captures_edit(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
+    """One edit of key `k` is captured while `r` is online pending."""
+    # Not the whole tree: before its restore, that is whatever the node happened to have.
+    e, n = event(s), s.owner(r)
+    edited = And(pending(s, r), e.edits(n, k), s.under(p, k), s.stored(r, p), t.stored(r, p))
+    return And(edited, t.copy(r, p, k) == e.written())
 
 
 def _is_backup_of(backup: State, live: State, r: Term, p: Term, k: Term) -> Term:
@@ -206,13 +243,8 @@ def registry_otherwise_stays(s: State, t: State, n: Term, k: Term) -> Term:
     """
     e, (r,), (p,) = event(s), bound(s, "resource", "r"), bound(s, "key", "p")
     new = t.registry(n, k)
-    replaced = And(s.under(p, k), new == s.copy(r, p, k))
-    created = And(above(s, k, p), Not(exists(s, n, k)), new == s.empty())
-    arrives = And(pending(s, r), s.owner(r) == n)
-    early = And(t.owner(r) == n, Not(in_use(s, n, k)))
-    cleared = And(early, pending(t, r), s.under(p, k), new == s.absent())
-    writes = And(Or(arrives, early), Or(replaced, created))
-    restored = Exists([r, p], And(s.stored(r, p), Or(writes, cleared)))
+    by_restore = Or(restores_key(s, t, r, p, n, k), clears_key(s, t, r, p, n, k))
+    restored = Exists([r, p], And(s.stored(r, p), by_restore))
     return And(
         Implies(e.edits(n, k), new == e.written()),
         Implies(And(Not(e.edits(n, k)), new != s.registry(n, k)), restored),
@@ -235,13 +267,10 @@ def copy_otherwise_stays(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
     pending.
     """
     e, n = event(s), s.owner(r)
-    drops = Or(e.removes(r, p), e.loses(r, p))
+    drops = drops_copy(s, r, p)
     deleted = And(Not(t.stored(r, p)), t.copy(r, p, k) == s.absent())
-    whole_tree = And(Or(online(s, r), stopping(s, r)), copies_tree(s, t, r, p))
-    # Not the whole tree: before its restore, that is whatever the node happened to have.
-    edited = And(pending(s, r), e.edits(n, k), s.under(p, k), s.stored(r, p), t.stored(r, p))
-    one_edit = And(edited, t.copy(r, p, k) == e.written())
-    captured = And(s.checkpoint(r, p), exists(t, n, p), Or(whole_tree, one_edit))
+    by_capture = Or(captures_tree(s, t, r, p), captures_edit(s, t, r, p, k))
+    captured = And(s.checkpoint(r, p), exists(t, n, p), by_capture)
     kept = Or(keeps_copy(s, t, r, p, k), captured)
     return Implies(
         Not(Or(e.adds(r, p), e.restores_database())),

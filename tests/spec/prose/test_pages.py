@@ -126,6 +126,12 @@ def test_overview_explains_its_symbols() -> None:
     assert "\nhistory\n" not in formulas
 
 
+def test_overview_defines_its_symbols_before_the_first_formula() -> None:
+    before, _, _ = written()[OVERVIEW].partition("```text")
+
+    assert before.count("\n| `") == written()[OVERVIEW].count("\n| `") - 2  # two rows of verdicts
+
+
 def test_overview_lists_no_unused_symbol() -> None:
     """Every symbol in its tables occurs in a formula or in a definition."""
     page = written()[OVERVIEW]
@@ -305,7 +311,7 @@ def test_glossary_is_in_order() -> None:
 
     assert sections == [sorted(listed, key=str.lower) for listed in sections]
     assert len(terms) == len(set(terms))
-    assert {"checkpoint", "quorum", "reading", "witness"} < set(terms)
+    assert {"checkpoint", "quorum", "reading", "witness run"} < set(terms)
 
 
 @pytest.mark.parametrize("page", PAGES)
