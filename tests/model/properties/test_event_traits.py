@@ -156,8 +156,7 @@ def denied(before, event, outcomes):
             yield "is refused"
 
 
-@pytest.fixture(scope="module")
-def steps():
+def random_steps():
     """Return the steps of random runs by event type, each as its state, event and outcomes."""
     rare = [(AmbiguityID.A32, "registry-removed"), (AmbiguityID.A42, "two-steps")]
     found = defaultdict(list)
@@ -184,39 +183,35 @@ def _denials(taken):
     return {denial for one_step in taken for denial in denied(*one_step)}
 
 
-@pytest.mark.parametrize("kind", TYPES)
-def test_event_does_nothing_that_its_traits_deny(steps, kind):
-    """The event happens in the random runs, and no outcome goes beyond its traits."""
-    assert any(outcomes for _, _, outcomes in steps[kind])
-    assert _denials(steps[kind]) == set()
+UNDERSTATED = [
+    (events.RegSetValueEx, "changes", set(), "changes registry"),
+    (events.CryptGenKey, "changes", set(), "changes containers"),
+    (events.RegCloseKey, "changes", set(), "changes access"),
+    (events.CreateClusterResource, "changes", set(), "changes resources"),
+    (events.DeleteClusterResource, "changes", {"resources"}, "changes registry"),
+    (events.ClusterResourceControl, "changes", set(), "changes lists"),
+    (events.LoseStoredCopy, "changes", set(), "changes copies"),
+    (events.RecreateCheckpoints, "changes", set(), "changes copies"),
+    (events.RestoreCheckpoint, "changes", set(), "changes states"),
+    (events.MoveClusterGroup, "changes", {"states"}, "changes owners"),
+    (events.NodeJoin, "changes", set(), "changes nodes"),
+    (events.QuorumChange, "changes", {"states", "nodes"}, "changes quorum"),
+    (events.BackupClusterDatabase, "changes", set(), "changes backups"),
+    (events.OnlineClusterResource, "starts", "persistent", "starts any"),
+    (events.BringOnline, "starts", "none", "starts persistent"),
+    (events.NodeCrash, "reach", "key", "reaches beyond its key"),
+    (events.NodeCrash, "origin", "request", "has no outcome"),
+    (events.FailClusterResource, "origin", "environment", "is refused"),
+]
+"""For some events: a trait with a value that leaves something out, and what then gets denied."""
 
 
-@pytest.mark.parametrize(
-    ("kind", "trait", "value", "denial"),
-    [
-        (events.RegSetValueEx, "changes", set(), "changes registry"),
-        (events.CryptGenKey, "changes", set(), "changes containers"),
-        (events.RegCloseKey, "changes", set(), "changes access"),
-        (events.CreateClusterResource, "changes", set(), "changes resources"),
-        (events.DeleteClusterResource, "changes", {"resources"}, "changes registry"),
-        (events.ClusterResourceControl, "changes", set(), "changes lists"),
-        (events.LoseStoredCopy, "changes", set(), "changes copies"),
-        (events.RecreateCheckpoints, "changes", set(), "changes copies"),
-        (events.RestoreCheckpoint, "changes", set(), "changes states"),
-        (events.MoveClusterGroup, "changes", {"states"}, "changes owners"),
-        (events.NodeJoin, "changes", set(), "changes nodes"),
-        (events.QuorumChange, "changes", {"states", "nodes"}, "changes quorum"),
-        (events.BackupClusterDatabase, "changes", set(), "changes backups"),
-        (events.OnlineClusterResource, "starts", "persistent", "starts any"),
-        (events.BringOnline, "starts", "none", "starts persistent"),
-        (events.NodeCrash, "reach", "key", "reaches beyond its key"),
-        (events.NodeCrash, "origin", "request", "has no outcome"),
-        (events.FailClusterResource, "origin", "environment", "is refused"),
-    ],
-)
-def test_understated_trait_is_detected(steps, kind, trait, value, denial):
-    """The random runs refute a declaration that leaves something out."""
-    with patch.object(kind, "traits", replace(kind.traits, **{trait: value})):
-        found = _denials(steps[kind])
+def test_random_runs_confirm_the_traits_and_refute_understated_ones():
+    """This is one test, because each worker would otherwise repeat the slow runs."""
+    steps = random_steps()
 
-    assert found == {denial}
+    assert [kind for kind in TYPES if not any(outcomes for _, _, outcomes in steps[kind])] == []
+    assert {kind: _denials(steps[kind]) for kind in TYPES} == {kind: set() for kind in TYPES}
+    for kind, trait, value, denial in UNDERSTATED:
+        with patch.object(kind, "traits", replace(kind.traits, **{trait: value})):
+            assert _denials(steps[kind]) == {denial}, kind
