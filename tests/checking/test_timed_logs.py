@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
+from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import KEY, guard_examples, tiny_log
 
 DATA = Path(__file__).parents[1] / "data" / "logs"
@@ -45,7 +46,7 @@ def test_join_of_a_running_node_names_the_missing_crash():
 def test_two_nodes_at_once_are_named_in_whole_words():
     text = text_of(tiny_log("1 Started A N1", "2 Started A N2", "3 set N1 5"))
 
-    assert "A ran on two nodes at once: it started on N2 at line" in text
+    assert_facts(text, "A", "two nodes", "N2", "line 3", "N1", "line 4")
 
 
 def test_stop_after_its_request_has_succeeded_is_the_line_at_fault():

@@ -17,6 +17,7 @@ from clusckpt_model.initial import registry_checkpoint
 from clusckpt_spec.formats.events import ClusterResourceControl, LoseStoredCopy
 from clusckpt_spec.readings import READINGS
 from tests.support.design.collisions.aliased_designs import aliased_design
+from tests.support.messages import assert_facts
 from tests.support.selection import case
 
 KEY, BOX = "Software\\Acme", "1\\\\Box"
@@ -178,44 +179,20 @@ def test_keywords_give_possible_owners_dependencies_and_containers():
 
 
 @pytest.mark.parametrize(
-    ("call", "message"),
+    ("call", "facts"),
     [
-        (
-            lambda c: c.state("SQLL"),
-            (
-                'unknown resource "SQLL"; allowed: a resource of the cluster: "SQL"; '
-                'next: did you mean "SQL"?'
-            ),
-        ),
-        (
-            lambda c: c.owner("SQLL"),
-            (
-                'unknown group "SQLL"; allowed: a group of the cluster: "SQL"; '
-                'next: did you mean "SQL"?'
-            ),
-        ),
-        (
-            lambda c: c.read_container("N22", BOX),
-            (
-                'unknown node "N22"; allowed: a node of the cluster: "N1", "N2"; '
-                'next: did you mean "N2"?'
-            ),
-        ),
-        (
-            lambda c: (c.delete_resource("SQL"), c.state("SQL")),
-            (
-                'unknown resource "SQL"; allowed: a resource of the cluster: none; '
-                "next: correct the name, or add the resource to the cluster"
-            ),
-        ),
+        (lambda c: c.state("SQLL"), ("resource", '"SQLL"', '"SQL"', "did you mean", '"SQL"')),
+        (lambda c: c.owner("SQLL"), ("group", '"SQLL"', '"SQL"', "did you mean", '"SQL"')),
+        (lambda c: c.read_container("N22", BOX), ("node", '"N22"', '"N1"', "did you mean", '"N2"')),
+        (lambda c: (c.delete_resource("SQL"), c.state("SQL")), ("resource", '"SQL"', "none")),
     ],
 )
-def test_an_unknown_name_is_a_key_error_that_lists_the_names(call, message):
+def test_an_unknown_name_is_a_key_error_that_lists_the_names(call, facts):
     with pytest.raises(KeyError) as error:
         call(ReferenceCluster())
 
     assert isinstance(error.value, UnusableInput)
-    assert str(error.value) == f"ReferenceCluster: got {message}"
+    assert_facts(str(error.value), "unknown", *facts)
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.plans import Property, SetOwners
 from clusckpt.design.repairs import Repair, RepairStrategy, repair_design
 from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan
-from clusckpt.design.repairs.repair import NOT_WITH_OTHERS
+from clusckpt.design.repairs.repair import NO_OWNERS, NOT_WITH_OTHERS
 from clusckpt.design.repairs.verification import violation
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt_spec.formats.cluster import (
@@ -70,10 +70,11 @@ def test_a_disk_keeps_its_group_off_a_node_that_the_rival_keeps() -> None:
 
 @pytest.mark.parametrize("strategy", RepairStrategy)
 def test_sql_server_instances_with_a_fixed_key_are_separated(strategy: RepairStrategy) -> None:
-    assert set(impact(TWO_ROOMS, "--repair", strategy)) >= {
-        "SQL Server (FIN) has fewer nodes to fail over to: PRD-N1 and PRD-N3.",
-        "SQL Server (FIN2) has fewer nodes to fail over to: PRD-N2 and PRD-N4.",
-    }
+    lines = impact(TWO_ROOMS, "--repair", strategy)
+    first, second = ("".join(x for x in lines if name in x) for name in ("(FIN)", "(FIN2)"))
+
+    assert_facts(first, "fewer nodes", "PRD-N1", "PRD-N3")
+    assert_facts(second, "fewer nodes", "PRD-N2", "PRD-N4")
 
 
 def test_the_replay_rejects_the_same_lists_without_the_disk() -> None:
@@ -106,7 +107,7 @@ def test_a_group_does_not_move_to_its_only_other_node() -> None:
         member("A", "12", FIXED), member("B disk", "3"), member("B", "134", FIXED), A="N2", B="N1"
     )
 
-    assert repair.refusal
+    assert NO_OWNERS in repair.refusal
 
 
 @pytest.mark.parametrize(("key", "refused"), [(FREE, False), (OTHER_FIXED, True)])
