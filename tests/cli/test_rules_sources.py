@@ -14,6 +14,7 @@ from clusckpt.design.advice.definitions import AdviceText
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.register import RULES
 from clusckpt_spec.sources import cited, sources_with_ids
+from tests.support.commands import run
 from tests.support.documents import page
 
 SOURCES = {
@@ -90,3 +91,10 @@ def test_page_lists_every_warning_with_its_level_and_sources() -> None:
         (advice.id, advice.level, ", ".join(link.format(s.id) for s in cited(advice.source)))
         for advice in REVIEW_ADVICE
     )
+
+
+def test_microsofts_rules_have_their_numbers():
+    assert run("rules", "2").stdout.startswith("CKPT-OFFLINE-OVERWRITTEN")
+    assert " 7. " in run("rules").stdout
+    assert run("rules", "8").returncode == 2
+    assert run("rules", "-h").stdout == run("rules", "--help").stdout

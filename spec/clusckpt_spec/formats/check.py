@@ -121,7 +121,7 @@ class RestsOn(_Part, frozen=True):
 
 
 class ToldLine(_Part, frozen=True):
-    """A line of a trace, described in words.
+    """A line of a trace, with a plain-text description (`told`).
 
     `is_implied` marks a move or a request that is implied by a later entry for the same line.
     """

@@ -79,14 +79,16 @@ AssumeFailures = Annotated[
     typer.Option(
         "--assume-failures",
         help="Assume that a resource that is observed as Failed may have failed for a reason of "
-        "its own. This is the default under windows-observed only.",
+        "its own. This is the default under windows-observed only, and not with --strict "
+        "or for a trace that conform saved.",
     ),
 ]
 NoAssumeFailures = Annotated[
     bool,
     typer.Option(
         "--no-assume-failures",
-        help="Never assume that, nor that a request was refused for an outside cause. "
+        help="Never assume that, nor that a request was refused for an outside cause, and reject "
+        "a failure that a timed log only shows. "
         "This overrides the other option.",
     ),
 ]

@@ -17,8 +17,8 @@ def conform(*args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - the fields of 
     Example: clusckpt conform -- python my_adapter.py
 
     COMMAND starts an adapter that speaks clusckpt-adapter/1 on standard input and output.
-    Hypothesis generates test programs (sequences of calls), and clusckpt checks each result. The
-    first program that violates a rule is shrunk and printed step by step, with the observed result
+    clusckpt generates test programs (sequences of calls), and checks each result. The first
+    program that violates a rule is shrunk and printed step by step, with the observed result
     (got), the allowed results and the rule (because).
 
     Exit status: 0 no violation within the budget, 1 violation, 2 invalid option or the adapter did

@@ -152,7 +152,7 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
 ) -> None:
     r"""Diagnose why a setting of a clustered service reverted or disappeared.
 
-    Example: clusckpt explain "After the failover our port is the old one"
+    Example: clusckpt explain --setting Port --changed-on N1 --on-owner yes --online no --then start
 
     The report shows the cause, where the good value is and how to repair the setting. The command
     changes nothing and needs no connection to the cluster.
@@ -161,7 +161,6 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     is printed only for confirmed facts, after it has been replayed on the model. Exit status: 0
     a verdict was reached, 2 unusable input, 3 the cause is undecided.
 
-    Example: clusckpt explain --setting Port --online no --then start
     Example: clusckpt explain "It is gone after the failover" --file cluster.txt --file N1.reg
     """
     names = Names(setting, parse_key_option(key), service, changed_on, running_on, right)

@@ -21,7 +21,7 @@ from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity, AmbiguityID
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.prose import clauses_text
 from clusckpt_spec.readings import READINGS
-from clusckpt_spec.register import RULES, Rule, RuleID, rule
+from clusckpt_spec.register import RULES, Origin, Rule, RuleID, rule
 from clusckpt_spec.register.record import PENDING, LinkKind
 from clusckpt_spec.sources import AddressStatus, Source, cited, sources_with_ids
 
@@ -154,12 +154,18 @@ def _count(cell: Cell, column: Column, letters: dict[str, str]) -> str:
     return letters.get(cell.reasons.get(column, ""), UNEXPLAINED)
 
 
+_NUMBERED: Final[dict[str, str]] = {
+    str(number): entry.id
+    for number, entry in enumerate((r for r in RULES.values() if r.origin is Origin.PAGE), 1)
+}
+"""Microsoft's seven rules, by the numbers that the specification gives them."""
+
 Identifier = Annotated[
     str | None,
     typer.Argument(
         metavar="[ID]",
-        help="Show only this rule, such as CKPT-CAPTURE-ONLINE, or ambiguity, such as A23. With "
-        "--advice, the ID of a warning.",
+        help="Show only this rule, such as CKPT-CAPTURE-ONLINE or 1, or ambiguity, such as A23. "
+        "With --advice, the ID of a warning.",
         show_default=False,
     ),
 ]
@@ -195,8 +201,8 @@ def rules(
 
     Example: clusckpt rules CKPT-CAPTURE-ONLINE
 
-    The list shows each rule's ID, evidence grade and title. It exits with status 1 if a rule has
-    no formal clause, model clause, proof, test, planted bug or test vector.
+    The list shows each rule's ID, evidence grade and title. Microsoft's seven rules come first, and
+    you can also select one of them by its number.
     """
     if as_advice:
         advice = select_advice(identifier)
@@ -212,7 +218,11 @@ def rules(
             print_ambiguity(console, AMBIGUITIES[AmbiguityID(identifier)], form)
         return
     orphans = list(link_errors())
-    chosen = list(RULES.values()) if identifier is None else [rule(identifier)]
+    chosen = (
+        list(RULES.values())
+        if identifier is None
+        else [rule(_NUMBERED.get(identifier, identifier))]
+    )
     with open_output(output) as console:
         if as_table:
             ids = [entry.id for entry in chosen]
@@ -233,8 +243,10 @@ def rules(
 
 def print_list(console: Console, chosen: list[Rule]) -> None:
     """Print one line per rule, then the number of pending links for each reason."""
+    numbers = {identifier: f"{number}. " for number, identifier in _NUMBERED.items()}
     for entry in chosen:
-        console.print(f"[bold]{entry.id.value:29}[/bold] {entry.grade.value:17} {entry.title}")
+        title = numbers.get(entry.id, "") + entry.title
+        console.print(f"[bold]{entry.id.value:29}[/bold] {entry.grade.value:17} {title}")
     console.print()
     for reason, kinds in _pending_by_reason().items():
         counted = ", ".join(f"{number} {kind}" for kind, number in kinds.items())

@@ -23,7 +23,8 @@ _WIDE: Final = frozenset("MW@%mw…")
 def wrap_text(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) -> list[str]:
     r"""Wrap text to `width` pixels, and truncate it with … after `max_lines` lines.
 
-    Lines break after a space or a backslash. A word is split only if it is longer than a line.
+    Lines break after a space, a backslash or a hyphen. A word is split only if it is longer than
+    a line.
 
     >>> wrap_text(r"Software\Microsoft\Example", 170, 2), wrap_text("L" * 99, 50, 1)
     (['Software\\Microsoft\\', 'Example'], ['LLL…'])
@@ -31,7 +32,8 @@ def wrap_text(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) 
     lines: list[str] = []
     room, rest = width / size, text
     while (end := _fitting_length(rest, room)) < len(rest) and len(lines) < max_lines - 1:
-        end = max(rest.rfind(" ", 0, end + 1), rest.rfind("\\", 0, end)) + 1 or max(end, 1)
+        after = max(rest.rfind(" ", 0, end + 1), rest.rfind("\\", 0, end))
+        end = after + 1 or rest.rfind("-", 1, end) + 1 or max(end, 1)
         lines.append(rest[:end].rstrip())
         rest = rest[end:].lstrip()
     if end < len(rest):

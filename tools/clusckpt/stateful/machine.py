@@ -32,7 +32,6 @@ from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, dra
 from clusckpt.stateful.operations import Operations
 from clusckpt.stateful.printing import call_text, cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
-from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.stateful.starts import first_registry, has_third_node, simplest
 from clusckpt.stateful.strategies import is_built_in, registry_values, roots_of
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
@@ -556,7 +555,7 @@ class CheckpointMachine(Operations, PrintingMachine):
             if shortest is not failure:
                 known = failure = shortest
                 steps = steps and shortest.steps(type(self).__name__)[1:]
-        _report(examples.shrinking, known, steps)
+        examples.shrinking.add_final_notes(known, steps)
         if failure is not None and can_replay:
             factory = "" if self.command else self._capabilities.implementation.name
             for note in examples.shrinking.artifacts.next_steps(failure, factory):
@@ -596,13 +595,3 @@ class CheckpointMachine(Operations, PrintingMachine):
         if self.command or self.key_prefix:
             return Sandbox.under(self.key_prefix).confine(program, type(self).__name__)
         return program
-
-
-def _report(shrinking: Shrinking, failure: Failure | None, steps: Sequence[str]) -> None:
-    """Add the notes that Hypothesis prints below the final failure."""
-    for line in shrinking.artifacts.short_steps(steps):
-        hypothesis.note(line)
-    if failure is not None:
-        shrinking.is_reported = True
-        for note in (*shrinking.artifacts.trace_notes(failure.trace), *shrinking.limit_notes()):
-            failure.error.add_note(note)

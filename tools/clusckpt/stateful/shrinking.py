@@ -1,6 +1,6 @@
 """The progress of a run, its limit on shrinking, and its report after Ctrl-C."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
@@ -8,6 +8,7 @@ from time import monotonic
 from traceback import format_exception_only
 from typing import Final
 
+import hypothesis
 import msgspec
 from hypothesis import Phase, Verbosity, settings
 from hypothesis.database import InMemoryExampleDatabase
@@ -118,6 +119,15 @@ class Shrinking:
     @property
     def _can_resume(self) -> bool:
         return self._can_replay and settings().database is not None
+
+    def add_final_notes(self, failure: Failure | None, steps: Sequence[str]) -> None:
+        """Add the notes that Hypothesis prints below the final failure."""
+        for line in self.artifacts.short_steps(steps):
+            hypothesis.note(line)
+        if failure is not None:
+            self.is_reported = True
+            for note in (*self.artifacts.trace_notes(failure.trace), *self.limit_notes()):
+                failure.error.add_note(note)
 
     def limit_notes(self) -> list[str]:
         """Return how to go on, if the limit ended shrinking."""

@@ -6,6 +6,7 @@ of each group impose. The resources start online. After the plan, the replay tri
 two collide again. Conflicts that differ only in names are replayed once.
 
 Manual steps are assumed to be done correctly: a check of the data writes the correct data.
+A plan is rejected if a group would have to move to the node of another group in the finding.
 """
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence

@@ -51,7 +51,7 @@ MAX_NAMES: Final = 8
 """The maximum number of names that are listed individually."""
 
 
-MAY_READ: Final = "Still at risk if they read a key or container that their group can lose"
+MAY_READ: Final = "In a group that can lose data, and affected if they read that key or container"
 READING_MEANS: Final = "A reading is an interpretation of the published checkpointing rules."
 
 _WITHOUT_SETTINGS: Final = frozenset(

@@ -157,9 +157,8 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
     parts += _evidence(review)
     parts += _not_known(review)
     parts += _closing_sections(review)
-    readers = possible_readers(review, cluster)
-    remark = [f"{MAY_READ}: {abbreviated_list(readers)}."] if readers else []
-    parts += section(NO_COLLISION, review.free, remark)
+    parts += section(NO_COLLISION, review.free)
+    parts += section(MAY_READ, possible_readers(review, cluster))
     rules = {finding.rule: f'{finding.rule}: "{finding.sentence}"' for finding in new}
     parts += section("Rules", rules.values())
     if is_long(review):

@@ -174,8 +174,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     warnings = ((name, "; ".join(record.warnings(name))) for name in review.free)
     free = (code(name) + (titles and f" (warning: {titles})") for name, titles in warnings)
     yield from _section(NO_COLLISION, free)
-    if readers := possible_readers(review, cluster):
-        yield from (f"{MAY_READ}: {_names(readers)}.", "")
+    yield from _section(MAY_READ, map(code, possible_readers(review, cluster)))
     if is_long(review):
         yield from (
             "For the complete lists, run:",
