@@ -1,4 +1,4 @@
-"""`python -m tests.screenshot [FILE]` regenerates the README's picture of a lost write.
+"""`python -m tests.support.screenshot [FILE]` regenerates the README's picture of a lost write.
 
 It needs Chromium, chromedriver and pngquant. A palette makes the file less than half as large.
 """
@@ -14,7 +14,7 @@ from tests.support.commands import run
 from tests.support.programs import program
 
 REPOSITORY = Path(__file__).parents[2]
-TRACE = REPOSITORY / "docs/examples/pacemaker/traces/one-write.jsonl"
+TRACE = REPOSITORY / "docs/examples/skipped-restore.jsonl"
 PICTURE = REPOSITORY / "docs/images/lost-write.png"
 WIDTH = 916
 

@@ -2,12 +2,13 @@
 
 A log conforms if some run takes every line once, in an order that the times allow. Between two
 lines, the Cluster service may take *hidden* steps, such as a restore or a capture. Each line and
-each hidden step is an action with named guards, which docs/reference/events.md lists with examples.
+each hidden step is an action with named guards.
 No hidden step is given a time: a time limit is a deadline that later lines must respect.
 
 Start with `checkpoint_rules`. It has the six guards that state Microsoft's rules.
 
-All other guards are our conventions for reading a log, which says less than the cluster did:
+All other guards are our conventions for reading a log, which says less than the cluster did.
+`conventions` describes each with an example, and these modules define them:
 
 - `lifetimes`: starts, stops, moves, deaths, failures and crashes
 - `data`: whose write or read a line is

@@ -4,6 +4,10 @@ If no chain of functions, including Skolem functions, leads from a sort back to 
 finitely many ground terms, so quantifier instantiation terminates. The sort graph has an edge `A ->
 B` for each function from A to B, and for each existential quantifier over B that depends on a
 universal variable of sort A. The graph must be acyclic.
+
+The graph has the axioms, the initial condition, the transition relations, the invariants and the
+single-action theorems. It omits the goals of the other obligations, and the formulas that the
+proofs from the specification alone assume, which are not stratified.
 """
 
 from collections.abc import Iterator

@@ -1,4 +1,18 @@
-"""Check one query about one design: a quick proof, a search for runs, then a slow proof."""
+"""Check one query about one design: a quick proof, a search for runs, then a slow proof.
+
+1. The quick proof uses tables of the hosts, roots and collisions of every resource. A resource or
+   key needs a constant only if the query names it.
+2. Z3 finds a state that violates the formula, and the resources, keys and nodes of that state are a
+   part to search. For "nothing runs on N4", that is one resource which N4 can host. Up to three
+   such parts are searched, then two of them with one more resource, then a small design as a whole.
+   A run of a part is completed with the moves of group members and the starts of dependencies.
+3. If that finds no short run at once, `plain_runs` tries those that need no search.
+4. The slow proof names every resource and root, if there are at most 64 of each. A claim that some
+   resource exists needs this.
+
+Under `live-pair` a run can replicate a copy at any time, while the reference model does so only
+after a capture. Such a run has no trace.
+"""
 
 import math
 from collections.abc import Collection, Iterable, Iterator, Sequence

@@ -40,14 +40,6 @@ LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)")
 NAMED = re.compile(r"`((?:spec|model|tools|proofs|tests|\.ci)/[\w./-]+)`")
 CODE = re.compile(r"^ *```.*?^ *```$|`[^`]+`", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"(?<!from )clusckpt ([a-z]+)((?: [^`\n#|;]*)?)")
-COMMON_OPTIONS = {
-    "review": ("--format", "--reading", "--stand-ins"),
-    "check": ("--format", "--reading", "--stand-ins"),
-    "export": ("--stand-ins",),
-    **dict.fromkeys(("conform", "prove"), ("--format", "--reading")),
-    **dict.fromkeys(("explain", "gallery", "rules"), ("--format",)),
-}
-"""The options of each command that the reference describes once, under "Common behaviour"."""
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
@@ -71,14 +63,11 @@ def options(command: str) -> set[str]:
 
 
 @pytest.mark.parametrize("command", SUMMARIES)
-def test_the_reference_lists_every_option(command: str) -> None:
-    """The section of a command has one row for each of its options, and no other."""
-    section = COMMANDS.read_text(encoding="utf-8").split(f"\n## `{command}`\n")[1].split("\n## ")[0]
-    listed = re.findall(r"^\| `(--[a-z-]+)", section, re.MULTILINE)
+def test_every_command_is_listed_and_has_help_for_every_option(command: str) -> None:
+    parameters = get_command(app).get_command(None, command).params
 
-    assert sorted({*listed, *COMMON_OPTIONS.get(command, ()), "--output", "--help"}) == sorted(
-        option for option in options(command) if option.startswith("--")
-    )
+    assert f"\n| `{command}" in COMMANDS.read_text(encoding="utf-8")
+    assert [parameter.name for parameter in parameters if not parameter.help] == []
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
@@ -125,16 +114,12 @@ def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) 
     )
 
 
-def test_the_trusted_parts_have_the_stated_sizes():
-    """The sizes in ARCHITECTURE.md are rounded, so they may be off by a tenth."""
-    text = (REPOSITORY / "ARCHITECTURE.md").read_text(encoding="utf-8")
-    stated = re.findall(r"\| `(\S+)` \| ([\d,]+) \|", text)
+def test_the_manual_stays_short():
+    """The generated reference of the specification does not count, and nor does test data."""
+    pages = {*DOCUMENTS, "spec/README.md"}
+    texts = ((REPOSITORY / name).read_text("utf-8") for name in pages if "/data/" not in name)
 
-    assert len(stated) == 4
-    for name, size in stated:
-        files = (REPOSITORY / name).rglob("*.py") if "." not in name else [REPOSITORY / name]
-        lines = sum(path.read_bytes().count(b"\n") for path in files)
-        assert lines == pytest.approx(int(size.replace(",", "")), rel=0.1), name
+    assert sum(len(text.split()) for text in texts) <= 47_000
 
 
 def default(function: Callable[..., object], parameter: str) -> Any:

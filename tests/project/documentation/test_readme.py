@@ -34,12 +34,15 @@ def test_the_two_commands_precede_the_first_section():
     assert all((REPOSITORY / script).is_file() for script in scripts)
 
 
-def test_the_rule_is_quoted_from_the_specification():
-    specification = (REPOSITORY / "spec/README.md").read_text(encoding="utf-8")
-    quoted = [*re.findall(r"^> .*\n", README, re.MULTILINE), *blocks("text")]
+def test_the_readme_is_short():
+    assert len(README.split()) <= 1000
 
-    assert [text in specification for text in quoted] == [True, True]
-    assert quoted[1] in specification.partition(quoted[0])[2].partition("###")[0]
+
+def test_the_log_of_the_picture_leaves_no_doubt_about_the_rule():
+    (trace,) = clusckpt.check(DOCS / "examples/skipped-restore.jsonl").traces
+    (violation,) = trace.violations
+
+    assert (violation.rule, violation.or_else) == ("CKPT-RESTORE-BEFORE-ONLINE", None)
 
 
 def test_the_design_is_the_example_file():

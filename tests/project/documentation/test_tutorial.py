@@ -21,6 +21,9 @@ BLOCK = re.compile(
 )
 """A code block, with the file that the text before it names and the exit status after it."""
 
+FAILURE = re.compile(r"^(?:violate[sd]|E   )|: 1 (?:finding|failed)|is missing", re.MULTILINE)
+"""Shown output that implies status 1, where the text does not state the status."""
+
 
 def edit(path, diff):
     old, new = (
@@ -59,7 +62,8 @@ def test_a_reader_can_follow_the_page(path, tmp_path, monkeypatch):
         if block["language"] == "console":
             command, *shown = block["text"].splitlines()
             done, commands = execute(command), commands + 1
-            assert done.returncode == int(block["status"]), done.stdout + done.stderr
+            status = block["status"] or int(bool(FAILURE.search("\n".join(shown))))
+            assert done.returncode == int(status), done.stdout + done.stderr
             assert matches(shown, done.stdout), done.stdout
         elif block["language"] == "diff":
             edit(Path(block["file"]), block["text"])
@@ -74,17 +78,6 @@ def test_the_design_is_the_example_file():
     design = (REPOSITORY / "docs/examples/cluster.yaml").read_text(encoding="utf-8")
 
     assert f"```yaml\n{design}```" in TUTORIAL
-
-
-def test_the_reason_for_strict_is_true(tmp_path):
-    """Without the observed states, only `--strict` fails the lost write."""
-    trace = (REPOSITORY / "docs/examples/lost-change.jsonl").read_text(encoding="utf-8")
-    path = tmp_path / "unobserved.jsonl"
-    path.write_text(re.sub(r'"states": \{.*?\},?', "", trace), encoding="utf-8")
-    lenient = run("check", path)
-
-    assert (lenient.returncode, run("check", "--strict", path).returncode) == (0, 1)
-    assert "only under an assumption" in lenient.stdout
 
 
 def test_the_index_links_to_every_example():

@@ -5,22 +5,26 @@ import re
 from pathlib import Path
 
 from clusckpt.files.trace_file import parse_trace
+from clusckpt_model.logs import conventions
 
 KEY = "Software\\Acme"
 MANUAL = Path(__file__).parents[4] / "docs" / "reference" / "events.md"
 
 
 def guard_tables():
-    """Return the manual's guards that state rules, and its others, each with its example."""
-    tables = MANUAL.read_text(encoding="utf-8").split("| Guard |")[1:]
-    rows = ([row.split(" | ") for row in t.partition("\n\n")[0].splitlines()[2:]] for t in tables)
-    return [{name[2:]: re.findall("`(.*?)`", lines) for name, _, lines in own} for own in rows]
+    """Return the guards that state rules, and the others, each with its documented example."""
+    table = MANUAL.read_text(encoding="utf-8").split("| Guard |")[1].partition("\n\n")[0]
+    rows = (row[2:].split(" | ") for row in table.splitlines()[2:])
+    entries = re.findall(r"(?ms)^([a-z ]+):$.*?Example: (.*?)\n(?!    )", conventions.__doc__)
+    return [
+        {name: re.findall("`(.*?)`", lines) for name, *_, lines in own} for own in (rows, entries)
+    ]
 
 
 def guard_examples():
     """Return the lines of each example in the manual, by the name of its guard."""
-    rules, conventions = guard_tables()
-    return rules | conventions
+    rules, others = guard_tables()
+    return rules | others
 
 
 def tiny_log(*lines, **header):

@@ -198,7 +198,7 @@ def with_broken_guard(stuck: Stuck, step: Step) -> Step:
     """Mark a step as rejected by the guard that failed, even if the model would accept it."""
     name = stuck.condition.name
     got, allowed, rule = _TEXTS.get(
-        name, (_UNEXPLAINED, f'see the guard "{name}" in events.md', _MOVE)
+        name, (_UNEXPLAINED, f'see the guard "{name}" in clusckpt_model.logs', _MOVE)
     )
     if name == "request" and (event := step.moment.line.event).traits.origin == "request":
         got, allowed = "a status that the state rules out", "status 0 means that it was carried out"

@@ -10,6 +10,12 @@ sequence of three kinds, such as a failover, a move and a restart.
 To save calls, the histories overlap. The trees are written in the order of a de Bruijn sequence, in
 which every sequence of three occurs exactly once. For two trees that is 0001011100, whose windows
 are 000, 001, 010, 101 and so on: ten trees instead of 24 cover all eight histories.
+
+A restart changes the tree back while the resource is offline, and the start must overwrite that. No
+wait comes before its stop, so the stop must save the tree if the reading has a save at offline.
+
+The programs take the place of random ones. `conform` begins them at its 101st program. The machine
+begins at its 66th example or, with at least 100 examples, from the 11th on clusters with one root.
 """
 
 from collections.abc import Collection, Iterator, Sequence
