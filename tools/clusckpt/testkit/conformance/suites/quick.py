@@ -390,7 +390,7 @@ class _QuickRun:
         if failure is not None:
             trace, violation = failure.counterexample
             lines = (
-                f"{failure.rule}: {cause_in_steps(trace, violation)}",
+                f"{failure.rule}  {cause_in_steps(trace, violation)}",
                 *counterexample_lines(trace, violation),
             )
             return CaseRecord(case.name, "violates", "\n".join(lines))
