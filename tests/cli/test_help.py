@@ -48,7 +48,7 @@ def test_help_shows_metavars_and_choices():
     """A flag has no metavar."""
     words = " ".join(run("check", "--help").stdout.split())
 
-    for part in ("--output FILE", "--reading NAME", "text|json|junit|html", "--help Show"):
+    for part in ("--output FILE", "--reading NAME", "text|json|junit|html", "--help -h Show"):
         assert part in words
 
 

@@ -131,8 +131,10 @@ def test_counterexample_keeps_a_group_together(tmp_path):
     moved = check_invariant(stays, design=design)
 
     assert moved.steps == ("move", "move")
-    assert "move A to East, with the group G" in str(moved)
-    assert "move(B, East)" in str(moved)
+    # The solver may choose either member as the one that violates the property.
+    companion, chosen = ("A", "B") if "fewest steps for B" in str(moved) else ("B", "A")
+    assert f"move {companion} to East, with the group G" in str(moved)
+    assert f"move({chosen}, East)" in str(moved)
     assert check_invariant(split, design=design).verdict == "unreachable"
 
 

@@ -62,10 +62,8 @@ def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
         "test_vectors",
     }
     # The service does not expose its saved settings, so either rule can be at fault.
-    assert re.search(
-        "CKPT-CAPTURE-ONLINE is violated .*, or CKPT-RESTORE-BEFORE-ONLINE",
-        ended.stdout,
-    )
+    assert "CKPT-CAPTURE-ONLINE is violated" in ended.stdout
+    assert "or rule  CKPT-RESTORE-BEFORE-ONLINE" in ended.stdout
 
 
 def test_downstream_code_is_type_checked(replicator: Path) -> None:
