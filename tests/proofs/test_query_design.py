@@ -398,6 +398,14 @@ def test_unknown_checkpoints_of_others_decide_nothing(tmp_path, other, fields, v
     assert check_invariant(ALONE, design=design, resources="A", steps=0).verdict == verdict
 
 
+def test_a_failed_induction_on_a_large_design_is_unknown(tmp_path):
+    """Only parts of it were searched for a run, so "not inductive" would claim too much."""
+    resources = [with_roots(f"R{number}", f"Software\\R{number}") for number in range(5)]
+    design = write_design(tmp_path, resources, not_known=["resources"])
+
+    assert check_invariant(ALONE, design=design, steps=0).verdict == "unknown"
+
+
 @pytest.mark.parametrize(
     "keys",
     [

@@ -1,5 +1,6 @@
 """A verdict about a design is true of runs in which each group moves as a whole."""
 
+import re
 import warnings
 from pathlib import Path
 
@@ -71,3 +72,11 @@ def test_random_designs_notice_members_that_move_one_by_one(tmp_path, seed, monk
     _, expected, result = next(ask(tmp_path, seed, group_queries))
 
     assert (expected, result.verdict) == ("refuted by a run", "proved")
+
+
+def test_the_lines_of_a_run_number_its_steps_without_gaps():
+    result = answer("all_online.py", "pin5.json")
+    ranges = re.findall(r"(?m)^ *(\d+)(?:-(\d+))?\. ", str(result))
+    numbers = [n for first, last in ranges for n in range(int(first), int(last or first) + 1)]
+
+    assert numbers == [*range(1, len(result.steps) + 1)]

@@ -9,13 +9,17 @@ from msgspec.structs import replace
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common.budget import work_budget
+from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.decision.passes import ordinary_report
 from clusckpt.oracle.following.factored import cell
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factored.guesses import with_fewest_persistent
+from clusckpt.oracle.following.factored.sampling import sampled
 from clusckpt.oracle.preparation import PreparedTrace
+from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Resource
+from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.formats.values import RawValue
 from tests.support.oracle.factored.clusters import header, line
 
@@ -119,3 +123,91 @@ def test_no_persistent_state_is_guessed_during_a_failover():
 
     assert len({product.control.state for product in component.products}) > 2
     assert with_fewest_persistent(component, tolerated=2) is None
+
+
+@pytest.mark.parametrize(
+    ("shown", "expected"), [(0, VerdictKind.CONFORMS), (7, VerdictKind.VIOLATES)]
+)
+def test_a_read_after_a_32_bit_write_is_about_the_native_key(shown, expected):
+    """The write and the observation spell the key alike, but only the write is redirected."""
+    native = "Software\\A"
+    start = header({"A": ["Software\\Wow6432Node\\A"], "B": [native]})
+    event = events.RegSetValueEx("N1", native, "v", 7, "32")
+
+    assert report(start, line(event, 0, registry={"N1": {native: {"v": shown}}})).kind is expected
+
+
+@pytest.mark.parametrize("is_spontaneous", [False, True])
+def test_the_ordinary_run_restarts_a_failed_resource_only_if_a_line_shows_it(is_spontaneous):
+    """Only the restore of a restart explains that the write is gone."""
+    lines = [
+        ONLINE,
+        line(events.FailClusterResource("A"), 0),
+        line(events.Observe(), states={"A": "Failed"}),
+        write(ROOT, 1),
+        line(
+            events.Observe(),
+            registry={"N1": {ROOT: {"v": 0}}},
+            states={} if is_spontaneous else {"A": "OnlinePending"},
+        ),
+    ]
+    found = ordinary_report(PreparedTrace(header({"A": [ROOT]}), lines, RULES))
+
+    assert (found.kind is VerdictKind.CONFORMS) is not is_spontaneous
+
+
+def test_a_sample_includes_the_end_of_a_move():
+    """The resource was online before the move too, so the sample must stop it all the same."""
+    follower = ProductFollower(header({"A": [ROOT]}), RULES)
+    move = line(events.MoveClusterGroup("GA", "N2"), 997)
+    follower.follow_all([ONLINE, move])
+    component = follower.inspect(
+        lambda states: states.components[states.layout.component_of("A")], move
+    )
+    running = [
+        product
+        for product in component.products
+        if product.control.state.groups["GA"].target
+        and product.control.state.resources["A"].state is ResourceState.ONLINE
+    ]
+    seen = Observation(states={"A": "Online"}, owners={"GA": "N2"})
+
+    found = sampled(component.with_products(running), seen, keeps_unfinished=False)
+
+    assert "N2" in {product.control.state.groups["GA"].owner for product in found.products}
+
+
+def test_an_undecided_step_of_a_timed_log_says_what_the_sampled_states_allow():
+    key = NESTED[-1]
+    seen = Observation(registry={"N2": {key: {"v": 99}}}, stored={"A": {ROOT: {ROOT: {"v": 0}}}})
+    move = Step(4, events.MoveClusterGroup("GA", "N2"), 0, seen)
+
+    with patch.object(cell, "MAX_SHAPES", 64):
+        found = report(header({"A": NESTED}), write(key, 1), move)
+
+    assert found.kind is VerdictKind.UNDECIDED
+    assert "in one order, line 4" in found.decisive
+
+
+def test_the_files_of_a_backup_have_a_witness_in_a_cluster_without_resources():
+    follower = ProductFollower(header({}), RULES)
+    files = {"P": ("Clusbackup.dat", "chk0001.tmp", "quolog.log")}
+    backup = line(events.BackupClusterDatabase("P"), 0, backup_files=files)
+    follower.follow_all([backup])
+
+    assert [bool(part.observed) for part, *_ in follower.witnesses(backup)] == [False, True]
+
+
+def test_a_window_that_the_search_explains_is_not_followed_again():
+    """The search infers the start and covers both lines. A second deletion would return 2."""
+    follower = ProductFollower(replace(header({"A": [ROOT]}), missing=("lifecycle",)), RULES)
+    window = [
+        line(events.Observe(), states={"A": "Online"}),
+        line(events.RegDeleteValue("N1", ROOT, "v"), 0),
+    ]
+
+    with patch("clusckpt.oracle.following.follower.apply_with_inference", return_value=None):
+        follower.follow_window(window)
+    found = report_of(follower.result())
+
+    assert (found.kind, found.explained) == (VerdictKind.CONFORMS, 2)

@@ -43,3 +43,10 @@ def test_a_write_without_an_outcome_that_a_read_contradicts_is_left_out():
     steps = accepted_steps(ONLINE, WRITE | {"returned": "unknown"}, {"call": "Observe"} | seen(1))
 
     assert not any(isinstance(step.event, events.RegSetValueEx) for step in steps)
+
+
+def test_a_move_that_no_line_logs_belongs_to_the_start_that_shows_it():
+    steps = accepted_steps("1 Started A N1", "2 Stopped A N1", "3 Started A N2", "4 set N2 5")
+    moves = [step for step in steps if isinstance(step.event, events.MoveClusterGroup)]
+
+    assert [step.number for step in moves if step.event.node == "N2"] == [4]
