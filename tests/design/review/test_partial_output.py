@@ -100,10 +100,11 @@ def test_a_function_of_the_user_may_be_called_to_pydot():
     assert to_pydot(graph) == sorted(nx.Graph(graph).nodes)
 
 
-@pytest.mark.parametrize(("resource", "status"), [("Fax", 0), ("Other", 3)])
+@pytest.mark.parametrize(("resource", "status"), [("Mail Relay", 0), ("Other", 3)])
 def test_a_table_whose_second_column_is_one_character_wide_is_read(tmp_path, resource, status):
     """PowerShell prints the header of such a column from top to bottom."""
-    rows = [("Name", "S"), *(("", letter) for letter in "tate"), ("----", "-"), (resource, "O")]
+    rows = [("Name", "S"), *(("", letter) for letter in "tate"), ("----", "-")]
+    rows += [("Fax", "O"), (resource, "O")]
     table = "".join(f"{name:<10} {state}\n" for name, state in rows)
     narrow = tmp_path / "narrow.txt"
     narrow.write_text(f"PS> Get-ClusterResource | Format-Table -AutoSize\n\n{table}PS> ", "utf-8")
