@@ -24,7 +24,7 @@ def test_help_begins_with_an_example() -> None:
 
     assert text.startswith(
         "Usage: clusckpt explain [OPTIONS] [DESCRIPTION] Diagnose why a setting of a clustered "
-        'service reverted or disappeared. Example: clusckpt explain --setting Port'
+        "service reverted or disappeared. Example: clusckpt explain --setting Port"
     )
 
 
