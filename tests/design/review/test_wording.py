@@ -77,3 +77,10 @@ def test_readers_of_a_shared_key_are_named_once_and_disks_never(form):
 
     assert [name for name in ("Scan Web", "MSMQ-Orders", "FINSQL") if name not in remark] == []
     assert not re.search("Disk|Data", remark)
+
+
+def test_the_diagram_heads_a_shared_key_as_one_and_draws_labels_over_arrows():
+    html = run("review", PRODUCTION, "--format", "html").stdout
+
+    assert ">key 1 = 2<" in html
+    assert not re.search(r'class="moved [^\n]*\n<path class="halo"', html)

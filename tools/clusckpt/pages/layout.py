@@ -131,7 +131,8 @@ def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
     numbers = _numbers(diagram, place.root, alone=place.kind == "copy")
     given = escaped(diagram.roots[place.root]).rstrip("\\").rsplit("\\", 1)[-1]
     (short,) = wrap_text(given, COLUMN, 1, HEADING_SIZE)
-    noun, listed = place.root.noun + "s" * (len(numbers) > 1), ", ".join(numbers)
+    # The checkpoints of two resources have two numbers, but on a node they are one key.
+    noun, listed = place.root.noun, " = ".join(numbers)
     # "container" leaves no room for a number in a column.
     return (f"{noun} {listed}", short) if place.root.noun == "key" else (noun, listed, short)
 
