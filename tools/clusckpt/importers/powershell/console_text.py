@@ -69,7 +69,7 @@ _EQUIVALENT_CMDLET = {
     "resource group": "Get-ClusterGroup",
     "node": "Get-ClusterNode",
 }
-_DASHED = re.compile(r"^ *+(?:-{2,}+ ++-|\|?+ *+:?+-++:?+ *+\|).*$", re.MULTILINE)
+_DASHED = re.compile(r"^ *+(?:-{2,}+ ++--|-{4,}+ ++-|\|?+ *+:?+-++:?+ *+\|).*$", re.MULTILINE)
 _NO_HEADER = f"the table has no header; print it with {PRINT_IN_FULL}"
 _NO_TABLE = "the line is not part of a table or list"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
