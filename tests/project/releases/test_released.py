@@ -93,9 +93,12 @@ MODULES = (
     "tests.support.benchmarks.histories",
     "tests.support.benchmarks.oracle",
     "tests.support.benchmarks.review",
+    "tests.support.benchmarks.watch",
     "tests.support.campaign",
+    "tests.support.causes",
     "tests.support.hives",
     "tests.support.hives.against_hivex",
+    "tests.support.importers.printed_clusters",
     "tests.support.installations",
     "tests.support.mutants",
     "tests.support.oracle.factored.campaign",
@@ -108,6 +111,7 @@ MODULES = (
     "tests.support.route_matrix",
     "tests.support.rule_links",
     "tests.support.screenshot",
+    "tests.support.simulation",
     "tests.support.verdict_mutants",
 )
 """What released documents run with `python -m`. Many write files, or take long."""
@@ -150,6 +154,8 @@ DOCUMENTS = {
     "0.9.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.9.0/review-providers.json": "clusckpt_spec.formats.review:ReviewDocument",
     "0.9.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.10.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.10.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -178,6 +184,8 @@ DATA += [name for name in DOCUMENTS if name.startswith("0.8.0/")]
 DATA += sorted(f"0.8.0/{path.name}" for path in RELEASED.glob("0.8.0/trace*.jsonl"))
 DATA += [name for name in DOCUMENTS if name.startswith("0.9.0/")]
 DATA += sorted(f"0.9.0/{path.name}" for path in RELEASED.glob("0.9.0/trace*.jsonl"))
+DATA += [name for name in DOCUMENTS if name.startswith("0.10.0/")]
+DATA += sorted(f"0.10.0/{path.name}" for path in RELEASED.glob("0.10.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"
