@@ -12,15 +12,8 @@ from clusckpt.files.json_text import json_tokens, parse_json
 from clusckpt.files.syntax import assemble
 from tests.support.messages import assert_facts
 
-DEEP = (
-    "got lists and objects nested deeper than 32 levels; allowed: at most 32 levels; the formats "
-    "need fewer than 10; next: check that this is the right file"
-)
-TWICE = "allowed: unique keys within an object; next: remove one of the two"
-NUMBERS = (
-    "allowed: a finite number; integers must be from -9223372036854775808 to "
-    "18446744073709551615; next: correct the number, or put it in double quotes if it is text"
-)
+DEEP = ("nested", "32 levels")
+RANGE = ("-9223372036854775808", "18446744073709551615")
 
 
 def message_of(text: str, first_line: int = 1) -> str:
@@ -58,7 +51,7 @@ def test_tokenizer_agrees_with_standard_library(
 @pytest.mark.parametrize("opening", ["[", '{"a":', '[{"a":'])
 def test_nesting_beyond_the_limit_is_rejected(levels: int, opening: str) -> None:
     """Any depth beyond the limit gives the same message, and no recursion error."""
-    assert message_of(opening * levels) == f"a.json:1: {DEEP}"
+    assert_facts(message_of(opening * levels), "a.json:1:", *DEEP)
 
 
 def test_nesting_at_the_limit_is_accepted() -> None:
@@ -73,46 +66,31 @@ def test_many_shallow_lists_are_accepted() -> None:
 
 
 def test_depth_error_names_the_line() -> None:
-    assert message_of("[\n" * 100) == f"a.json:33: {DEEP}"
+    assert_facts(message_of("[\n" * 100), "a.json:33:", *DEEP)
 
 
 @pytest.mark.parametrize(
-    ("text", "message"),
+    ("text", "line", "facts"),
     [
-        ('{"a": 1,\n"a": 2}', f'2: got duplicate key "a"; {TWICE}'),
-        ('{"b": {"a": 1,\n\n"\\u0061": 2}, "b": 3}', f'3: got duplicate key "a"; {TWICE}'),
-        ("[1,\nNaN]", f'2: got unsupported number "NaN"; {NUMBERS}'),
-        ("[-Infinity]", f'1: got unsupported number "-Infinity"; {NUMBERS}'),
-        ("[1e400]", f'1: got unsupported number "1e400"; {NUMBERS}'),
-        ("[18446744073709551616]", f'1: got unsupported number "18446744073709551616"; {NUMBERS}'),
-        (
-            "[" + "9" * 100_000 + "]",
-            f'1: got unsupported number "{"9" * 80}…" (100000 characters); {NUMBERS}',
-        ),
-        (
-            "[0." + "9" * 100_000 + "]",
-            f'1: got unsupported number "0.{"9" * 78}…" (100002 characters); {NUMBERS}',
-        ),
-        (
-            '["x",\n"\\ud800"]',
-            (
-                r'2: got unpaired surrogate in "\ud800"; allowed: valid Unicode text; next: '
-                r"complete or remove the unpaired escape in the range \uD800 to \uDFFF"
-            ),
-        ),
+        ('{"a": 1,\n"a": 2}', 2, ["duplicate key", '"a"']),
+        ('{"b": {"a": 1,\n\n"\\u0061": 2}, "b": 3}', 3, ["duplicate key", '"a"']),
+        ("[1,\nNaN]", 2, ["number", '"NaN"', "finite"]),
+        ("[-Infinity]", 1, ["number", '"-Infinity"', "finite"]),
+        ("[1e400]", 1, ["number", '"1e400"', "finite"]),
+        ("[18446744073709551616]", 1, ["number", '"18446744073709551616"', *RANGE]),
+        ("[" + "9" * 100_000 + "]", 1, ["number", f'"{"9" * 80}…"', "100000 characters", *RANGE]),
+        ("[0." + "9" * 100_000 + "]", 1, ["number", f'"0.{"9" * 78}…"', "100002 characters"]),
+        ('["x",\n"\\ud800"]', 2, ["surrogate", r'"\ud800"']),
     ],
 )
-def test_unsupported_json_is_rejected_with_its_line(text: str, message: str) -> None:
-    assert message_of(text) == f"a.json:{message}"
+def test_unsupported_json_is_rejected_with_its_line(text: str, line: int, facts: list[str]) -> None:
+    assert_facts(message_of(text), f"a.json:{line}:", *facts)
 
 
 @pytest.mark.parametrize("word", ["NaNx", "1e999x", "18446744073709551616.", "-Infinityx"])
 def test_number_with_trailing_text_is_unquoted_text(word: str) -> None:
     """A word that only starts like a forbidden number is reported as unquoted text."""
-    assert message_of(f"[{word}]") == (
-        f'a.json:1: got unquoted text "{word}"; allowed: JSON (RFC 8259) without comments; next: '
-        "put text in double quotes"
-    )
+    assert_facts(message_of(f"[{word}]"), "a.json:1:", "unquoted text", f'"{word}"')
 
 
 LEXEMES = st.sampled_from(

@@ -193,12 +193,12 @@ def test_undecided_or_unspecified_verdict_is_explained(kind: JudgementKind, told
 
 def test_minimal_violating_lines_are_listed() -> None:
     """The lines that explain the violation appear below the reasons, with their numbers."""
-    found = judged(unrestored())
+    found, heading = judged(unrestored()), "Minimal set of lines showing the violation"
     text = HtmlReader(render_page([explained(unrestored())])).text
 
-    assert "Minimal set of lines showing the violation" in text
+    assert heading in text
     assert text[text.index("line 2") + 1] == "R is asked to come online (OnlineClusterResource)"
-    assert "The fewest lines" not in render_page([found])
+    assert "lines showing the violation" not in render_page([found]).lower()
 
 
 def test_assumed_events_are_listed() -> None:

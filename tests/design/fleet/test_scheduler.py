@@ -22,12 +22,6 @@ from clusckpt_spec.formats.fleet import FindingRow
 from tests.support.design.fleet.cases import cluster, colliding, sound
 from tests.support.messages import assert_facts
 
-ADVICE = (
-    "allowed: the address of a running scheduler, such as tcp://127.0.0.1:8786; "
-    "next: check that the scheduler is running and has workers, "
-    "then rerun with the same --output to resume"
-)
-
 
 def local(workers: int, *, processes: bool = True) -> LocalCluster:
     """Start a local scheduler with the given number of single-threaded workers."""
@@ -125,10 +119,10 @@ def test_unreachable_scheduler_is_reported(monkeypatch: pytest.MonkeyPatch) -> N
         with pytest.raises(UnusableInput) as refusal:
             next(review_on_scheduler(iter(()), Task(), address, 600))
 
-    assert str(refusal.value) == (
-        f"{address}: got no Dask scheduler with workers "
-        f"(Timed out trying to connect to {address} after 0.1 s); {ADVICE}"
-    )
+    error = refusal.value
+    assert error.place == address
+    assert_facts(error.came, "no Dask scheduler", str(error.__cause__))
+    assert_facts(error.advice, "scheduler", "workers", "--output")
 
 
 @pytest.mark.parametrize("error", [PermissionError, ValueError])

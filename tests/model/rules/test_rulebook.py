@@ -10,7 +10,7 @@ from clusckpt_model.rules import (
     clauses,
     rulebook,
 )
-from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.register import RuleID
 
@@ -28,9 +28,17 @@ def test_reading_selects_offline_save_and_restore_failure() -> None:
     assert [rules.survives_failures for rules in named] == [False, False, False, True]
 
 
-def test_rulebook_reports_its_choice_by_name() -> None:
-    assert MSCS_PAGE_RULES.chooses(AmbiguityID.A1, "immediate")
-    assert not MSCS_PAGE_RULES.chooses(AmbiguityID.A1, "eventual")
+@pytest.mark.parametrize("reading", READINGS.values(), ids=lambda reading: reading.name)
+def test_rulebook_makes_exactly_the_choices_of_its_reading(reading: Reading) -> None:
+    rules = rulebook(reading)
+    chosen = [
+        (name, choice.name)
+        for name, ambiguity in AMBIGUITIES.items()
+        for choice in ambiguity.choices
+        if rules.chooses(name, choice.name)
+    ]
+
+    assert sorted(chosen) == sorted(reading.choices.items())
 
 
 def test_every_clause_cites_a_rule() -> None:

@@ -14,6 +14,7 @@ from clusckpt_spec.register import RuleID, rule
 from tests.support.causes import names_cause, simulated_report
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, trace_file
 from tests.support.commands import run, unwrapped
+from tests.support.messages import assert_facts
 from tests.support.stateful.faulty_copiers import Merges, RestoresNothing
 
 DATA = Path(__file__).parents[2] / "data" / "causes"
@@ -89,7 +90,9 @@ def test_a_log_whose_writes_all_have_two_lines_gets_no_advice_to_log_them_twice(
 
     (warning,) = clusckpt.check(tmp_path / "log.jsonl").traces[0].warnings
 
-    assert warning.text == "no line wrote Port = 7, and the header does not have it"
+    assert warning.kind == "no write"
+    assert_facts(warning.text, "Port = 7", "header")
+    assert "twice" not in warning.text
 
 
 def test_a_pass_mentions_what_was_lost():

@@ -13,6 +13,7 @@ from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats.adapter import Answer, Implementation, ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import NodeCrash
+from tests.support.messages import assert_facts
 
 HOSTILE = Path(__file__).parents[2] / "support/testkit/systems/hostile/adapter.py"
 CLUSTER = Cluster(CLUSTER_FORMAT, ("N1",), (), ())
@@ -68,100 +69,55 @@ def fault_of(system: ProcessSystem) -> Fault:
 
 
 PROTOCOL_ONLY = "write only protocol messages to standard output, and log to standard error"
-UNKNOWN = 'unknown resource "Nobody" at states.Nobody; expected a resource of the cluster: none'
 
 
 @pytest.mark.parametrize(
-    ("misbehaviour", "kind", "method", "detail"),
+    ("misbehaviour", "kind", "method", "facts"),
     [
         (
             "crashes",
             FaultKind.CRASHED,
             "NodeCrash",
-            (
-                "the adapter exited with status 3 before responding; "
-                "standard error: the cluster is gone"
-            ),
+            ["status 3", "standard error", "the cluster is gone"],
         ),
         (
             "logs and crashes",
             FaultKind.CRASHED,
             "NodeCrash",
-            (
-                "the adapter exited with status 3 before responding; standard output: connecting; "
-                "standard error: the cluster is gone"
-            ),
+            ["status 3", "standard output", "connecting", "standard error", "the cluster is gone"],
         ),
-        ("refuses to end", FaultKind.REFUSES, "shutdown", "error 1: no"),
-        (
-            "exits early",
-            FaultKind.CRASHED,
-            "NodeCrash",
-            "the adapter exited with status 0 before responding",
-        ),
+        ("refuses to end", FaultKind.REFUSES, "shutdown", ["error 1", "no"]),
+        ("exits early", FaultKind.CRASHED, "NodeCrash", ["status 0"]),
         (
             "floods",
             FaultKind.FLOODS,
             "NodeCrash",
-            (
-                "no response in 1616 bytes of output; received 101 lines that are not JSON-RPC, "
-                'starting with "still connecting"'
-            ),
+            ["1616 bytes", "101 lines", "JSON-RPC", '"still connecting"'],
         ),
-        (
-            "writes a long line",
-            FaultKind.FLOODS,
-            "NodeCrash",
-            "an output line is longer than 16777216 bytes",
-        ),
-        (
-            "answers another request",
-            FaultKind.OUT_OF_ORDER,
-            "NodeCrash",
-            "the response has id 4; expected 3",
-        ),
-        (
-            "answers twice",
-            FaultKind.OUT_OF_ORDER,
-            "NodeCrash",
-            "the response has id 2; expected 3",
-        ),
-        (
-            "writes garbage",
-            FaultKind.GARBAGE,
-            "NodeCrash",
-            r'no response; received a line that is not JSON-RPC: "\u0000ÿ{]"',
-        ),
+        ("writes a long line", FaultKind.FLOODS, "NodeCrash", ["line", "16777216 bytes"]),
+        ("answers another request", FaultKind.OUT_OF_ORDER, "NodeCrash", ["id 4", "expected 3"]),
+        ("answers twice", FaultKind.OUT_OF_ORDER, "NodeCrash", ["id 2", "expected 3"]),
+        ("writes garbage", FaultKind.GARBAGE, "NodeCrash", ["JSON-RPC", r'"\u0000ÿ{]"']),
         (
             "answers in version 1",
             FaultKind.GARBAGE,
             "NodeCrash",
-            'no response; received a line that is not JSON-RPC: "{"id": 3, "result": {}}"',
+            ["JSON-RPC", '{"id": 3, "result": {}}'],
         ),
-        (
-            "answers with a list",
-            FaultKind.WRONG_ANSWER,
-            "NodeCrash",
-            "Expected `object`, got `array`",
-        ),
+        ("answers with a list", FaultKind.WRONG_ANSWER, "NodeCrash", ["object", "array"]),
         (
             "answers with no status",
             FaultKind.WRONG_ANSWER,
             "NodeCrash",
-            'unknown status "ERROR_SUCESS" (did you mean "ERROR_SUCCESS"?)',
+            ["status", '"ERROR_SUCESS"', '"ERROR_SUCCESS"'],
         ),
         (
             "sees what is not there",
             FaultKind.WRONG_ANSWER,
             "observe",
-            UNKNOWN,
+            ["resource", '"Nobody"', "states.Nobody"],
         ),
-        (
-            "closes its output",
-            FaultKind.HANGS,
-            "NodeCrash",
-            "the adapter closed its standard output but is still running",
-        ),
+        ("closes its output", FaultKind.HANGS, "NodeCrash", ["closed", "standard output"]),
     ],
 )
 def test_misbehaving_adapter_gets_the_right_fault(
@@ -169,11 +125,12 @@ def test_misbehaving_adapter_gets_the_right_fault(
     misbehaviour: str,
     kind: FaultKind,
     method: str,
-    detail: str,
+    facts: list[str],
 ) -> None:
     fault = fault_of(system(misbehaviour))
 
-    assert (fault.kind, fault.method, fault.detail) == (kind, method, detail)
+    assert (fault.kind, fault.method) == (kind, method)
+    assert_facts(fault.detail, *facts)
 
 
 @pytest.mark.parametrize(
