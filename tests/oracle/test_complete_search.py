@@ -7,9 +7,11 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
+import clusckpt
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.common.candidates import sorted_outcomes
+from clusckpt.oracle.following import follower
 from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.following.missing import backtracking, exhaustive
 from clusckpt.oracle.following.missing.impossible import TraceFacts
@@ -157,9 +159,9 @@ def test_a_move_is_assumed_before_an_earlier_line(resources):
 
 def test_the_reference_follower_searches_too():
     """The search does not depend on the representation of the states."""
-    follower = Follower(MISSING_MOVE.header, MSCS_PAGE_RULES)
+    reference = Follower(MISSING_MOVE.header, MSCS_PAGE_RULES)
 
-    assert follower.follow_all(MISSING_MOVE.lines).kind is VerdictKind.CONFORMS
+    assert reference.follow_all(MISSING_MOVE.lines).kind is VerdictKind.CONFORMS
 
 
 def test_an_earlier_assumption_is_revised():
@@ -244,3 +246,12 @@ def test_a_lost_write_violates_after_an_exhaustive_search(monkeypatch):
     report = replay(header, lines, MSCS_PAGE_RULES)
     assert report.kind is VerdictKind.UNDECIDED
     assert "log the missing events (open keys and revoked permissions)" in report.decisive
+
+
+def test_a_violation_in_a_small_cluster_needs_no_backtracking(monkeypatch):
+    """Backtracking would use up all its steps, under each reading and for each slice."""
+    monkeypatch.setattr(follower, "backtrack", lambda *_: pytest.fail("backtracking was tried"))
+    (report,) = clusckpt.check(DATA / "missing-ownership-refused-deletion.jsonl").traces
+    (violation,) = report.violations
+
+    assert (violation.rule, violation.line) == ("CKPT-RESTORE-BEFORE-ONLINE", 5)

@@ -89,7 +89,7 @@ These mechanisms keep the search fast. Traces are in tests/data, and tests in te
 - `following/missing/backtracking.py`: Missing events are assumed before earlier lines. When:
   inference fails. Needed by: `test_a_move_is_assumed_before_an_earlier_line`.
 - `following/missing/exhaustive.py`: Every sequence of missing events is tried, which can show a
-  violation. When: inference and backtracking fail, in a small cluster. Needed by:
+  violation. When: in a small cluster, briefly before backtracking, and in full after it. Needed by:
   `test_a_lost_write_violates_after_an_exhaustive_search`.
 - `decision/open_choices.py`: Choices that no source forbids are tried. When: every reading rejects
   the trace. Needed by: `released/trace-reading.jsonl`.

@@ -252,8 +252,16 @@ class BaseFollower(ABC, Generic[States]):
             lambda bare, lines: self._restarted(bare).follow_all(lines)
         ):
             return False, rejection
+        # Backtracking cannot show a violation, and would use up all its steps on one.
+        if log.has_no_run():
+            return False, self.rejection_if_next(log.lines[index])
         if self._backtrack(lambda start: backtrack(start, header, log.lines, log.run, index)):
             return True, None
+        return self._search_exhaustively(index)
+
+    def _search_exhaustively(self, index: int) -> tuple[bool, Rejection | None]:
+        """Like `_search`, but try every sequence of missing events, if they can be listed."""
+        log, header = self._now.log, self._header
         if not can_enumerate(header, log.lines):
             return False, None
         run = shortest_run(header, log.lines, self._rules)

@@ -50,15 +50,17 @@ def can_enumerate(header: Header, lines: Iterable[TraceLine]) -> bool:
 
 
 def shortest_run(
-    header: Header, lines: Sequence[TraceLine], rules: Rulebook
+    header: Header, lines: Sequence[TraceLine], rules: Rulebook, share: float = 1
 ) -> list[ExplainedLine] | None:
     """Return a run that explains the lines with the fewest assumed events; None if there is none.
 
     Raises:
-        TooManyCandidates: if the search exceeds its limit.
+        TooManyCandidates: if the search exceeds that `share` of `MAX_EXHAUSTIVE_STEPS`.
         TooManyOrders: if bringing a resource online has too many possible outcomes.
     """
-    search = _ExhaustiveSearch(control_events(header, lines), rules, settled=is_settled(header))
+    missing = control_events(header, lines)
+    max_steps = int(share * MAX_EXHAUSTIVE_STEPS)
+    search = _ExhaustiveSearch(missing, rules, max_steps, settled=is_settled(header))
     ordering = Ordering(lines)
     layer = {ordering.start: [_Path(Candidate(initial_state(header), NO_PROVENANCE))]}
     for _ in lines:
@@ -84,8 +86,10 @@ class _Path:
 class _ExhaustiveSearch:
     """Applies lines to paths, within one budget."""
 
-    def __init__(self, missing: Sequence[AnyEvent], rules: Rulebook, *, settled: bool) -> None:
-        self._missing, self._rules, self._budget = missing, rules, MAX_EXHAUSTIVE_STEPS
+    def __init__(
+        self, missing: Sequence[AnyEvent], rules: Rulebook, max_steps: int, *, settled: bool
+    ) -> None:
+        self._missing, self._rules, self._budget = missing, rules, max_steps
         self._settled = settled
         self._edges: dict[ClusterState, list[tuple[Events, Outcome]]] = {}
 

@@ -7,17 +7,23 @@ from typing import Final
 from msgspec.structs import replace
 
 from clusckpt.oracle.common.budget import spend
+from clusckpt.oracle.common.candidates import TooManyCandidates
 from clusckpt.oracle.following.explicit.state_set import States
+from clusckpt.oracle.following.missing.exhaustive import can_enumerate, shortest_run
 from clusckpt.oracle.following.missing.impossible import TraceFacts
 from clusckpt.oracle.following.missing.run import ExplainedLine, apply_lines, expanded
 from clusckpt.oracle.following.rejection import FollowerResult, Rejection
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
+from clusckpt_model.steps.restore import TooManyOrders
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import Header, Missing, Observation, TraceLine
 
 MAX_REPLAYED_LINES: Final = 100_000
 """Each search replays the log from its start. This is the most lines for all searches together."""
+
+_SHORT_SEARCH_SHARE: Final = 0.1
+"""The share of its limit that the exhaustive search gets before backtracking is tried."""
 
 _DESCRIPTIONS: Final[dict[Missing, str]] = {
     "registry": "registry writes",
@@ -36,11 +42,22 @@ class IncompleteLog:
         self.lines: list[TraceLine] = []
         self.run: list[ExplainedLine] = []
         self._replayed = 0
+        self._is_too_large = False
 
     def start_search(self) -> bool:
         """Charge for one more replay, and return whether the budget allows it."""
         self._replayed += len(self.lines)
         return self._replayed <= MAX_REPLAYED_LINES
+
+    def has_no_run(self) -> bool:
+        """Return whether a short exhaustive search shows that no missing events explain the log."""
+        if self._is_too_large or not can_enumerate(self._header, self.lines):
+            return False
+        try:
+            return shortest_run(self._header, self.lines, self._rules, _SHORT_SEARCH_SHARE) is None
+        except (TooManyCandidates, TooManyOrders):
+            self._is_too_large = True  # The log only grows, so a later attempt would fail too.
+            return False
 
     def replayed(
         self, start: States, run: list[ExplainedLine]
