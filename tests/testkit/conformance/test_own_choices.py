@@ -8,6 +8,7 @@ from itertools import combinations
 from pathlib import Path
 from random import Random
 from typing import get_args
+from unittest.mock import patch
 
 import msgspec
 import pytest
@@ -15,6 +16,7 @@ import pytest
 import clusckpt
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.decision import open_choices as underspecified
+from clusckpt.oracle.decision import own_choices
 from clusckpt.testkit.conformance import Plan, Program
 from clusckpt.testkit.conformance.programs.sandbox import BACKUP
 from clusckpt.testkit.conformance.suites.result import session_for
@@ -226,3 +228,17 @@ def test_a_search_that_is_cut_short_is_undecided(monkeypatch):
     report = clusckpt.conform(ModelSystem(choosing({"A31": "eager"})), budget=5)
 
     assert report.verdict == "undecided"
+
+
+def test_the_choices_are_tried_once_for_a_trace_that_shrinking_repeats():
+    """Calls after the violation do not change the trace, but another value does."""
+    deaf = replace(rulebook(WINDOWS_OBSERVED), capture=lambda transition, *_: transition)
+    session = session_on(ModelSystem(deaf), ("registry",))
+    trials = []
+    for value, more in (7, []), (7, [WAIT]), (8, []):
+        calls = ONLINE, write(APP, value), WAIT, e.NodeCrash("N1"), *more
+        with patch.object(own_choices, "trial", wraps=own_choices.trial) as trial:
+            assert verdict(session, *calls).kind == "violates"
+        trials.append(trial.call_count)
+
+    assert trials[0] == trials[2] > trials[1] == 0

@@ -1,5 +1,6 @@
 """The open choices of an implementation, which must explain all of its traces together."""
 
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext
 from dataclasses import replace
@@ -16,7 +17,7 @@ from clusckpt.oracle.decision.open_choices import (
     trial,
     undecided_by_choices,
 )
-from clusckpt.oracle.preparation.prepared_trace import prepare
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -31,6 +32,9 @@ _NEVER_NEEDED: Final = (AmbiguityID.A39, AmbiguityID.A42)
 """A tolerant rulebook allows both choices for A39. A42 cannot show once a call has returned."""
 
 _SLOW_SHARE: Final = 0.1
+
+_MAX_RECENT_TRIALS: Final = 64
+"""The reports of this many trials of other choices are kept."""
 
 
 class OwnChoices:
@@ -51,6 +55,7 @@ class OwnChoices:
         self._base, self._replay = tolerant_rulebook(reading), replay
         self._passed: list[Trace] = []
         self._contradictions: list[Conflict] = []
+        self._recent: deque[tuple[Reading, Trace, Report]] = deque(maxlen=_MAX_RECENT_TRIALS)
 
     def add_passed(self, trace: Trace) -> None:
         """Record a trace that any later choices must explain too."""
@@ -73,7 +78,7 @@ class OwnChoices:
             if is_slow and (conflict := next(self._earlier_conflicts(rules, other), None)):
                 return conflict
             with work_budget(default_budget(0, _SLOW_SHARE)) if is_slow else nullcontext():
-                result = trial(prepared.under(other), lines[-1].number)
+                result = self._trial(trace, prepared.under(other))
             if result.violation:
                 found = conflict_of(prepared.under(other), result)
                 if result.explained < report.explained and not known:  # It rejects a valid line.
@@ -93,6 +98,20 @@ class OwnChoices:
         for choices in contradicted:
             note = f"The choice {choices} would allow this, but an earlier program contradicts it."
             return replace(report, decisive=note)
+        return report
+
+    def _trial(self, trace: Trace, prepared: PreparedTrace) -> Report:
+        """Check a trace under the choices that it was prepared with, unless that was just done.
+
+        Shrinking gives the same trace again and again, because a trace ends at its violation and
+        omits the calls that were skipped.
+        """
+        reading = prepared.rules.reading
+        for earlier_reading, earlier_trace, report in self._recent:
+            if earlier_trace == trace and earlier_reading == reading:
+                return report
+        report = trial(prepared, trace.lines[-1].number)
+        self._recent.appendleft((reading, trace, report))
         return report
 
     def _earlier_conflicts(self, rules: Rulebook, other: Rulebook) -> Iterator[Conflict]:
