@@ -12,6 +12,8 @@ from hypothesis import HealthCheck, given, settings, strategies
 from clusckpt.files.secondary_output import RAISE_VARIABLE
 from tests.support.programs import perl
 
+pytest_plugins = ["tests.support.selection", "tests.support.costs", "tests.support.missing_tools"]
+
 # Deadlines are off, because a loaded machine is not a bug.
 _COMMON = {
     "database": None,

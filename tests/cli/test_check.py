@@ -8,7 +8,6 @@ from xml.etree import ElementTree as ET
 
 import msgspec
 import pytest
-from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
@@ -17,6 +16,7 @@ from clusckpt_spec.formats.check import CheckReport
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
 from tests.support.releases.released import RELEASED, has_all
+from tests.support.schemas import validator_for
 
 DATA = Path(__file__).parents[1] / "data" / "incidents"
 MOVED = DATA / "01-lab-value-follows-move.jsonl"
@@ -362,7 +362,7 @@ def test_json_report_matches_its_schema(
 ) -> None:
     """The report also round-trips through `CheckReport` without losing a field."""
     schema = files("clusckpt_spec").joinpath("schemas", "check-1.schema.json")
-    validator = Draft202012Validator(json.loads(schema.read_text(encoding="utf-8")))
+    validator = validator_for(json.loads(schema.read_text(encoding="utf-8")))
     paths = (MOVED, LOST, DATA / "07-lab-key-recreated.jsonl", broken[0])
     document = json.loads(_run(*paths, *options, "--format", "json").stdout)
     read = msgspec.convert(document, CheckReport)

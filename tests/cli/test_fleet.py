@@ -13,7 +13,6 @@ from typing import cast
 
 import pytest
 import typer
-from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli import review_fleet as module
@@ -24,6 +23,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema
 from tests.support.design.fleet.cases import colliding, sound, written
 from tests.support.fleets import ODD, write_fleet
+from tests.support.programs import python_package
+from tests.support.schemas import validator_for
 
 WRITTEN = ["clusters.jsonl", "clusters.parquet", "findings.jsonl", "findings.parquet"]
 
@@ -62,6 +63,7 @@ def odd(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def test_fleet_review_reports_bad_inputs_and_resumes(odd: Path, tmp_path: Path) -> None:
     """Bad inputs do not stop the run, and the second run has nothing left to review."""
+    python_package("pyarrow")
     output = tmp_path / "results"
     options = "--fleet", odd, "--output", output, "--jobs", 1
     first = run(*options, "--parquet")
@@ -72,7 +74,7 @@ def test_fleet_review_reports_bad_inputs_and_resumes(odd: Path, tmp_path: Path) 
     open_ones = dict.fromkeys(sorted(ODD), 3) | {"markup": 0}
 
     for told in (*rows, json.loads(again.stdout)):
-        Draft202012Validator(committed_schema("fleet-1.schema.json")).validate(told)
+        validator_for(committed_schema("fleet-1.schema.json")).validate(told)
     assert first.exit_code == again.exit_code == 1
     assert "10 clusters: 1 failed, 7 undecided (6 could not be read), 2 passed" in page
     assert "can lose data after one node fails" in first.stdout

@@ -6,7 +6,6 @@ import json
 from itertools import permutations
 from pathlib import Path
 
-import jsonschema
 import pytest
 
 import clusckpt
@@ -18,6 +17,7 @@ from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.trace import TraceLine
 from tests.support.commands import run
 from tests.support.messages import assert_facts
+from tests.support.schemas import validator_for
 
 HEADER = (Path(__file__).parents[1] / "data/instances/loggers/header.jsonl").read_text()
 KEY = "Software\\Litware"
@@ -307,7 +307,7 @@ def test_explain_finds_a_lost_write_in_two_lines():
 
 
 def test_the_schema_allows_ids_only_in_calls():
-    validator = jsonschema.Draft202012Validator(committed_schema("trace-1.schema.json"))
+    validator = validator_for(committed_schema("trace-1.schema.json"))
     lines = begin(1, 2, 7), end("a", 3, 7), begin(1.5, 2, 7), lifetime("Started", 1, begin=1)
 
     assert [validator.is_valid(json.loads(line)) for line in lines] == [True, True, False, False]

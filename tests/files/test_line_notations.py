@@ -4,7 +4,6 @@ import json
 from datetime import UTC, datetime
 
 import pytest
-from jsonschema import Draft202012Validator
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms
@@ -14,6 +13,7 @@ from clusckpt.oracle.explanation.initial_values import header_hint
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.values import RawValue
+from tests.support.schemas import validator_for
 
 KEY = "Software\\Acme"
 HEADER = {
@@ -101,7 +101,7 @@ def test_a_list_of_strings_is_a_multi_string():
 
 def test_the_schema_allows_the_notations():
     """The schema agrees with the reader."""
-    validator = Draft202012Validator(committed_schema("trace-1.schema.json"))
+    validator = validator_for(committed_schema("trace-1.schema.json"))
     line = WRITE | {"value": ["a"], "at": "2024-05-01T12:00:00Z", "extra": {"id": 7}}
 
     assert all(map(validator.is_valid, (HEADER, line, seeing({"v": ["a"]}))))

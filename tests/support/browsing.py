@@ -1,10 +1,8 @@
 """Helpers for testing HTML reports: a structural parser and a headless browser."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import contextmanager
 from html.parser import HTMLParser
-
-from selenium import webdriver
 
 from tests.support.programs import program
 
@@ -55,8 +53,10 @@ BROWSERS = ("chromium", "chromium-browser", "google-chrome")
 
 
 @contextmanager
-def chromium() -> Iterator[webdriver.Chrome]:
+def chromium():
     """Yield a headless browser that can access only local files."""
+    from selenium import webdriver  # noqa: PLC0415 - the tests that only parse HTML run without it
+
     options = webdriver.ChromeOptions()
     options.binary_location = program(*BROWSERS)
     for argument in (
@@ -76,7 +76,7 @@ def chromium() -> Iterator[webdriver.Chrome]:
         driver.quit()
 
 
-def logged(driver: webdriver.Chrome) -> list[str]:
+def logged(driver) -> list[str]:
     """Return the messages in the browser's console."""
     log: Callable[[str], list[dict[str, str]]] = driver.get_log
     return [entry["message"] for entry in log("browser")]

@@ -8,6 +8,7 @@ import os
 import shutil
 import subprocess
 from functools import cache
+from importlib.util import find_spec
 
 import pytest
 
@@ -24,9 +25,14 @@ PACKAGES = {
 """The package of each program that is not in a package of its own name."""
 
 
+def are_required():
+    """Return whether a missing program or development tool fails a test."""
+    return bool(os.environ.get("CLUSCKPT_REQUIRE_PROGRAMS"))
+
+
 def missing(what, package):
     """Skip the running test, or fail it in the gate."""
-    stop = pytest.fail if os.environ.get("CLUSCKPT_REQUIRE_PROGRAMS") else pytest.skip
+    stop = pytest.fail if are_required() else pytest.skip
     stop(f"{what} not found: install the package {package}")
 
 
@@ -36,6 +42,12 @@ def program(name, *alternatives):
         if path := shutil.which(candidate):
             return path
     return missing(name, PACKAGES.get(name, name))
+
+
+def python_package(name):
+    """Require a Python package that the test does not import itself, such as mypy."""
+    if find_spec(name) is None:
+        missing(name, name)
 
 
 def c_compiler():

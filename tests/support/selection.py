@@ -1,8 +1,10 @@
-"""Which tests are the main ones, and the pytest plugin that restricts a run to them.
+"""Which tests are the main ones and which are slow, and the pytest plugin that selects them.
 
-`bash .ci/test` loads the plugin; `bash .ci/test --all` and a plain `pytest` do not.
+The plugin adds the markers `main` and `slow`, by which the scripts in .ci select their tests.
+A plain `pytest` runs only the main tests.
 """
 
+from functools import cache
 from pathlib import Path
 from typing import Final
 
@@ -54,7 +56,13 @@ MAIN: Final = (
 )
 """Files and folders. Their tests need only pytest and the dependencies of clusckpt itself."""
 
-_PATHS: Final = tuple(Path(__file__).resolve().parents[2] / name for name in MAIN)
+REPOSITORY: Final = Path(__file__).resolve().parents[2]
+_PATHS: Final = tuple(REPOSITORY / name for name in MAIN)
+
+SLOW_LIST: Final = REPOSITORY / "tests" / "slow.txt"
+"""Each line is the ID of a slow test, or of a function whose cases are all slow."""
+
+_ONLY_MAIN: Final = pytest.StashKey[bool]()
 
 
 def case(*values, thorough):
@@ -63,7 +71,7 @@ def case(*values, thorough):
 
 
 def sampled(values, *kept):
-    """Return cases for `parametrize`. The gate runs only the kept ones."""
+    """Return cases for `parametrize`. The gate runs the kept ones, and `.ci/long` the others."""
     assert all(value in values for value in kept)
     return [
         value if value in kept else pytest.param(value, marks=pytest.mark.repeated)
@@ -71,40 +79,73 @@ def sampled(values, *kept):
     ]
 
 
-def is_main(item):
-    """Return whether `bash .ci/test` runs a test."""
-    return _has_main_tests(item.path) and not any(
-        map(item.get_closest_marker, ("thorough", "repeated"))
-    )
+@cache
+def slow_tests():
+    """Return the lines of the list of slow tests."""
+    return frozenset(SLOW_LIST.read_text(encoding="utf-8").splitlines())
 
 
+def function_of(test_id):
+    """Return the ID of a test without its parameters."""
+    return test_id.partition("[")[0]
+
+
+@cache
 def _has_main_tests(path):
     path = path.resolve()
     return any(path.is_relative_to(main) or main.is_relative_to(path) for main in _PATHS)
 
 
+def _runs_only_main_tests(config):
+    is_plain = not config.option.file_or_dir and Path.cwd().resolve() == REPOSITORY
+    return config.option.main_tests or (is_plain and not config.option.all_tests)
+
+
+def pytest_addoption(parser):
+    """Add the options that override the choice between the main tests and all tests."""
+    group = parser.getgroup("selection", "the tests of clusckpt")
+    group.addoption("--all", dest="all_tests", action="store_true", help="run every test")
+    group.addoption(
+        "--main", dest="main_tests", action="store_true", help="run only the main tests of a path"
+    )
+
+
 def pytest_configure(config):
-    """Reject an argument that names no main test, because its imports may not be installed."""
-    if config.args_source is pytest.Config.ArgsSource.ARGS:
-        for argument in config.args:
-            path = config.invocation_params.dir / argument.partition("::")[0]
-            if path.exists() and not _has_main_tests(path):
-                message = f"{argument} has no main tests; add --all to run it"
-                raise pytest.UsageError(message)
+    """Reject a path without main tests under `--main`, which would otherwise run nothing."""
+    config.stash[_ONLY_MAIN] = _runs_only_main_tests(config)
+    for argument in config.option.file_or_dir if config.option.main_tests else ():
+        path = config.invocation_params.dir / argument.partition("::")[0]
+        if path.exists() and not _has_main_tests(path):
+            message = f"{argument} has no main tests; add --all to run it"
+            raise pytest.UsageError(message)
 
 
-def pytest_ignore_collect(collection_path):
-    """Skip the other files without importing them."""
-    return None if _has_main_tests(collection_path) else True
+def pytest_ignore_collect(collection_path, config):
+    """In a run of the main tests, leave out the other files without importing them."""
+    return True if config.stash[_ONLY_MAIN] and not _has_main_tests(collection_path) else None
+
+
+def pytest_itemcollected(item):
+    """Add the markers, before `-m` selects by them."""
+    is_left_out = item.get_closest_marker("thorough") or item.get_closest_marker("repeated")
+    if _has_main_tests(item.path) and not is_left_out:
+        item.add_marker("main")
+    if item.nodeid in slow_tests() or function_of(item.nodeid) in slow_tests():
+        item.add_marker("slow")
 
 
 def pytest_collection_modifyitems(config, items):
-    """Deselect the tests that are marked as `thorough` or `repeated`."""
-    slow = dict.fromkeys(item for item in items if not is_main(item))
-    config.hook.pytest_deselected(items=list(slow))
-    items[:] = [item for item in items if item not in slow]
+    """In a run of the main tests, deselect the others."""
+    if config.stash[_ONLY_MAIN]:
+        others = [item for item in items if not item.get_closest_marker("main")]
+        config.hook.pytest_deselected(items=others)
+        items[:] = [item for item in items if item.get_closest_marker("main")]
 
 
-def pytest_report_header():
-    """Say that this run is not complete."""
-    return "selection: the main tests; `bash .ci/test --all` runs every test"
+def pytest_terminal_summary(terminalreporter, config):
+    """Say that this run is not complete, and how to run more."""
+    if config.stash[_ONLY_MAIN]:
+        terminalreporter.line(
+            "Only the main tests were selected. `pytest PATH` runs every test in a file or folder, "
+            "and `bash .ci/check` checks a change. See tests/README.md."
+        )

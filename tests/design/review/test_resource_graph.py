@@ -10,7 +10,6 @@ from pathlib import Path
 
 import networkx as nx
 import pytest
-from matplotlib.figure import Figure
 from msgspec.structs import replace
 
 import clusckpt
@@ -199,6 +198,8 @@ def test_graphviz_reads_the_dot_export_and_shows_the_names(graph):
 
 
 def test_draw_labels_the_vertices_with_names(whole):
+    from matplotlib.figure import Figure  # noqa: PLC0415 - the other tests run without it
+
     figure = Figure()
     axes = figure.add_subplot()
     nx.draw(whole, ax=axes, with_labels=True)

@@ -15,6 +15,7 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
+from tests.support.programs import python_package
 from tests.support.selection import case
 
 REPOSITORY = Path(__file__).resolve().parents[3]
@@ -242,6 +243,7 @@ cluster.crash(1)
 
 @pytest.mark.thorough
 def test_mypy_finds_only_the_mistakes_in_a_users_program(unpacked, tmp_path):
+    python_package("mypy")
     (tmp_path / "program.py").write_text(TYPED_PROGRAM, encoding="utf-8")
     finished = subprocess.run(
         [sys.executable, "-m", "mypy", "--strict", "program.py"],

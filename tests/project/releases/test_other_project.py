@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.programs import python_package
+
 PROJECT = Path(__file__).parents[2] / "data" / "other_project"
 RESTORES = "self.settings[self.owner] = others | self.saved"
 
@@ -68,6 +70,7 @@ def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
 
 def test_downstream_code_is_type_checked(replicator: Path) -> None:
     """A type checker accepts valid calls to the library and rejects invalid ones."""
+    python_package("mypy")
     source = Path("tests", "test_failover.py").read_text(encoding="utf-8")
     Path("mistaken.py").write_text(
         source.replace('"Port", 2)\n', '"Port", 2.5)\n', 1), encoding="utf-8"

@@ -20,7 +20,6 @@ from typing import Any
 import msgspec
 import pytest
 from clusckpt.pytest_plugin.clusters import SmallCluster
-from jsonschema import Draft202012Validator
 
 from clusckpt import MSCS_PAGE_RULES, initial_state, replay, rulebook, step
 from clusckpt.examples import two_nodes
@@ -30,6 +29,7 @@ from clusckpt.pytest_plugin.oracle import CheckpointOracle, RuleBroken
 from clusckpt_spec.formats.events import OnlineClusterResource, RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import Product, UnknownReading, departures, reading
+from tests.support.programs import python_package
 from tests.support.releases.released import (
     RELEASED,
     RELEASES,
@@ -40,6 +40,7 @@ from tests.support.releases.released import (
     run,
     started,
 )
+from tests.support.schemas import validator_for
 
 NAMES = [
     line
@@ -270,7 +271,7 @@ def test_schemas_allow_what_was_written(name: str) -> None:
     """Each schema is still at its released path, and accepts the released files."""
     kind = re.search("stand-ins|[a-z]+", name)[0]
     schema = files("clusckpt_spec").joinpath("schemas", f"{kind}-1.schema.json")
-    validator = Draft202012Validator(json.loads(schema.read_text(encoding="utf-8")))
+    validator = validator_for(json.loads(schema.read_text(encoding="utf-8")))
     found = documents(RELEASED / name)
 
     assert found
@@ -315,6 +316,7 @@ def test_the_model_answers_as_an_adapter(
 @pytest.mark.usefixtures("folder")
 def test_certificates_are_checked_again(capsys: pytest.CaptureFixture[str]) -> None:
     """Both solvers confirm each obligation, and the missing ones are reported."""
+    python_package("cvc5")
     status = run("python -m clusckpt_proofs.recheck certificates --jobs 1 --timeout 60")
     (manifest,) = documents(RELEASED / "certificates" / "manifest.json")
     names = [one["name"] for one in manifest["obligations"]]

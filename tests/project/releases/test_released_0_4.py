@@ -20,6 +20,7 @@ from clusckpt_proofs.queries import QueryVerdict, load_queries
 from clusckpt_spec.formats.trace import ConformSettings
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.programs import python_package
 from tests.support.releases.released import (  # noqa: F401 - `folder` is a fixture
     PROSE,
     RELEASED,
@@ -232,6 +233,7 @@ def test_certificates_are_accepted(capsys):
             path = Path("stored", member.name)
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(archive.extractfile(member).read())
+    python_package("cvc5")
     status = run("python -m clusckpt_proofs.recheck stored --jobs 1 --timeout 60")
     (manifest,) = documents(Path("stored", "manifest.json"))
     names = [item["name"] for item in manifest["obligations"]]

@@ -25,6 +25,7 @@ from clusckpt_proofs.queries import load_queries
 from clusckpt_spec.formats.check import AssumptionKind
 from clusckpt_spec.formats.conformance import ConformanceReport
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.programs import python_package
 from tests.support.releases.released import (  # noqa: F401 - a fixture
     PROSE,
     RELEASED,
@@ -292,6 +293,7 @@ def test_certificates_are_accepted(capsys, version, count):
             path = Path("stored", member.name)
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(archive.extractfile(member).read())
+    python_package("cvc5")
     status = run("python -m clusckpt_proofs.recheck stored --jobs 1 --timeout 60")
     (manifest,) = documents(Path("stored", "manifest.json"))
     names = [item["name"] for item in manifest["obligations"]]

@@ -10,7 +10,6 @@ from xml.etree import ElementTree as ET
 
 import msgspec
 import pytest
-from jsonschema import Draft202012Validator
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import load_trace
@@ -39,6 +38,7 @@ from clusckpt_spec.formats.conformance import FaultRecord, RuleResult
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID
+from tests.support.schemas import validator_for
 from tests.support.testkit.conformance.faulty_system import DeafParty, with_bug
 
 STORY = """\
@@ -83,7 +83,7 @@ def test_report_round_trips_through_json(tmp_path: Path) -> None:
 @pytest.mark.parametrize("made", [broken, sound])
 def test_report_matches_the_schema(made: Callable[[], Result]) -> None:
     """The published schema accepts the report and rejects an extra field."""
-    validator = Draft202012Validator(committed_schema("conformance-1.schema.json"))
+    validator = validator_for(committed_schema("conformance-1.schema.json"))
     written = json.loads(dump_report(report(made())))
 
     validator.validate(written)

@@ -5,7 +5,6 @@ from dataclasses import replace
 from functools import partial
 
 import pytest
-from jsonschema import Draft202012Validator
 
 from clusckpt.testkit.conformance import Budget
 from clusckpt.testkit.gallery import (
@@ -24,6 +23,7 @@ from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID
+from tests.support.schemas import validator_for
 
 CAUGHT = {
     "skip capture": 4,
@@ -151,7 +151,7 @@ def test_rates_and_medians_count_the_right_cases() -> None:
 
 def test_report_matches_the_schema() -> None:
     """The published schema accepts the report and rejects an extra field."""
-    validator = Draft202012Validator(committed_schema("gallery-1.schema.json"))
+    validator = validator_for(committed_schema("gallery-1.schema.json"))
     showings = [made(Kind.BUG, "CKPT-IN-BACKUP"), made(Kind.ODD, "", faults=("it crashed",))]
     written = json.loads(dump_gallery(gallery_report(showings, Budget(3), 7)))
 
