@@ -22,6 +22,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
@@ -55,6 +56,10 @@ _MARKER = (
     "checkpoint_cluster(nodes=..., resources=..., groups=..., owners=..., registry=..., "
     "containers=...): override fields of the checkpoint_cluster fixture for this test"
 )
+_MARKER_ON_A_MACHINE: Final = (
+    "the checkpoint_cluster marker does not apply to a CheckpointMachine; set its `cluster`"
+)
+_READING_OF_A_MACHINE: Final = f"{_OPTION} does not apply to a CheckpointMachine; set its `reading`"
 _ORACLES: Final[WeakKeyDictionary[pytest.Item, CheckpointOracle]] = WeakKeyDictionary()
 """The oracle of each test that uses the `checkpoint_oracle` fixture."""
 
@@ -108,23 +113,23 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.fixture
 def checkpoint_cluster(request: pytest.FixtureRequest) -> SmallCluster:
     """A small test cluster. To customize it, call it or use the checkpoint_cluster marker."""
+    from clusckpt.pytest_plugin.configuration import with_markers
     from clusckpt.testkit.systems.small_cluster import SmallCluster
 
-    changes: dict[str, object] = {}
-    for marker in reversed(list(request.node.iter_markers("checkpoint_cluster"))):
-        changes |= marker.kwargs
-    return SmallCluster()(**changes)
+    return with_markers(SmallCluster(), request.node)
 
 
 @pytest.fixture
 def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
     """A test oracle. Call begin(cluster), then saw(...) per event; a violation fails the test."""
+    from clusckpt.pytest_plugin.configuration import configured_cluster
     from clusckpt.pytest_plugin.oracle import DEFAULT_READINGS, CheckpointOracle
 
     oracle = CheckpointOracle(
         _selected_readings(request.config) or DEFAULT_READINGS,
         assume_failures=_is_on(request.config, "clusckpt_assume_failures"),
         strict=_is_on(request.config, "clusckpt_strict"),
+        default_cluster=partial(configured_cluster, request),
     )
     _ORACLES[request.node] = oracle
     request.addfinalizer(oracle.close)  # noqa: PT021 - the released return type stays
@@ -138,7 +143,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     """Check the verdict again after a test passes, in case it caught the oracle's exception."""
     __tracebackhide__ = True
     if item in _ORACLES:
-        from clusckpt.pytest_plugin.summary import ASSUMPTION_PROPERTY, NOTE_PROPERTY
+        from clusckpt.pytest_plugin.summary import ASSUMPTION_PROPERTY, NOTE_PROPERTY, add_note
 
         _ORACLES[item].check()
         # Here an internal error fails the test, so a conditional pass never looks plain.
@@ -147,6 +152,8 @@ def pytest_runtest_call(item: pytest.Item) -> None:
             for found in _ORACLES[item].all_assumptions
         ]
         item.user_properties += [(NOTE_PROPERTY, note) for note in _ORACLES[item].notes]
+        for note in _ORACLES[item].configuration_notes:
+            add_note(item, note)
         _ORACLES[item].warn(fail=_is_on(item.config, "clusckpt_fail_undecided"))
 
 
@@ -157,9 +164,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         _record_verdicts(item, _ORACLES[item], has_raised=call.excinfo is not None)
     # Not imported, because it is loaded already if the test ran a `CheckpointMachine`.
     if call.when == "call" and (machines := sys.modules.get("clusckpt.stateful.coverage")):
-        from clusckpt.pytest_plugin.summary import MACHINE_PROPERTY
-
-        item.user_properties += [(MACHINE_PROPERTY, line) for line in machines.take_reports()]
+        _record_machines(item, machines.take_reports())
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
@@ -177,6 +182,19 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
         terminalreporter.section("clusckpt")
     for line in lines:
         terminalreporter.write_line(line)
+
+
+def _record_machines(item: pytest.Item, reports: Sequence[str]) -> None:
+    """Attach the reports of the machines that a test ran, and the settings that they ignore."""
+    from clusckpt.pytest_plugin.summary import MACHINE_PROPERTY, NOTE_PROPERTY, add_note
+
+    item.user_properties += [(MACHINE_PROPERTY, report) for report in reports]
+    if not reports:
+        return
+    if item.get_closest_marker("checkpoint_cluster"):
+        add_note(item, _MARKER_ON_A_MACHINE)
+    if _selected_names(item.config):
+        item.user_properties.append((NOTE_PROPERTY, _READING_OF_A_MACHINE))
 
 
 def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle, *, has_raised: bool) -> None:

@@ -1,7 +1,7 @@
 """`CheckpointOracle`, the value of the `checkpoint_oracle` fixture."""
 
 import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from os import PathLike, fspath
@@ -23,6 +23,7 @@ from clusckpt.oracle.preparation import without_refused_write
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.pytest_plugin.arguments import line_fields
+from clusckpt.pytest_plugin.notes import trace_notes, watch_notes
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.cluster import Cluster
@@ -37,6 +38,9 @@ if TYPE_CHECKING:
 
 Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
 """The verdict on one trace, and the rules that the trace exercised."""
+
+AnyCluster = SmallCluster | Header | Cluster | str | PathLike[str]
+"""Everything that a trace can begin with."""
 
 DEFAULT_READINGS: Final = (WINDOWS_OBSERVED,)
 
@@ -73,6 +77,7 @@ class CheckpointOracle:
             of its own, without a `FailClusterResource` event.
         strict: whether only the ordinary run may explain a trace. A later event can still show a
             resource as pending, so `check` raises for that, and `saw` does not.
+        default_cluster: returns the cluster for a call of `watch` that names none.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> oracle = CheckpointOracle([MSCS_PAGE])
@@ -94,6 +99,7 @@ class CheckpointOracle:
         *,
         assume_failures: bool = False,
         strict: bool = False,
+        default_cluster: Callable[[], AnyCluster] = SmallCluster,
     ) -> None:
         """Set the readings. Call `begin` before recording any event."""
         require_iterable(
@@ -108,6 +114,9 @@ class CheckpointOracle:
             strict=strict,
             assume_failures=bool(assume_failures),
         )
+        self._default_cluster = default_cluster
+        self._earlier_traces: list[Trace] = []
+        self._unused_settings: list[str] = []
         self._earlier_assumptions: tuple[AssumptionRecord, ...] = ()
         self._live: LiveCheck | None = None
         self._names: ClusterNames | None = None
@@ -118,7 +127,7 @@ class CheckpointOracle:
         self._watched: list[Watch] = []
         self._watch: Watch | None = None  # that of the present trace
 
-    def begin(self, cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> None:
+    def begin(self, cluster: AnyCluster) -> None:
         """End any previous trace and start a new one, with all nodes up and all resources offline.
 
         Args:
@@ -137,27 +146,29 @@ class CheckpointOracle:
         if self._watch:
             self._watch.finish()
         header, self._watch = _header_of(cluster), None
+        self._earlier_traces = self._traces
         self._live = LiveCheck(header, self._policy_for(header), is_lazy=True)
         self._names, self._expected = ClusterNames.of(header.cluster), None
 
     def watch(
         self,
         system: "Factory",
-        cluster: SmallCluster | Header | Cluster | str | PathLike[str] | None = None,
+        cluster: AnyCluster | None = None,
     ) -> Any:  # noqa: ANN401 - an object of the user's class
         """Begin a trace, and return an object of a class. Each of its calls is then checked.
 
         Args:
             system: a `Copier`, or any class that `CheckpointMachine` can test.
-            cluster: as for `begin`. The default is `SmallCluster()`.
+            cluster: as for `begin`. In a test, the default is the `checkpoint_cluster` fixture.
         """
         from clusckpt.pytest_plugin.watched import Watch  # noqa: PLC0415 - slow to import
 
-        start = _header_of(cluster or SmallCluster())
+        start = _header_of(cluster or self._default_cluster())
         header = system_header(start, tries_choices=not self._are_named)
         self.begin(header)
         self._watch = Watch(system, header, self.saw)
         self._watched.append(self._watch)
+        self._unused_settings += watch_notes(system, start)
         return self._watch.target
 
     @property
@@ -166,6 +177,15 @@ class CheckpointOracle:
         return [
             f"{type(watch.target).__name__}: {watch.note}" for watch in self._watched if watch.note
         ]
+
+    @property
+    def configuration_notes(self) -> list[str]:
+        """The settings that had no effect, and whether every write missed the checkpoints."""
+        return [*self._unused_settings, *trace_notes(self._traces)]
+
+    @property
+    def _traces(self) -> list[Trace]:
+        return [*self._earlier_traces, self._live.trace] if self._live else []
 
     @property
     def check_options(self) -> list[str]:
@@ -374,7 +394,7 @@ class CheckpointOracle:
         return f"{message}\n{pointer}"
 
 
-def _header_of(cluster: SmallCluster | Header | Cluster | str | PathLike[str]) -> Header:
+def _header_of(cluster: AnyCluster) -> Header:
     if isinstance(cluster, SmallCluster):
         return cluster.header
     if isinstance(cluster, str | PathLike):

@@ -2,9 +2,12 @@
 
 from collections import Counter
 from collections.abc import Iterable
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from clusckpt.files.messages import counted
+
+if TYPE_CHECKING:
+    import pytest
 
 PROPERTY_NAME: Final = "clusckpt"
 """The name of the user property that holds the verdict on a test's trace."""
@@ -16,7 +19,7 @@ ASSUMPTION_PROPERTY: Final = "clusckpt_assumption"
 """The name of the user property that holds one assumption under which a trace conforms."""
 
 NOTE_PROPERTY: Final = "clusckpt_note"
-"""The name of the user property that holds what a pass of a watched object does not cover."""
+"""The name of the user property that holds one note on what a pass does not cover."""
 
 _STRICT_ADVICE: Final = "to fail a test that needs an assumption, use --clusckpt-strict"
 
@@ -28,6 +31,11 @@ def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
     ('clusckpt', 'conforms: CKPT-CAPTURE-ONLINE')
     """
     return PROPERTY_NAME, f"{verdict}: {', '.join(rules)}"
+
+
+def add_note(item: "pytest.Item", text: str) -> None:
+    """Put a note on one test into the summary. Unlike a warning, it cannot fail the test."""
+    item.user_properties.append((NOTE_PROPERTY, f"{item.nodeid}: {text}"))
 
 
 def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
@@ -47,8 +55,9 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     texts = [
         value for name, value in properties if name == PROPERTY_NAME and isinstance(value, str)
     ]
+    notes = dict.fromkeys(str(value) for name, value in properties if name == NOTE_PROPERTY)
     if not texts:
-        return machines
+        return [*notes, *machines]
     split = [text.partition(": ") for text in texts]
     verdicts = Counter(verdict for verdict, _, _ in split)
     rules = {rule for _, _, listed in split for rule in listed.split(", ") if rule}
@@ -61,7 +70,7 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     return [
         f"{counted(len(texts), 'trace')} checked: {counts}",
         f"{counted(len(rules), 'rule')} exercised{names}",
-        *dict.fromkeys(str(value) for name, value in properties if name == NOTE_PROPERTY),
+        *notes,
         *assumed,
         *([_STRICT_ADVICE] if assumed else []),
         *machines,

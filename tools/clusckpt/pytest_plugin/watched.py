@@ -9,8 +9,10 @@ from itertools import product
 from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.pytest_plugin.interception import Method, intercept, is_intercepted, wrap_classes
 from clusckpt.pytest_plugin.read_back import ExpectedTrees
+from clusckpt.pytest_plugin.unknown_names import explaining_unknown_names, reject_unknown_names
 from clusckpt.testkit.conformance.execution.observations import observation_request
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED, not_listed, observe_trees
 from clusckpt.testkit.conformance.programs.program import Program
@@ -31,7 +33,8 @@ from clusckpt_spec.formats.values import RawValue
 _FIELDS: Final = {name: fields for name, (_, fields) in OPERATIONS.items()} | {
     "create_key": ("node", "key")
 }
-_READERS: Final = ("read_key", "state", "owner", LIST_SUBKEYS)
+_READERS: Final = {"read_key": "node", "state": "resource", "owner": "group", LIST_SUBKEYS: "node"}
+"""The methods that only read, each with its first argument."""
 _BACKGROUND_WORK: Final = {"set_value", "delete_value", "create_key", "delete_key", "wait"}
 """The operations with which a thread of the object may capture or replicate."""
 _FIELD_OF_KEYWORD: Final = {"root": "input", "subkey": "key"}
@@ -58,6 +61,7 @@ class Watch:
         """Create the object. `saw` receives each event and the observation after it."""
         self._adapter, self._saw = ObjectSystem(factory), saw
         self._start = ResetParams(header.cluster, header.registry)
+        self._cluster_names = ClusterNames.of(header.cluster)
         self._events: dict[object, AnyEvent] = {}  # one for each key and value name
         self._seen: Observation | None = None
         self._writes = 0
@@ -106,7 +110,7 @@ class Watch:
         __tracebackhide__ = True
         thread, others = threading.current_thread(), self._other_threads
         if name in _READERS:
-            return method(*arguments, **keywords)
+            return self._read(name, method, arguments, keywords)
         if thread in self._own_threads:
             if others is None and name in _FIELDS.keys() - _BACKGROUND_WORK:
                 self._note_hidden_call(f"a thread of the object called {name}()")
@@ -130,6 +134,17 @@ class Watch:
                 self._note_direct_change(self._callers.pop())
         return method(*arguments, **keywords)
 
+    def _read(
+        self, name: str, method: Method, arguments: Sequence[object], keywords: Mapping[str, object]
+    ) -> object:
+        __tracebackhide__ = True
+        if self._other_threads is not None:  # The object itself reads, or `watch` does.
+            return method(*arguments, **keywords)
+        field = _READERS[name]
+        fields = {field: arguments[0] if arguments else keywords.get(field)}
+        with explaining_unknown_names(name, fields, self._cluster_names):
+            return method(*arguments, **keywords)
+
     def _operate(
         self, name: str, method: Method, arguments: Sequence[object], keywords: Mapping[str, object]
     ) -> object:
@@ -139,15 +154,18 @@ class Watch:
         if self._callers:
             self._note_direct_change(self._callers[-1])
         self._seen, refusal = self._seen or self._observe(), None
-        expected = self._before(event, self._seen)
+        fields = dict(zip(_FIELDS[name], values, strict=True))
+        with explaining_unknown_names(name, fields, self._cluster_names):
+            expected = self._before(event, self._seen)
         try:
-            with self._internal():
+            with explaining_unknown_names(name, fields, self._cluster_names), self._internal():
                 try:
                     if name in OPERATIONS:
                         self._adapter.require_valid(event)
                 except SystemFault as fault:  # The object may refuse it with its own exception.
                     refusal = fault
                 result = method(*arguments, **keywords)
+                reject_unknown_names(name, fields, self._cluster_names)
                 is_right = (
                     expected and isinstance(event, RegistryWrite) and expected.match_after(event)
                 )

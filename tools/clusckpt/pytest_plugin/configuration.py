@@ -1,0 +1,49 @@
+"""The test cluster that the markers and fixtures of a test configure."""
+
+from __future__ import annotations
+
+from os import PathLike
+from typing import TYPE_CHECKING, Final
+from weakref import WeakSet
+
+from clusckpt.pytest_plugin.summary import add_note
+from clusckpt.testkit.systems.small_cluster import FIXTURE_NAME, SmallCluster
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.trace import Header
+
+if TYPE_CHECKING:
+    import pytest
+
+    from clusckpt.pytest_plugin.oracle import AnyCluster
+
+_WITH_APPLIED_MARKERS: Final[WeakSet[pytest.Item]] = WeakSet()
+"""The tests for which `with_markers` has run."""
+
+
+def with_markers(cluster: SmallCluster, item: pytest.Item) -> SmallCluster:
+    """Apply the markers of a test. Its own take precedence over its class's and its module's."""
+    changes: dict[str, object] = {}
+    for marker in reversed(list(item.iter_markers(FIXTURE_NAME))):
+        changes |= marker.kwargs
+        if marker.args:
+            add_note(item, f"the {FIXTURE_NAME} marker ignores arguments without a keyword")
+    _WITH_APPLIED_MARKERS.add(item)
+    return cluster(**changes)
+
+
+def configured_cluster(request: pytest.FixtureRequest) -> AnyCluster:
+    """Request the `checkpoint_cluster` fixture, which a project may have overridden."""
+    item = request.node
+    cluster = request.getfixturevalue(FIXTURE_NAME)
+    if not isinstance(cluster, SmallCluster | Header | Cluster | str | PathLike):
+        # The project uses the name for something else, which has always been allowed.
+        kind = type(cluster).__name__
+        add_note(item, f"the {FIXTURE_NAME} fixture does not apply to watch: it is a {kind}")
+        return with_markers(SmallCluster(), item)
+    # A fixture that builds on ours has seen the markers, and may have changed their fields.
+    if item in _WITH_APPLIED_MARKERS or not item.get_closest_marker(FIXTURE_NAME):
+        return cluster
+    if isinstance(cluster, SmallCluster):
+        return with_markers(cluster, item)
+    add_note(item, f"the {FIXTURE_NAME} marker does not apply: the fixture is not a SmallCluster")
+    return cluster

@@ -1,0 +1,77 @@
+"""Notes for pytest's summary about a test that may not check what its author configured."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from typing import Final, get_args
+
+from clusckpt.files.messages import listed, quoted
+from clusckpt_model.names import FoldedPath, InvalidPath, lies_under
+from clusckpt_model.registry import key_path
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import View
+from clusckpt_spec.formats.trace import Header, Trace
+
+_TIME_FIELDS: Final = ("skew", "capture_delay", "pending_timeout")
+
+
+def trace_notes(traces: Sequence[Trace]) -> Iterator[str]:
+    """Yield the notes on all traces of one test."""
+    calls = [line.event for trace in traces for line in trace.lines]
+    writes = [call for call in calls if isinstance(call, events.RegistryWrite)]
+    if writes and not any(map(_writes_to_a_checkpoint, traces)):
+        keys = dict.fromkeys(write.key for write in writes)
+        roots = dict.fromkeys(
+            root.key
+            for trace in traces
+            for resource in trace.header.cluster.resources
+            for root in resource.registry_checkpoints
+        )
+        yield (
+            f"the test wrote only outside every checkpoint: it wrote {listed(keys)}, and the "
+            f"checkpoints are {listed(roots)}; name your key with the checkpoint_cluster marker"
+        )
+    for trace in traces:
+        if all(line.at is None for line in trace.lines):
+            for name in _TIME_FIELDS:
+                if getattr(trace.header, name) is not None:
+                    yield f"the header's {quoted(name)} does not apply, because no event has a time"
+
+
+def watch_notes(system: object, header: Header) -> Iterator[str]:
+    """Yield a note for each setting that `watch` was given but cannot use."""
+    has_crypto = any(resource.crypto_checkpoints for resource in header.cluster.resources)
+    if header.containers or has_crypto:
+        yield "key containers do not apply to watch, which checks only the registry; use saw"
+    if header.conform is not None:
+        yield 'the header\'s "conform" does not apply to watch, which replaces it'
+    if getattr(system, "excluded_inputs", None):
+        yield "excluded_inputs does not apply to watch, which checks every call that the test makes"
+
+
+def _writes_to_a_checkpoint(trace: Trace) -> bool:
+    """Return whether a write can have changed a key container, or a root or something below it."""
+    roots = [*_roots(trace)]
+    for line in trace.lines:
+        event = line.event
+        if isinstance(event, events.CryptGenKey):
+            return True
+        if isinstance(event, events.RegistryWrite):
+            key = key_path(event.key, event.view, trace.header.cluster.platform)
+            deletes_subkeys = isinstance(event, events.RegDeleteTree)
+            for root in roots:
+                if lies_under(root, key) or (deletes_subkeys and lies_under(key, root)):
+                    return True
+    return False
+
+
+def _roots(trace: Trace) -> Iterator[FoldedPath]:
+    """Yield the roots in the header, and in both views every key that a control code names."""
+    cluster = trace.header.cluster
+    for resource in cluster.resources:
+        for root in resource.registry_checkpoints:
+            yield key_path(root.key, root.view, cluster.platform)
+    for line in trace.lines:
+        if isinstance(line.event, events.ClusterResourceControl) and line.event.input:
+            for view in get_args(View):
+                with suppress(InvalidPath):
+                    yield key_path(line.event.input, view, cluster.platform)
