@@ -53,6 +53,7 @@ class Coverage:
     lacking: Sequence[str] = ()
     disabled: Sequence[str] = ()
     excluded: Sequence[str] = ()
+    notes: Sequence[str] = ()
     lists_subkeys: bool = True
     has_checkpoint: bool = False
     has_failed: bool = False
@@ -112,6 +113,7 @@ class Coverage:
         first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
         if not self.lists_subkeys:
             first += f"\n  {NOT_CHECKED.capitalize()}."
+        first += "".join(f"\n  Note: {note}." for note in self.notes)
         return first + "".join(
             f"\n  Not tested: {', '.join(gaps)}. {remedy}."
             for remedy, names in remedies.items()

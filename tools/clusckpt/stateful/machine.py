@@ -34,6 +34,7 @@ from clusckpt.stateful.printing import call_text, cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.starts import first_registry, has_third_node, simplest
 from clusckpt.stateful.strategies import is_built_in, registry_values, roots_of
+from clusckpt.stateful.unused_settings import unused_settings
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.conformance.execution.calls import extend_run
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
@@ -518,6 +519,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         names = (kind if isinstance(kind, str) else BY_PREDICATE for kind in self._excluded)
         coverage.disabled, coverage.excluded = type(self).left_out, [*dict.fromkeys(names)]
         coverage.lacking = [name for name in self.left_out if name not in coverage.disabled]
+        coverage.notes = [*unused_settings(self, CheckpointMachine)]
         coverage.lists_subkeys = LIST_SUBKEYS in self._capabilities.calls
         for tested in self._run.tested:
             hypothesis.event(f"could have refuted {tested}")

@@ -2,11 +2,11 @@
 
 import sys
 import warnings
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 from signal import SIGTERM
-from typing import Annotated, Literal, cast
+from typing import Annotated, Final, Literal, cast
 
 from msgspec import Meta
 
@@ -39,18 +39,21 @@ from clusckpt_spec.register import rule
 Suite = Literal["random", "quick"]
 Disruption = Literal["crashes", "quorum-loss", "database-restore"]
 
+DEFAULT_BUDGET: Final = 200
+DEFAULT_TIMEOUT: Final = 60.0
+
 
 def conform(  # noqa: PLR0913 - the options of the command
     system: Factory | SystemUnderTest | Sequence[str],
     *,
     readings: Iterable[str | Reading] = PRODUCT_READINGS,
-    budget: int | str = 200,
+    budget: int | str = DEFAULT_BUDGET,
     seed: int = 0,
     suite: Suite = "random",
     allow: Iterable[Disruption] = (),
     require: Iterable[str] = (),
     key_prefix: str | None = None,
-    timeout: float = 60.0,
+    timeout: float = DEFAULT_TIMEOUT,
     shrink: bool | None = None,
     max_shrinks: int | None = None,
     cases: Iterable[str] = (),
@@ -74,6 +77,7 @@ def conform(  # noqa: PLR0913 - the options of the command
         UnusableInput: if an argument cannot be used.
         SystemFault: if an adapter does not start or shut down.
     """
+    has_max_shrinks = max_shrinks is not None
     if max_shrinks is None:
         max_shrinks = MAX_SHRINKS_OF_A_CLASS if callable(system) else MAX_SHRINKS
     lists = {"readings": readings, "allow": allow, "require": require, "cases": cases, "skip": skip}
@@ -103,8 +107,21 @@ def conform(  # noqa: PLR0913 - the options of the command
         exclude=as_list(exclude),
         exclude_place="conform",
     )
+    is_quick = suite == "quick"
+    is_command = isinstance(system, Sequence)
+    print_unused_options(
+        {
+            "allow does not apply to the random suite": bool(allowed) and not is_quick,
+            "budget does not apply to the quick suite": budget != DEFAULT_BUDGET and is_quick,
+            "seed does not apply to the quick suite": seed != 0 and is_quick,
+            "timeout applies only to a command": timeout != DEFAULT_TIMEOUT and not is_command,
+            "max_shrinks applies only with shrink=True": (
+                has_max_shrinks and not is_shrinking(shrink=shrink, is_quick=is_quick)
+            ),
+        }
+    )
     with interruptible(SIGTERM), failed_outputs(), closing(_open_system(system, timeout)) as opened:
-        if suite == "quick":
+        if is_quick:
             result = run_quick(opened, opened.initialize(), plan, options)
         else:
             result = run(opened, opened.initialize(), plan)
@@ -157,6 +174,18 @@ def plan_for(  # noqa: PLR0913 - the options of the command
         max_shrinks=MAX_SHRINKS if max_shrinks is None else max_shrinks,
         excluded_inputs=(*input_kinds(exclude, exclude_place), *predicates_in(exclude)),
     )
+
+
+def is_shrinking(*, shrink: bool | None, is_quick: bool) -> bool:
+    """Return whether a run shrinks its failures. By default, only the random suite does."""
+    return not is_quick if shrink is None else shrink
+
+
+def print_unused_options(notes: Mapping[str, bool]) -> None:
+    """Print the notes that apply. They are not warnings, which `-W error` would raise."""
+    for note, applies in notes.items():
+        if applies:
+            sys.stderr.write(f"clusckpt conform: note: {note}\n")
 
 
 def _warn_of_exception(fault: Fault) -> None:
