@@ -121,11 +121,20 @@ def could_show(cells: Iterable[str], columns: Sequence[str]) -> bool:
     >>> could_show(["Ma...", "Acme Prov...", "Seal"], ["Mail", "Acme Provider", "1", "Sealant"])
     False
     """
+    parts = printed_parts(columns)
+    return all(any(_fits(pieces, part) for part in parts) for pieces in map(pieces_of, cells))
+
+
+def printed_parts(columns: Sequence[str]) -> set[str]:
+    """Return the normalized text of each column of a row, and of each run of its columns."""
     values = [fold(column).replace(" ", "") for column in columns]
     spans = [values[start:end] for start, end in combinations(range(len(values) + 1), 2)]
-    parts = {joiner.join(span) for span in spans for joiner in ("", NEXT_COLUMN)}
-    patterns = (_ELLIPSIS.split(fold(without_hive(cell)).replace(" ", "")) for cell in cells)
-    return all(any(_fits(pieces, part) for part in parts) for pieces in patterns)
+    return {joiner.join(span) for span in spans for joiner in ("", NEXT_COLUMN)}
+
+
+def pieces_of(cell: str) -> list[str]:
+    """Return the normalized texts before, between and after the ellipses of a cell."""
+    return _ELLIPSIS.split(fold(without_hive(cell)).replace(" ", ""))
 
 
 def _fits(pieces: Sequence[str], text: str) -> bool:

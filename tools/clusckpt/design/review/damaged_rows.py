@@ -9,12 +9,11 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from clusckpt.importers.checkpoint_list import Checkpoint, columns_of, could_show
+from clusckpt.design.review.row_index import FullRow, RowIndex
+from clusckpt.importers.checkpoint_list import Checkpoint, columns_of
 from clusckpt.importers.effects import Effect
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, DamagedRow, Facts, Kinds, Shown, Unread
 from clusckpt_model.names import Folded, fold
-
-_FullRow = tuple[str, ...]
 
 
 class ClusterOutput:
@@ -30,7 +29,9 @@ class ClusterOutput:
         self.of_any_resource = NO_KINDS.union(*(f.whole for f in outputs if f.is_unfiltered))
         self._whole = NO_KINDS.union(*(facts.whole for facts in outputs))
         self._whole_of: dict[Folded, Kinds] = defaultdict(frozenset)
-        self._rows: dict[Shown, dict[Folded, set[_FullRow]]] = defaultdict(lambda: defaultdict(set))
+        self._rows: dict[Shown, dict[Folded, set[FullRow]]] = defaultdict(lambda: defaultdict(set))
+        self._indexes: dict[tuple[Shown, bool], RowIndex] = {}
+        self._matches: dict[tuple[Shown, str, tuple[str, ...]], int] = {}
         # Most reviews have no damaged row.
         for facts in outputs if any(f.unread or f.owner_lists for f in files) else ():
             for resource in facts.resources:
@@ -58,22 +59,40 @@ class ClusterOutput:
         if part.decides or (row.may_be_new_resource and self.of_any_resource != ALL_KINDS):
             return replace(part, decides=True, effect=Effect.CHECKPOINTS)
         # What no other file shows is already treated as unknown.
-        names = [row.name] if row.name else []
-        is_disputed = any(could_show(names, [name]) for name in self._rows[row.shows])
+        is_disputed = bool(self._rows[row.shows])
+        if row.name:
+            is_disputed = bool(self._index(row.shows, of_names=True).fitting([row.name]))
         matters = self.relies_on_design or (is_disputed and row.shows != "name")
         return replace(part, decides=matters, effect=Effect.PLACEMENT if matters else part.effect)
 
     def has_in_full(self, row: DamagedRow) -> bool:
         """Return whether enough full rows agree with a damaged one."""
-        by_name = self._rows[row.shows]
-        named = [by_name[fold(row.name)]] if fold(row.name) in by_name else by_name.values()
-        fitting = [full for rows in named for full in rows if could_show(row.cells, full)]
+        if not row.cells:
+            return True
+        # Many rows can be cut to the same cells.
+        left = row.shows, row.name, row.cells
+        if left not in self._matches:
+            self._matches[left] = self._count_matches(row)
+        return self._matches[left] >= row.occurrence
+
+    def _count_matches(self, row: DamagedRow) -> int:
+        fitting = self._index(row.shows).fitting(row.cells)
+        if named := self._rows[row.shows].get(fold(row.name)):
+            fitting &= named
         # Files can give one resource or group with different columns.
-        distinct = {full if row.shows == "checkpoint" else full[0] for full in fitting}
-        return not row.cells or len(distinct) >= row.occurrence
+        return len({full if row.shows == "checkpoint" else full[0] for full in fitting})
+
+    def _index(self, shows: Shown, *, of_names: bool = False) -> RowIndex:
+        """Return the index of the full rows of one kind, or of only their names."""
+        if (shows, of_names) not in self._indexes:
+            by_name = self._rows[shows]
+            names = [(name,) for name in by_name]
+            rows = [row for named in by_name.values() for row in named]
+            self._indexes[shows, of_names] = RowIndex(names if of_names else rows)
+        return self._indexes[shows, of_names]
 
 
-def _full_rows(facts: Facts) -> Iterator[tuple[Shown, _FullRow]]:
+def _full_rows(facts: Facts) -> Iterator[tuple[Shown, FullRow]]:
     """Yield what the facts of a file would print, by column."""
     owners = [(row.name, row.nodes) for row in facts.owner_lists if row.nodes]
     for resource in facts.resources:
