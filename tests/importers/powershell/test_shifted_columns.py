@@ -62,7 +62,7 @@ def test_listing_is_complete_if_its_heading_says_so() -> None:
         f"C:\\>cluster db group\nListing status for all available resource groups:\n\n{groups}"
         "G                    N1              Online\n\n"
         f"C:\\>cluster db node\nListing status for all available nodes:\n\n{nodes}"
-        "N1                   1 Up\nN2                   2 Paused\n"
+        "N1                   1 Up\nN2                   2 Paused\n\nC:\\>"
     )
 
     assert (facts.nodes, facts.every_group, facts.every_resource) == (("N1", "N2"), True, True)

@@ -147,8 +147,8 @@ class OwnerList:
     """A list of owner nodes that may belong to either a resource or a group.
 
     Get-ClusterOwnerNode prints the possible owners of a resource and the preferred owners of a
-    group in the same way, and a resource and a group can share a name. All rows of one printed
-    table are of the same kind; `table` is the first line of that table, or 0 if there is none. If
+    group in the same way, and a resource and a group can share a name. All rows of one table
+    or export are of the same kind; `table` is its first line, or 0 if there is none. If
     the nodes could not be read, `unclear` gives the reason, and `row` what is left.
     """
 

@@ -166,7 +166,8 @@ def _recognises(contents: FileContents) -> bool:
 
 def _read(contents: FileContents) -> Facts:
     tree = ClixmlTree(contents.text, contents.path)
-    return build_facts(contents.path, [CommandOutput([*objects_in(tree.content, tree.lines)])])
+    output = CommandOutput([*objects_in(tree.content, tree.lines)], exports=[1])
+    return build_facts(contents.path, [output])
 
 
 CLIXML = Reader("Export-Clixml output", _recognises, _read)

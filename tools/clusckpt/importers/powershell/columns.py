@@ -126,6 +126,7 @@ LIST_CHECKPOINTS: Final = (
     "| Out-String -Width 4096"
 )
 """The columns are named because a table otherwise has only those of its first row."""
+LIST_GROUPS: Final = f"Get-ClusterGroup | {PRINT_IN_FULL}"
 LIST_OWNERS: Final = (
     f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {PRINT_IN_FULL}"
 )

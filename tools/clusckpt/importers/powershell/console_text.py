@@ -144,6 +144,7 @@ def _read(contents: FileContents) -> Facts:
     ):
         parser.feed(number, line, below)
     parser.finish()
+    parser.outputs[-1].may_be_cut = True
     contents.understood.update(
         number for number in range(1, len(lines) + 1) if number not in parser.skipped
     )

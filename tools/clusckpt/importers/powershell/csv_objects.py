@@ -106,6 +106,7 @@ class _CsvTables:
             command for line in text[: header.start].split("\n") if (command := _command(line))
         ]
         self.outputs = [CommandOutput(commands=parse_commands(above[-1]) if above else None)]
+        self.outputs[0].exports.append(header.line)
         self.unread: list[Unread] = []
         self.skipped: list[Unread] = []
         self._names = header.names
@@ -127,6 +128,7 @@ class _CsvTables:
             if output.objects and output.commands is not None and names != self._names:
                 self.outputs.append(CommandOutput())
             self._names = names
+            self.outputs[-1].exports.append(line)
         elif not cells[0].startswith("#TYPE ") or any(cells[1:]):
             self._add_row(line, cells)
 

@@ -155,7 +155,10 @@ class _FactsBuilder:
             self._apply_changes(shown="checkpoint" in shown)
         lists = [*complete_lists(output, shown)]
         if lists and output.commands is None:
-            self._assumed.append(describe_assumption(self._path, lists))
+            self._assumed.append(describe_assumption(self._path, lists, "no command is shown"))
+        elif lists and output.may_be_cut:
+            reason = "no prompt follows the output"
+            self._assumed.append(describe_assumption(self._path, lists, reason))
         self._add_complete(lists)
 
     def _add_complete(self, lists: list[tuple[ParsedCommand, ShownObjects]]) -> None:

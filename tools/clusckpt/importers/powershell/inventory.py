@@ -91,7 +91,7 @@ class Inventory:
                 self.nodes.setdefault(fold(name), name)
 
     def _add_owners(self, name: str, obj: CmdletObject, output: CommandOutput) -> None:
-        table, commands = output.table_of(obj), output.commands or ()
+        table, commands = output.list_of(obj), output.commands or ()
         try:
             nodes = node_names_of(obj, "OwnerNodes")
         except UnclearInput as unclear:  # this matters only for possible owners

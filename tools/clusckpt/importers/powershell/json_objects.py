@@ -54,7 +54,9 @@ def _read(contents: FileContents) -> Facts:
     def outputs(lines: Mapping[int, int]) -> Iterator[CommandOutput]:
         for begins, content in documents:
             above = [command for line, command in commands if line < begins]
-            yield from _outputs(content, lines, parse_commands(above[-1]) if above else None)
+            for output in _outputs(content, lines, parse_commands(above[-1]) if above else None):
+                output.exports.append(begins)
+                yield output
 
     values = [content for _, content in documents]
     registries = hashed_registries(values, contents.path)

@@ -2,7 +2,8 @@
 
 A missing list is not an empty list. A list is complete if its command requested everything and none
 of the output is missing. If the file does not show the command, a list of several groups, resources
-or nodes is assumed to be complete, and the assumption is reported.
+or nodes is assumed to be complete, and the assumption is reported. So is printed output that
+reaches the end of the file, because its last rows may not have been copied.
 
 Get-ClusterOwnerNode prints the possible owners of a resource and the preferred owners of a group in
 the same way, and the two can share a name. They are distinguished by the object nested in
@@ -48,7 +49,8 @@ class CommandOutput:
     missing, and `refused` if the command ended in an error or was declined. `tables` holds the
     first line of each printed table. `command` is the text of the command, which starts at `line`.
     `in_script` is true if the command is part of a pasted script or guide, and may not have run.
-    `prompted` is true if it follows a prompt.
+    `prompted` is true if it follows a prompt. `may_be_cut` is true if it is printed text, and no
+    prompt or command follows it. `exports` holds the first line of each list in CSV, JSON or XML.
     """
 
     objects: list[CmdletObject] = field(default_factory=list)
@@ -61,6 +63,8 @@ class CommandOutput:
     refused: bool = False
     in_script: bool = False
     prompted: bool = False
+    may_be_cut: bool = False
+    exports: list[int] = field(default_factory=list)
 
     def formats_with(self, option: str) -> bool:
         """Return whether the command gives Format-Table an option, which may be abbreviated."""
@@ -71,6 +75,13 @@ class CommandOutput:
         """Return the first line of the table that contains an object, or 0 if there is none."""
         place = bisect(self.tables, obj.line or 0)
         return self.tables[place - 1] if place else 0
+
+    def list_of(self, obj: CmdletObject) -> int:
+        """Like `table_of`, but an exported list counts as a table too."""
+        if not self.exports:
+            return self.table_of(obj)
+        place = bisect(self.exports, obj.line or 0)
+        return self.exports[max(place - 1, 0)]
 
 
 @dataclass(slots=True)
@@ -146,8 +157,10 @@ def complete_lists(
             yield command, objects
 
 
-def describe_assumption(path: str, lists: Sequence[tuple[ParsedCommand, ShownObjects]]) -> str:
-    """Return the message that names the lists assumed to be complete without a command."""
+def describe_assumption(
+    path: str, lists: Sequence[tuple[ParsedCommand, ShownObjects]], reason: str
+) -> str:
+    """Return the message that names the lists that are assumed to be complete."""
     lines = [objects.line for _, objects in lists if objects.line]
     place = f"{escaped(path)}:{min(lines)}" if lines else escaped(path)
     named = ", ".join(
@@ -156,7 +169,7 @@ def describe_assumption(path: str, lists: Sequence[tuple[ParsedCommand, ShownObj
         else _PLURALS[command.kind]
         for command, _ in lists
     )
-    return f"{place}: no command is shown, so these lists are assumed to be complete: {named}"
+    return f"{place}: {reason}, so these lists are assumed to be complete: {named}"
 
 
 def _assumed_commands(shown: dict[ObjectKind, ShownObjects]) -> Iterator[ParsedCommand]:
