@@ -63,6 +63,7 @@ class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     `resources` lists the colliding resources, or the places that the warning applies to. `keys`
     lists the shared roots, `nodes` those that can host both resources, and `conflicts` counts the
     colliding pairs. `accepted` is the baseline's reason. `repair` lists its commands, in order.
+    If the finding is more severe than what the cluster has today, `differences` says why.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -77,6 +78,7 @@ class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     conflicts: int = 0
     accepted: str = ""
     repair: tuple[str, ...] = ()
+    differences: tuple[str, ...] = ()
 
 
 class SeverityCount(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -146,6 +146,36 @@ class Hosted(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     resources: tuple[str, ...]
 
 
+DifferenceKind = Literal[
+    "registry checkpoint",
+    "crypto checkpoint",
+    "resource",
+    "possible owners",
+    "group",
+    "type",
+    "dependencies",
+    "preferred owners",
+    "nodes",
+]
+
+
+class Difference(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """Something that a design has in one way, and the cluster's own output in another.
+
+    `subject` is the resource, or for preferred owners the group. `in_design` and `in_output` are
+    the two values. For a checkpoint or a resource, one is its name and the other is empty. `view`
+    is that of a registry checkpoint.
+    """
+
+    kind: DifferenceKind
+    subject: str
+    design_file: str
+    output_file: str
+    in_design: tuple[str, ...] = ()
+    in_output: tuple[str, ...] = ()
+    view: Literal["native", "32"] = "native"
+
+
 class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """A set of resources that can overwrite each other's data because their roots overlap.
 
@@ -153,6 +183,10 @@ class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     `conflicts` lists the first of the `conflict_count` colliding pairs. `apart` lists pairs with
     the same roots that currently share no possible owner. `hosted` groups the resources by current
     owner.
+
+    `differences` are those between the design and the cluster's output that concern the finding.
+    `severity_in_cluster` is set if the finding is less severe without the design's side of them, or
+    is then "none" at all. `needs_both` is true if neither side has the collision alone.
     """
 
     fingerprint: str
@@ -170,6 +204,9 @@ class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     repair: Repair | None = None
     accepted: Acceptance | None = None
     hosted: tuple[Hosted, ...] = ()
+    differences: tuple[Difference, ...] = ()
+    severity_in_cluster: Severity | Literal["none"] | None = None
+    needs_both: bool = False
 
 
 class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -358,7 +395,8 @@ class ReviewDocument(Result, frozen=True):
     the effect of node failures. `assumptions` lists what the review assumed, and `notes` contains
     messages about the baseline. `since` compares this review with an earlier one. `failovers` lists
     the values that each possible move changes, given registry contents per node. `errors` lists
-    the outputs that are missing because of an error.
+    the outputs that are missing because of an error. `differences` lists where a design and the
+    cluster's own output differ.
     """
 
     format: Literal["clusckpt-review/1"]
@@ -381,5 +419,6 @@ class ReviewDocument(Result, frozen=True):
     since: Since | None = None
     failovers: tuple[Failover, ...] = ()
     errors: tuple[str, ...] = ()
+    differences: tuple[Difference, ...] = ()
 
     _renderer: ClassVar[str] = "clusckpt.design.review.text:as_text"

@@ -5,7 +5,7 @@ from itertools import groupby
 from typing import Final
 
 from clusckpt.design.fleet.rows import GRADES
-from clusckpt.design.fleet.summary import GRADE_TEXT, status_line
+from clusckpt.design.fleet.summary import GRADE_TEXT, severity_text, status_line, worst_text
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
 from clusckpt.pages.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.fleet import FindingRow, FleetSummary
@@ -31,7 +31,9 @@ def fleet_page(summary: FleetSummary) -> str:
         verdict=VERDICTS[summary.status or (NOT_DECIDED if summary.alerts else HOLDS)],
         parts=[part for part in _sections(summary) if part[2]],
         findings=_by_cluster(summary.findings),
-        says=GRADE_TEXT,
+        says={grade: severity_text(summary, grade) for grade in GRADE_TEXT},
+        grade_text=GRADE_TEXT,
+        worst_text=worst_text,
         grades=GRADES,
     )
 

@@ -7,6 +7,7 @@ from typing import Final
 
 from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.review.descriptions import not_known_names
+from clusckpt.design.review.difference_text import WORST_IS_PROPOSED, finding_preface, risk_text
 from clusckpt.design.review.evidence import alerts
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow, Graded
 from clusckpt_spec.formats.review import SEVERITIES, Advice, Finding, ReviewDocument
@@ -66,7 +67,7 @@ def rows_of(
         seconds=round(seconds, 4),
         fingerprint="" if review.errors else cluster.fingerprint,  # the next run retries it
         not_known=len(not_known_names(review)),
-        alerts=alerts(review),
+        alerts=(*alerts(review), *_proposal_alerts(review)),
         errors=review.errors,
     )
     return ClusterResult(
@@ -97,6 +98,14 @@ def unfinished(cluster: ClusterFiles, why: str, advice: str) -> ClusterResult:
 def timed_out(cluster: ClusterFiles) -> ClusterResult:
     """Return the error row for a review that timed out."""
     return unfinished(cluster, "the review timed out", "increase --timeout")
+
+
+def _proposal_alerts(review: ReviewDocument) -> Iterator[str]:
+    """Yield an alert if the cluster has no finding today that is as severe as the worst one."""
+    findings = [finding for finding in review.findings if finding.accepted is None]
+    worst = [finding for finding in findings if finding.severity == findings[0].severity]
+    if worst and all(finding.severity_in_cluster for finding in worst):
+        yield WORST_IS_PROPOSED
 
 
 def _grade(finding: Finding | Advice) -> Graded:
@@ -143,4 +152,9 @@ def _finding_row(place: str, finding: Finding | Advice) -> FindingRow:
         conflicts=finding.conflict_count,
         accepted=accepted,
         repair=tuple(command.text for command in commands[:MAX_NAMES]),
+        differences=(
+            (*finding_preface(finding), f"It {risk_text(finding)}.")
+            if finding.severity_in_cluster
+            else ()
+        ),
     )

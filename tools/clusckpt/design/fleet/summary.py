@@ -12,6 +12,7 @@ from rich.console import Group, RenderableType
 from clusckpt.design.fleet.results import Results
 from clusckpt.design.fleet.rows import GRADES
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
+from clusckpt.design.review.difference_text import IF_APPLIED, WORST_IS_PROPOSED
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
 from clusckpt.design.review.text_layout import indented, plain, section, table
 from clusckpt.files.messages import counted
@@ -166,15 +167,30 @@ GRADE_TEXT: Final[dict[Graded, str]] = {
 """The description of each grade."""
 
 
+def worst_text(row: ClusterRow) -> str:
+    """Describe the worst finding of a cluster, as a condition if only its design has it."""
+    for severity, text in IF_APPLIED.items():
+        if row.worst == severity and WORST_IS_PROPOSED in row.alerts:
+            return text
+    return GRADE_TEXT[row.worst] if row.worst else ""
+
+
+def severity_text(summary: FleetSummary, grade: Graded) -> str:
+    """Describe a row of the table of severities, which also counts what only a design has."""
+    if any(row.worst == grade and WORST_IS_PROPOSED in row.alerts for row in summary.listed):
+        return f"{grade}, in the cluster or only in its design"
+    return GRADE_TEXT[grade]
+
+
 def fleet_text(summary: FleetSummary) -> RenderableType:
     """Render the summary for a terminal."""
     severities = [
-        (GRADE_TEXT[row.severity], str(row.clusters), str(row.findings))
+        (severity_text(summary, row.severity), str(row.clusters), str(row.findings))
         for row in summary.severities
     ]
     keys = [(row.key, str(row.clusters), ", ".join(row.examples)) for row in summary.keys]
     worst = [
-        (row.cluster, row.name, "; ".join((GRADE_TEXT[row.worst], *row.alerts)))
+        (row.cluster, row.name, "; ".join((worst_text(row), *row.alerts)))
         for row in summary.listed
         if row.worst
     ]

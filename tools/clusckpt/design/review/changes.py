@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import PureWindowsPath
 from typing import Final, NamedTuple
 
-from clusckpt.design.review.partial_objects import PartialResource
+from clusckpt.design.review.partial_objects import PartialResource, Source
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import resources_after
 from clusckpt.importers.facts import ADDITIONS, Action, Change, ResourceFacts
@@ -202,7 +202,8 @@ class ChangeApplier:
             self.resources[fold(change.resource)].overwrite(_OWNERS, self.nodes)
 
     def _add(self, facts: ResourceFacts) -> None:
-        self.resources.setdefault(fold(facts.name), PartialResource(facts.name)).add(facts)
+        resource = self.resources.setdefault(fold(facts.name), PartialResource(facts.name))
+        resource.add(facts, Source("a script", is_design=True))
 
     def _change_owners(self, resource: PartialResource | None, change: Change) -> None:
         nodes = {fold(node.partition(".")[0]): node for node in self.nodes}

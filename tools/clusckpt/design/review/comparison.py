@@ -12,6 +12,7 @@ from typing import Final
 
 from clusckpt.design.repairs.alternatives import names_or_count
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
+from clusckpt.design.review.difference_text import risk_text
 from clusckpt.design.review.document import document_of
 from clusckpt.design.review.inputs import read_design
 from clusckpt.design.review.missing_input import UNREAD_PARTS
@@ -198,7 +199,7 @@ def comparison_sections(review: ReviewDocument) -> Iterator[tuple[str, list[str]
     new = [finding for finding in review.findings if finding.fingerprint in review.since.new]
     yield (
         f"New since {file}",
-        [f"{_describe(finding)}: {SEVERITY_TEXT[finding.severity]}" for finding in new],
+        [f"{_describe(finding)}: {risk_text(finding)}" for finding in new],
     )
     for became, title in TITLES.items():
         findings = [finding for finding in review.since.earlier if finding.became == became]
@@ -226,4 +227,4 @@ def _current_status(finding: Earlier, review: ReviewDocument) -> str:
         if now.severity == finding.severity
         else f"; previously: {SEVERITY_TEXT[finding.severity]}"
     )
-    return f"{renamed}: {SEVERITY_TEXT[now.severity]}{changed}"
+    return f"{renamed}: {risk_text(now)}{changed}"

@@ -88,6 +88,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         not_known=review.not_known,
         failovers=review.failovers,
         errors=errors_so_far(),
+        differences=review.given.differences,
     )
 
 
@@ -123,6 +124,9 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
         repair=None if finding.repair is None else _repair(finding.repair, finding, review),
         accepted=finding.accepted,
         hosted=tuple(_hosted(finding, review.given.cluster.nodes)),
+        differences=finding.differences,
+        severity_in_cluster=finding.severity_in_cluster,
+        needs_both=finding.needs_both,
     )
 
 

@@ -28,7 +28,7 @@ from clusckpt.importers.facts import Action, Change
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Failover, Severity
+from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Difference, Failover, Severity
 from clusckpt_spec.register import RuleID
 
 FINGERPRINT_DIGITS = 12
@@ -46,7 +46,7 @@ class Finding:
     `fingerprint` depends only on the resources and roots, not on their spelling or owners.
     `conflicts` pairs each conflict with the number of node failures that make it live, lowest
     first. It is empty if possible owners keep the resources apart. `owners` maps each resource to
-    its current owner, or to None.
+    its current owner, or to None. The fields after it are as in `clusckpt-review/1`.
     """
 
     fingerprint: str
@@ -56,6 +56,9 @@ class Finding:
     repair: Repair | None = None
     accepted: Acceptance | None = None
     owners: Mapping[str, Folded | None] = field(default_factory=dict)
+    differences: tuple[Difference, ...] = ()
+    severity_in_cluster: Severity | Literal["none"] | None = None
+    needs_both: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,7 +19,9 @@ from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
 from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt.design.review.differences import find_differences
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
+from clusckpt.design.review.versions import Versions, versions_of, with_hosts_of_both
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.files.registry_links import with_links_resolved
@@ -33,7 +35,7 @@ from clusckpt.importers.node_registries import exported_registries
 from clusckpt.importers.reader import NoUsableData
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import Overwritten, Restore
+from clusckpt_spec.formats.review import Difference, Overwritten, Restore
 
 WITHOUT_FILE = "the design"
 """The file name of an input with pseudonyms, which no file holds."""
@@ -58,6 +60,10 @@ class ReviewInput:
     change that. `uncounted` holds the removals of scripts that were not counted. `script_notes`
     count the lines of scripts that need no report. `temporary` has the groups of each collision
     that exists only in the middle of a script. `hashes` has the SHA-256 of each file that was read.
+
+    `differences` are those between a design and the cluster's output, and `versions` is set if
+    there are any. `with_reported_owners` names the groups for which the output has the possible
+    owners of every member that exists.
     """
 
     cluster: Cluster
@@ -77,6 +83,9 @@ class ReviewInput:
     script_notes: tuple[str, ...] = ()
     hashes: Mapping[str, str] = field(default_factory=dict, compare=False, kw_only=True)
     temporary: tuple[tuple[str, ...], ...] = ()
+    differences: tuple[Difference, ...] = ()
+    versions: Versions | None = None
+    with_reported_owners: frozenset[Folded] = frozenset()
 
     def exported(self) -> Cluster:
         """Return the cluster with `not_known` extended to cover unreadable parts of the files."""
@@ -189,7 +198,14 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     files = with_misread_names(files)
     _check_same_cluster(files)
     merging = DesignMerger(files)
-    cluster = with_links_resolved(merging.design())
+    cluster = merging.design()
+    differences = tuple(find_differences(files, merging))
+    versions = None
+    if differences:
+        versions = versions_of(cluster, differences)
+        cluster = with_hosts_of_both(cluster, versions)
+        versions = Versions(*map(with_links_resolved, (versions.designed, versions.reported)))
+    cluster = with_links_resolved(cluster)
     keys = [key for facts in files.values() for key in facts.keys]
     exports = dict(exported_registries(keys, cluster.nodes))
     saved = predict_restores(files.values())
@@ -241,7 +257,22 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         uncounted=tuple(merging.uncounted),
         script_notes=tuple(notes),
         temporary=tuple(merging.temporary),
+        differences=differences,
+        versions=versions,
+        with_reported_owners=_with_reported_owners(merging, differences),
     )
+
+
+def _with_reported_owners(
+    merging: DesignMerger, differences: Iterable[Difference]
+) -> frozenset[Folded]:
+    """Return the groups in which each resource has a reported owner list, or is only proposed."""
+    groups = set(map(fold, merging.group_of.values()))
+    proposed = {fold(d.subject) for d in differences if d.kind == "resource" and d.in_design}
+    for name, resource in merging.resources.items():
+        if not (resource.is_reported("possible owners") or name in proposed):
+            groups.discard(fold(merging.group_of[name]))
+    return frozenset(groups)
 
 
 def _count_lines(lines: Sequence[tuple[str, int | None]], what: str) -> Iterator[str]:

@@ -12,7 +12,12 @@ from itertools import groupby
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
-from clusckpt.design.review.partial_objects import PartialGroup, PartialObject, PartialResource
+from clusckpt.design.review.partial_objects import (
+    PartialGroup,
+    PartialObject,
+    PartialResource,
+    Source,
+)
 from clusckpt.files.messages import quoted
 from clusckpt.files.registry_links import with_links_resolved
 from clusckpt.importers.effects import Effect
@@ -186,6 +191,8 @@ class DesignMerger:
         nodes = {_short_name(node) for node in self.cluster.get_list("nodes") or ()}
         reported = set[str]()
         for name, resource in self.resources.items():
+            if self._has_new_node(resource):
+                continue
             for node in resource.get_list("possible owners") or ():
                 if nodes and _short_name(node) not in nodes | reported:
                     reported.add(_short_name(node))
@@ -193,6 +200,14 @@ class DesignMerger:
                         f"a possible owner of {quoted(resource.name)} is not in the list of nodes"
                     )
                     yield Unreadable(self._first_file.get(name, ""), None, node, reason)
+
+    def _has_new_node(self, resource: PartialResource) -> bool:
+        """Return whether the output may give a resource a node that is newer than the design."""
+        return not self.cluster.is_reported("nodes") and any(
+            kind == "possible owners"
+            and not {*map(fold, designed.values)}.isdisjoint(map(fold, reported.values))
+            for kind, designed, reported in resource.differences()
+        )
 
     def design(self) -> Cluster:
         """Return the merged design."""
@@ -218,26 +233,38 @@ class DesignMerger:
         )
 
     def _add(self, path: str, facts: Facts) -> None:
-        self.cluster.learn("name", facts.cluster)
-        self.cluster.learn("nodes", facts.nodes)
-        self.cluster.learn("platform", facts.platform)
+        source = Source(path, facts.is_design)
+        self.cluster.learn("name", facts.cluster, source)
+        self.cluster.learn("nodes", facts.nodes, source)
+        self.cluster.learn("platform", facts.platform, source)
         self._report_disputes(path, self.cluster)
         for group_facts in facts.groups:
             name = self.group_names.get(
                 _normalized_guid(group_facts.id), group_facts.name or group_facts.id
             )
             group = self.groups.setdefault(fold(name), PartialGroup(name))
-            group.add(group_facts)
+            group.add(group_facts, source)
             self._report_disputes(path, group)
         for resource_facts in facts.resources:
-            name = self.names.get(
-                _normalized_guid(resource_facts.id), resource_facts.name or resource_facts.id
-            )
+            name = self.name_of(resource_facts)
             resource = self.resources.setdefault(fold(name), PartialResource(name))
-            resource.add(resource_facts)
+            resource.add(self._with_names(resource_facts), source)
             resource.whole |= facts.whole
             self._first_file.setdefault(fold(name), path)
             self._report_disputes(path, resource)
+
+    def name_of(self, resource: ResourceFacts) -> str:
+        """Return the name of a resource, which a file may give only by its GUID."""
+        return self.names.get(_normalized_guid(resource.id), resource.name or resource.id)
+
+    def _with_names(self, resource: ResourceFacts) -> ResourceFacts:
+        """Resolve the GUIDs of the group and the dependencies, so that files can be compared."""
+        group, dependencies = resource.group, resource.dependencies
+        if group:
+            group = self.group_names.get(_normalized_guid(group), group)
+        if dependencies:
+            dependencies = tuple(self.names.get(_normalized_guid(d), d) for d in dependencies)
+        return replace(resource, group=group, dependencies=dependencies)
 
     def _report_disputes(self, path: str, known: PartialObject) -> None:
         self.unreadable += (Unreadable(path, None, "", dispute) for dispute in known.disputes)
@@ -274,13 +301,14 @@ class DesignMerger:
         """
         names = {fold(owner_list.name) for owner_list in owners}
         every_resource = self.every_resource and names >= self.resources.keys()
-        every_group |= every_resource and all(map(self._declared_group, self.resources.values()))
+        every_group |= every_resource and all(r.get_text("group") for r in self.resources.values())
         only_resources = self.resources.keys() - groups if every_group else set()
         only_groups = groups - self.resources.keys() if self.every_resource else set()
         if names & only_resources and not names & only_groups:
             only_resources = {*self.resources}
         elif names & only_groups and not names & only_resources:
             only_groups = names
+        source = Source(path, is_design=False)
         for owner_list in owners:
             name = fold(owner_list.name)
             if owner_list.unclear or not (name in only_resources or name in only_groups):
@@ -290,10 +318,13 @@ class DesignMerger:
                         Unreadable(path, None, owner_list.name, reason, moves=True)
                     )
             elif name in only_resources:
-                self.resources[name].learn("possible owners", owner_list.nodes)
+                resource = self.resources[name]
+                resource.learn("possible owners", owner_list.nodes, source)
+                if resource.disputes:
+                    self.unclear_owners[name] = path, resource.disputes.pop()
             else:
                 group = self.groups.setdefault(name, PartialGroup(owner_list.name))
-                group.learn("preferred owners", owner_list.nodes)
+                group.learn("preferred owners", owner_list.nodes, source)
 
     def _may_widen_design(self, row: OwnerList) -> bool:
         """Return whether a row that is not used may show an owner that other files leave out."""
@@ -342,15 +373,13 @@ class DesignMerger:
 
     def _groups_of_resources(self) -> dict[Folded, str]:
         """Assign groups. Dependent resources share a group (MsCS/resource-dependencies)."""
-        declared = {
-            name: self._declared_group(resource) for name, resource in self.resources.items()
-        }
+        declared = {name: resource.get_text("group") for name, resource in self.resources.items()}
         edges = (
             (name, needed)
             for name, resource in self.resources.items()
             for needed in {
                 name,
-                *(self.resources.keys() & map(fold, self._dependency_names(resource))),
+                *(self.resources.keys() & map(fold, resource.get_list("dependencies") or ())),
             }
         )
         component_of = {
@@ -361,20 +390,9 @@ class DesignMerger:
             group_names.setdefault(component_of[name], self._new_group(resource.name))
         return {name: group or group_names[component_of[name]] for name, group in declared.items()}
 
-    def _declared_group(self, resource: PartialResource) -> str:
-        group = resource.get_text("group")
-        return self.group_names.get(_normalized_guid(group), group)
-
-    def _dependency_names(self, resource: PartialResource) -> Iterator[str]:
-        """Yield the declared dependencies of a resource, with GUIDs resolved to names."""
-        return (
-            self.names.get(_normalized_guid(declared), declared)
-            for declared in resource.get_list("dependencies") or ()
-        )
-
     def _dependencies(self, resource: PartialResource) -> Iterator[str]:
         """Yield the valid dependencies of a resource, and report the invalid ones."""
-        for name in self._dependency_names(resource):
+        for name in resource.get_list("dependencies") or ():
             group = self.group_of.get(fold(name))
             if group is not None and fold(group) == fold(self.group_of[fold(resource.name)]):
                 yield name

@@ -20,7 +20,7 @@ from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.collisions.pairs import ONE_KEY_FOLDER, PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.messages import listed, quoted
-from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
+from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_GROUPS, LIST_OWNERS
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown
@@ -134,7 +134,7 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
 
 def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undecided, ...]:
     """Add the line that a hand-written design lacks to the reason of each undecided pair."""
-    if not pairs or not given.hand_written:
+    if not pairs or not (given.hand_written or given.differences):
         return pairs
     nodes = ", ".join(given.cluster.nodes[:2])
     owners = (
@@ -147,7 +147,9 @@ def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undeci
         PROVIDER_LEFT_OUT: r"; name the provider, for example 1\Acme Provider\Payroll",
     }
     return tuple(
-        replace(pair, reason=pair.reason + hints.get(pair.field or pair.reason, ""))
+        pair
+        if deciding_command(given, pair)
+        else replace(pair, reason=pair.reason + hints.get(pair.field or pair.reason, ""))
         for pair in pairs
     )
 
@@ -155,7 +157,13 @@ def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undeci
 def deciding_command(given: ReviewInput, pair: Undecided) -> str:
     """Return the command that collects what an undecided pair lacks, or an empty string."""
     unpublished = pair.reason in {ONE_KEY_FOLDER, PROVIDER_LEFT_OUT, VIEW_NOT_KNOWN}
-    return "" if unpublished or given.hand_written else _supported_command(given, LIST_OWNERS)
+    if unpublished or given.hand_written:
+        return ""
+    if pair.field == "owner":
+        return _supported_command(given, LIST_GROUPS)
+    groups = {fold(pair.first.group), fold(pair.second.group)}
+    is_given = groups <= given.with_reported_owners
+    return "" if is_given else _supported_command(given, LIST_OWNERS)
 
 
 def _supported_command(given: ReviewInput, cmdlet: str) -> str:

@@ -1,17 +1,43 @@
 """Groups and resources whose properties are collected from several files.
 
-Later files fill in what earlier ones omit. If two files disagree, the first value is kept and the
-disagreement is recorded for the report.
+Later files fill in what earlier ones omit. If two designs or two outputs disagree, the first value
+is kept and the dispute is recorded for the report. A design may differ from the cluster's output.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
+from typing import Final, NamedTuple, get_args
 
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, is_same
 from clusckpt.importers.facts import NO_KINDS, GroupFacts, Kinds, ResourceFacts
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from clusckpt_spec.formats.review import DifferenceKind
+
+_MAY_DIFFER: Final = {*get_args(DifferenceKind), "owner"}
+"""The properties in which a design may differ from the output. Groups move, so owners do."""
+
+_UNITED: Final = {"nodes", "possible owners"}
+"""If these differ, both lists count. For the others, the output takes precedence."""
+
+
+class Source(NamedTuple):
+    """A file, and whether it is a design."""
+
+    path: str
+    is_design: bool
+
+
+class Statement(NamedTuple):
+    """The value that a file gives a property."""
+
+    values: tuple[str, ...]
+    path: str
+
+    def agrees_with(self, other: "Statement") -> bool:
+        """Return whether two values are equal, apart from their order and case."""
+        return {*map(fold, self.values)} == {*map(fold, other.values)}
 
 
 @dataclass(slots=True)
@@ -22,19 +48,50 @@ class PartialObject:
     disputes: list[str] = field(default_factory=list)
     disputed: set[str] = field(default_factory=set)
     _properties: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    _designed: dict[str, Statement] = field(default_factory=dict)
+    _reported: dict[str, Statement] = field(default_factory=dict)
 
-    def learn(self, attribute: str, value: str | Iterable[str] | None) -> None:
-        """Record a property. If it already has a different value, record a dispute instead."""
+    def learn(self, attribute: str, value: str | Iterable[str] | None, source: Source) -> None:
+        """Record a property, or a dispute if a file of the same kind gave it another value."""
         if value is None or value == "":
             return
-        new = (value,) if isinstance(value, str) else tuple(value)
-        known = self._properties.setdefault(attribute, new)
-        if known is not new and set(map(fold, known)) != set(map(fold, new)):
-            difference = (
-                f"{listed(new)} here but {listed(known)} in another file, which takes precedence"
-            )
-            self.disputed.add(attribute)
-            self.disputes.append(f"the {attribute} of {quoted(self.name)}: {difference}")
+        new = Statement((value,) if isinstance(value, str) else tuple(value), source.path)
+        is_proposal = source.is_design and attribute in _MAY_DIFFER
+        known = (self._designed if is_proposal else self._reported).setdefault(attribute, new)
+        if not known.agrees_with(new):
+            self._dispute(attribute, new, known)
+            return
+        self._properties.setdefault(attribute, new.values)
+        designed, reported = self._designed.get(attribute), self._reported.get(attribute)
+        if designed is None or reported is None or designed.agrees_with(reported):
+            return
+        if attribute not in _UNITED:
+            self._properties[attribute] = reported.values
+        elif reported.values:
+            both = {fold(node): node for node in (*designed.values, *reported.values)}
+            self._properties[attribute] = tuple(both.values())
+        else:  # Nothing published says whether an empty list allows no node or every node.
+            del self._reported[attribute]
+            self._properties[attribute] = designed.values
+            self._dispute(attribute, reported, designed)
+
+    def _dispute(self, attribute: str, new: Statement, known: Statement) -> None:
+        self.disputed.add(attribute)
+        self.disputes.append(
+            f"the {attribute} of {quoted(self.name)}: {listed(new.values)} here but "
+            f"{listed(known.values)} in another file, which takes precedence"
+        )
+
+    def is_reported(self, attribute: str) -> bool:
+        """Return whether the cluster's own output gives a property."""
+        return attribute in self._reported
+
+    def differences(self) -> Iterator[tuple[DifferenceKind, Statement, Statement]]:
+        """Yield each property that differs, with the design's value and the output's."""
+        for kind in get_args(DifferenceKind):
+            designed, reported = self._designed.get(kind), self._reported.get(kind)
+            if designed and reported and not designed.agrees_with(reported):
+                yield kind, designed, reported
 
     def overwrite(self, attribute: str, values: Iterable[str]) -> None:
         """Replace a property, as a command of a script does."""
@@ -53,10 +110,10 @@ class PartialObject:
 class PartialGroup(PartialObject):
     """The properties of a group that are known so far."""
 
-    def add(self, facts: GroupFacts) -> None:
+    def add(self, facts: GroupFacts, source: Source) -> None:
         """Merge the facts from one file."""
-        self.learn("owner", facts.owner)
-        self.learn("preferred owners", facts.preferred_owners)
+        self.learn("owner", facts.owner, source)
+        self.learn("preferred owners", facts.preferred_owners, source)
 
 
 @dataclass(slots=True)
@@ -75,16 +132,16 @@ class PartialResource(PartialObject):
     unseen: set[Folded] = field(default_factory=set)
     required_keys: dict[RegistryCheckpoint, None] = field(default_factory=dict)
 
-    def add(self, facts: ResourceFacts) -> None:
+    def add(self, facts: ResourceFacts, source: Source) -> None:
         """Merge the facts from one file."""
-        self.learn("id", facts.id)
-        self.learn("type", facts.type)
-        self.learn("group", facts.group)
+        self.learn("id", facts.id, source)
+        self.learn("type", facts.type, source)
+        self.learn("group", facts.group, source)
         if facts.owners_known:
-            self.learn("possible owners", facts.possible_owners)
+            self.learn("possible owners", facts.possible_owners, source)
         for node in facts.possible_owners or ():
             self.hosts.setdefault(fold(node), node)
-        self.learn("dependencies", facts.dependencies)
+        self.learn("dependencies", facts.dependencies, source)
         self.whole |= facts.whole
         self.online |= facts.online
         self.required_keys |= dict.fromkeys(facts.required_keys)
@@ -124,11 +181,13 @@ class PartialResource(PartialObject):
         """Return the distinct keys, each in its known view if any, and fill in `unseen`."""
         if len(self.listings) == 1 and self.listings[0].views_known:
             return self.listings[0].registry_checkpoints
-        distinct: dict[Folded, RegistryCheckpoint] = {}
+        distinct: dict[Folded, dict[bool, RegistryCheckpoint]] = {}  # by key and 32-bit view
         for facts in self.listings:
             for entry in facts.registry_checkpoints:
-                key = fold(entry.key)
+                key, is_32bit = fold(entry.key), entry.view == "32"
                 if key not in distinct or (facts.views_known and key in self.unseen):
-                    distinct[key] = entry
+                    distinct[key] = {is_32bit: entry}
                     (self.unseen.discard if facts.views_known else self.unseen.add)(key)
-        return tuple(distinct.values())
+                elif facts.views_known:
+                    distinct[key].setdefault(is_32bit, entry)
+        return tuple(entry for views in distinct.values() for entry in views.values())

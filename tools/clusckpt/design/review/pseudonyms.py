@@ -1,6 +1,8 @@
 """Anonymize a review input: replace names with pseudonyms and hide registry value contents."""
 
+from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from msgspec import structs
@@ -10,6 +12,7 @@ from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
 from clusckpt.design.review.merging import Unreadable
+from clusckpt.design.review.versions import Versions
 from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
@@ -18,14 +21,15 @@ from clusckpt_model.names import SEPARATOR, Path, fold, fold_path, join_path, pa
 from clusckpt_model.registry import ALTERNATE, RegistryKey, Value, canonical
 from clusckpt_model.registry.views import CURRENT_CONTROL_SET
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import Overwritten, Restore
+from clusckpt_spec.formats.review import Difference, DifferenceKind, Overwritten, Restore
 
 _NO_CONTENT: Final = frozenset({"no such key", "no such value", "there", "created", "deleted"})
 
 
 def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
     """Return the same design and evidence with pseudonyms. File names and texts are left out."""
-    facts = facts_of_cluster(stand_ins.cluster(given.exported()))
+    hidden = stand_ins.cluster(given.exported())
+    facts = facts_of_cluster(hidden)
     hide = _Pseudonyms(stand_ins, given.cluster)
     sightings = tuple(hide.sighting(seen) for each in given.facts for seen in each.sightings)
     edits = tuple(hide.early_edit(edit) for each in given.facts for edit in each.early_edits)
@@ -36,6 +40,14 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
         restores=tuple(map(hide.restore, given.restores)),
         if_corrected=tuple(map(hide.doubt, given.if_corrected)),
         hand_written=given.hand_written,
+        differences=tuple(map(hide.difference, given.differences)),
+        versions=given.versions
+        and Versions(*map(stand_ins.cluster, (given.versions.designed, given.versions.reported))),
+        with_reported_owners=frozenset(
+            fold(renamed.name)
+            for group, renamed in zip(given.cluster.groups, hidden.groups, strict=True)
+            if fold(group.name) in given.with_reported_owners
+        ),
         uncounted=tuple(map(hide.uncounted, given.uncounted)),
         temporary=tuple(
             tuple(stand_ins.of("groups", group) for group in pair) for pair in given.temporary
@@ -71,6 +83,31 @@ class _Pseudonyms:
         resource = part.resource and self.stand_ins.of("resources", part.resource)
         reason = f"part of the input{resource and f' about {resource}'} could not be read"
         return Unreadable(WITHOUT_FILE, None, "", reason, resource=resource)
+
+    def difference(self, difference: Difference) -> Difference:
+        resource = partial(self.stand_ins.of, "resources")
+        group = partial(self.stand_ins.of, "groups")
+        subjects: dict[str, Callable[[str], str]] = {"preferred owners": group, "nodes": str}
+        values: dict[DifferenceKind, Callable[[str], str]] = {
+            "registry checkpoint": self.stand_ins.key,
+            "crypto checkpoint": self.stand_ins.checkpoint,
+            "resource": resource,
+            "possible owners": self.stand_ins.node,
+            "group": group,
+            "type": lambda _: "a hidden type",
+            "dependencies": resource,
+            "preferred owners": self.stand_ins.node,
+            "nodes": self.stand_ins.node,
+        }
+        hide = values[difference.kind]
+        return structs.replace(
+            difference,
+            subject=subjects.get(difference.kind, resource)(difference.subject),
+            design_file=WITHOUT_FILE,
+            output_file="the output",
+            in_design=tuple(map(hide, difference.in_design)),
+            in_output=tuple(map(hide, difference.in_output)),
+        )
 
     def uncounted(self, removal: Uncounted) -> Uncounted:
         resource = removal.change.resource and "a resource"

@@ -22,6 +22,7 @@ from clusckpt.design.collisions.failures import Failure, FailureSimulator
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.coverage.failover import simulate_failovers
 from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt.design.review.finding_differences import with_differences
 from clusckpt.design.review.findings import (
     Finding,
     FoundAdvice,
@@ -177,10 +178,11 @@ def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> R
     not_proved = {name for entry in not_known for name in entry.resources}
     affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
     failovers, assumed = simulate_failovers(given.exported(), given.registries, options.rules)
+    findings = [with_uncounted(f, given) for f in find_findings(cluster, analysis, options)]
     return Review(
         given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, affected))),
         options=options,
-        findings=tuple(with_uncounted(f, given) for f in find_findings(cluster, analysis, options)),
+        findings=tuple(with_differences(findings, given, replicates=analysis.replicates)),
         advice=find_advice(given, options, failovers),
         failures=find_failures(cluster, analysis, options.failed),
         undecided=undecided,

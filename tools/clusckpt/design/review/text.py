@@ -16,7 +16,6 @@ from clusckpt.design.review.descriptions import (
     NEXT_FAILOVER,
     NO_COLLISION,
     NOT_CAPTURED,
-    SEVERITY_TEXT,
     abbreviated_list,
     change_sentence,
     checkpoint_lines,
@@ -31,6 +30,12 @@ from clusckpt.design.review.descriptions import (
     not_known_names,
     one_of,
     possible_readers,
+)
+from clusckpt.design.review.difference_text import (
+    DIFFERENCES,
+    difference_text,
+    finding_preface,
+    risk_text,
 )
 from clusckpt.design.review.evidence import alerts
 from clusckpt.design.review.placements import Placements
@@ -151,6 +156,7 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
     others = new[len(detailed) :]
     parts += section("More findings", map(_finding_line, others[:MAX_LINES]))
     parts += map(indented, omitted_note(len(others) - MAX_LINES))
+    parts += section(DIFFERENCES, map(difference_text, review.differences))
     parts += _advice(review)
     parts += _failovers(review)
     parts += _failures(review)
@@ -208,14 +214,15 @@ def _names_or_count(
 
 def _finding_line(finding: Finding) -> str:
     subject, key = _names_or_count(finding.resources, "resource"), min(finding.roots, key=len)
-    return f"{finding.fingerprint}  {SEVERITY_TEXT[finding.severity]}: {subject} share {key}"
+    return f"{finding.fingerprint}  {risk_text(finding)}: {subject} share {key}"
 
 
 def _finding(finding: Finding, number: int, review: ReviewDocument) -> Iterator[RenderableType]:
     subject = _names_or_count(finding.resources, "resource", limit=MAX_NAMES)
     shared = "key container" if is_about_container(finding) else "key"
     yield plain(f"Finding {number}: {subject} share a {shared}", STYLES[finding.severity])
-    yield indented(plain(f"{SEVERITY_TEXT[finding.severity]} (fingerprint {finding.fingerprint})"))
+    yield from (indented(plain(sentence)) for sentence in finding_preface(finding))
+    yield indented(plain(f"{risk_text(finding)} (fingerprint {finding.fingerprint})"))
     yield from (_small_finding if len(finding.resources) <= MAX_NAMES else _large_finding)(finding)
     if finding.repair is not None:
         yield from map(indented, _repair(finding.repair))
@@ -238,7 +245,8 @@ def _small_finding(finding: Finding) -> Iterator[RenderableType]:
     rows = tuple(_by_key(finding))
     yield indented(KeyTable((kind, "checkpointed by", "common nodes"), visible_items(rows)))
     yield from map(indented, overflow_note(rows))
-    yield from section("Data is lost", _loss_conditions(finding), indent=2)
+    title = "Data would be lost" if finding.severity_in_cluster == "none" else "Data is lost"
+    yield from section(title, _loss_conditions(finding), indent=2)
 
 
 def _large_finding(finding: Finding) -> Iterator[RenderableType]:

@@ -15,7 +15,6 @@ from clusckpt.design.review.descriptions import (
     NEXT_FAILOVER,
     NO_COLLISION,
     READING_MEANS,
-    SEVERITY_TEXT,
     change_sentence,
     checkpoint_lines,
     collection_commands,
@@ -23,6 +22,12 @@ from clusckpt.design.review.descriptions import (
     failovers_by_urgency,
     missing_text,
     possible_readers,
+)
+from clusckpt.design.review.difference_text import (
+    DIFFERENCES,
+    difference_text,
+    finding_preface,
+    risk_text,
 )
 from clusckpt.design.review.formats.record import Record
 from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
@@ -133,6 +138,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         yield from _finding(finding)
     yield from map(_finding_item, findings[len(detailed) : MAX_FINDINGS])
     yield from _omitted_note(len(findings) - MAX_FINDINGS)
+    yield from _section(DIFFERENCES, (code(difference_text(d)) for d in review.differences))
     for title, items in comparison_sections(review):
         yield from _section(code(title), map(code, items))
     advice = (advice for advice in review.advice if advice.accepted is None)
@@ -201,9 +207,10 @@ def _finding_item(finding: Finding) -> str:
     """Return the list item that summarizes a finding."""
     number = len(finding.resources)
     subject = f"{number} resources" if number > MAX_NAMES else _names(finding.resources)
+    preface = "".join(f"{code(sentence)}\n  " for sentence in finding_preface(finding))
     return (
-        f"- {SYMBOLS[finding.severity]} {subject} share {_names(finding.roots)}: "
-        f"{SEVERITY_TEXT[finding.severity]}.\n"
+        f"- {preface}{SYMBOLS[finding.severity]} {subject} share {_names(finding.roots)}: "
+        f"{risk_text(finding)}.\n"
         f"  Rule {finding.rule}, fingerprint `{finding.fingerprint}`."
     )
 

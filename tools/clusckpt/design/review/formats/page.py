@@ -7,7 +7,7 @@ A witness includes everything in the two groups, so its diagram is reduced to th
 """
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from hashlib import sha256
 from importlib import metadata
 from itertools import islice
@@ -29,6 +29,13 @@ from clusckpt.design.review.descriptions import (
     not_known_names,
     possible_readers,
 )
+from clusckpt.design.review.difference_text import (
+    DIFFERENCES,
+    IF_APPLIED,
+    difference_text,
+    finding_preface,
+    risk_text,
+)
 from clusckpt.design.review.evidence import ALERTS
 from clusckpt.design.review.formats.design_map import design_map
 from clusckpt.design.review.formats.record import Record
@@ -45,7 +52,7 @@ from clusckpt.pages.html_frame import PAGE_STYLES, render_template, report_date
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
-from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Root
+from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Root, Severity
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.register import rule
 
@@ -155,7 +162,11 @@ def page(
         contents=tuple(_contents(review)),
         severities=SEVERITIES,
         symbols=SYMBOLS,
-        when=SEVERITY_TEXT,
+        when=_filter_labels(shown),
+        risk_text=risk_text,
+        finding_preface=finding_preface,
+        differences=[*map(difference_text, review.differences[:MAX_ROWS])],
+        differences_title=DIFFERENCES,
         deciding=collection_commands(review),
         not_captured=NOT_CAPTURED,
         rule=rule,
@@ -176,6 +187,15 @@ def page(
     )
 
 
+def _filter_labels(findings: Sequence[Finding]) -> dict[Severity, str]:
+    """Describe each severity, as a condition if the cluster has no finding with it yet."""
+    present = {finding.severity for finding in findings if finding.severity_in_cluster is None}
+    return {
+        severity: text if severity in present else IF_APPLIED.get(severity, text)
+        for severity, text in SEVERITY_TEXT.items()
+    }
+
+
 def _signed_hashes(hashes: Mapping[str, str]) -> Mapping[str, str]:
     """Return the hashes of the inputs, or one hash of them all if there are too many."""
     if len(hashes) <= MAX_SIGNED_INPUTS:
@@ -190,6 +210,7 @@ def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
     left_open = sum(map(len, (not_known_names(review), review.undecided, review.unreadable)))
     sections = (
         ("findings", "Findings", len(review.findings)),
+        ("differences", "Differences", len(review.differences)),
         ("advice", "Warnings and notes", len(review.advice)),
         ("failovers", "Next failover", len(review.failovers)),
         ("failures", "Node failures", len(review.failures)),

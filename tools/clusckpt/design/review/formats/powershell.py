@@ -11,6 +11,12 @@ from textwrap import wrap
 from typing import Final
 
 from clusckpt.design.plans import literal
+from clusckpt.design.review.difference_text import (
+    DIFFERENCES,
+    NOT_IN_CLUSTER,
+    difference_text,
+    finding_preface,
+)
 from clusckpt.design.review.formats.script_plans import Calls, Data, ScriptPlans
 from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.design.review.report import NOT_DECIDED
@@ -51,17 +57,24 @@ def powershell(review: ReviewDocument, cluster: Cluster) -> str:
 def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
     yield f"# Design: {escaped(review.cluster)}"
     findings = open_findings(review)
+    if review.differences:
+        yield f"# {DIFFERENCES}:"
+        yield from _comment(*map(difference_text, review.differences))
     for finding in findings:
         yield from _finding(finding)
     missing = [*map(escaped, dict.fromkeys(_missing(review)))]
     if not findings and not missing:
         yield "# There is nothing to repair."
         return
+    # The steps for such a finding would change a healthy cluster, or fail halfway.
+    proposed = [f for f in findings if f.severity_in_cluster == "none"]
+    findings = tuple(f for f in findings if f.severity_in_cluster != "none")
     script = ScriptPlans(findings, cluster)
     plans = [*script.plans()]
     unsafe = [str(plan["Group"]) for plan in plans if not all(map(_is_safe, _texts(plan)))]
     unrepaired = [
         *(f"finding {f.fingerprint}" for f in findings if f.repair and f.repair.refusal),
+        *(f"finding {f.fingerprint}: it is {NOT_IN_CLUSTER}" for f in proposed),
         *(f"{escaped(group)}: {_UNSAFE}" for group in unsafe),
     ]
     yield from _array("Plans", (plan for plan in plans if plan["Group"] not in unsafe))
@@ -95,8 +108,11 @@ def _finding(finding: Finding) -> Iterator[str]:
     """Yield comments that describe a finding and its impact, or the alternatives to a repair."""
     names = ", ".join(map(escaped, finding.resources))
     yield from ("#", f"# {finding.fingerprint}: {names} share {escaped(finding.roots[0])}")
+    yield from _comment(*finding_preface(finding))
     repair = finding.repair
-    if repair is None:
+    if finding.severity_in_cluster == "none":
+        yield from _comment("This script does not repair it. Change the design instead.")
+    elif repair is None:
         yield from _comment(
             "No repair is needed: their possible owners keep them on different nodes."
         )

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from clusckpt.design.collisions.roots import entries_of
-from clusckpt.design.review.descriptions import SEVERITY_TEXT
+from clusckpt.design.review.difference_text import risk_text
 from clusckpt.design.review.document import MAX_CONFLICTS
 from clusckpt.design.review.formats.summary import SYMBOLS, Verdict
 from clusckpt.design.review.placements import Placement, Placements
@@ -45,7 +45,7 @@ class Record:
         """By resource and checkpoint. None stands for all checkpoints of the resource."""
         self._warnings: dict[str, list[tuple[str, Result]]] = defaultdict(list)
         for finding in review.findings:
-            text = f"{SEVERITY_TEXT[finding.severity]} ({finding.fingerprint})"
+            text = f"{risk_text(finding)} ({finding.fingerprint})"
             result = (
                 Result("accepted", f"accepted: {text}")
                 if finding.accepted

@@ -18,12 +18,12 @@ from urllib.parse import quote
 from clusckpt.design.repairs.repair import BACKUP_FIRST
 from clusckpt.design.review.descriptions import (
     MAX_NAMES,
-    SEVERITY_TEXT,
     abbreviated_list,
     change_sentence,
     failover_text,
     missing_text,
 )
+from clusckpt.design.review.difference_text import difference_text, finding_preface, risk_text
 from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PENDING_OVERWRITE
 from clusckpt.design.review.findings import fingerprint_of
 from clusckpt.design.review.origins import CheckpointId, Origin
@@ -130,8 +130,10 @@ class _LogBuilder:
         yield from map(self._unreadable, review.unreadable)
 
     def _notifications(self) -> Iterator[JsonObject]:
-        """Yield a notification for each error, and one with the reason for each acceptance."""
+        """Yield a notification for each error, each difference and each acceptance."""
         yield from ({"level": "warning", "message": _message(text)} for text in self.review.errors)
+        for difference in self.review.differences[:MAX_RESULTS]:
+            yield {"level": "note", "message": _message(difference_text(difference))}
         findings: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
         for finding in findings:
             if finding.accepted is not None:
@@ -164,12 +166,13 @@ class _LogBuilder:
     def _finding(self, finding: Finding) -> JsonObject:
         pairs = (*finding.conflicts, *finding.apart)
         roots = dict.fromkeys(root for pair in pairs for root in pair.roots)
+        subject = "this design" if finding.severity_in_cluster is None else "this cluster"
         sentence = (
             f"{abbreviated_list(finding.resources)} share {abbreviated_list(finding.roots)}: "
-            f"this design {SEVERITY_TEXT[finding.severity]}."
+            f"{subject} {risk_text(finding)}."
         )
         places = [*map(self._checkpoint_location, islice(roots, MAX_LOCATIONS))]
-        message = (sentence, *_repair(finding))
+        message = (*finding_preface(finding), sentence, *_repair(finding))
         result = self._result(
             finding.rule, LEVELS[finding.severity], message, places, finding.fingerprint
         )

@@ -7,12 +7,12 @@ from typing import Final, Literal
 
 from clusckpt.design.review.descriptions import (
     NO_COLLISION,
-    SEVERITY_TEXT,
     change_sentence,
     is_about_container,
     join_names,
     not_known_names,
 )
+from clusckpt.design.review.difference_text import NOT_IN_CLUSTER, finding_preface, risk_text
 from clusckpt.design.review.evidence import alerts
 from clusckpt.files.messages import counted, shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
@@ -64,7 +64,7 @@ def summary_of(review: ReviewDocument) -> Summary:
     """
     new = open_findings(review)
     verdict = _verdict(review, new)
-    headline = _WITHOUT_FINDING.get(verdict) or f"This design {SEVERITY_TEXT[new[0].severity]}"
+    headline = _WITHOUT_FINDING.get(verdict) or _risk(new)
     if warnings := alerts(review):
         joint = ", but" if verdict in {"holds", "accepted"} else ";"
         headline = f"{headline}{joint} {join_names(warnings, 'and')}"
@@ -72,6 +72,14 @@ def summary_of(review: ReviewDocument) -> Summary:
     elif verdict in {"holds", "accepted"} and any(move.unknown for move in review.failovers):
         verdict, headline = "undecided", f"{headline}, but the effect of a failover is unknown"
     return Summary(verdict, headline, tuple(_sentences(review, new)))
+
+
+def _risk(new: tuple[Finding, ...]) -> str:
+    """Describe the worst finding. One that the cluster has today comes before a proposed one."""
+    present = (f for f in new if f.conflicts and f.severity_in_cluster != "none")
+    worst = next(present, new[0])
+    subject = "This design" if worst.severity_in_cluster is None else "This cluster"
+    return f"{subject} {risk_text(worst)}"
 
 
 def open_findings(review: ReviewDocument) -> tuple[Finding, ...]:
@@ -88,6 +96,8 @@ def _verdict(review: ReviewDocument, new: tuple[Finding, ...]) -> Verdict:
 
 
 def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
+    if len(new) == 1:
+        yield from map(shortened, finding_preface(new[0]))
     if new:
         shared = _describe_finding(new[0]) if len(new) == 1 else _describe_findings(new)
         subject = "they" if len(new) == 1 and len(new[0].resources) == 2 else "two of them"  # noqa: PLR2004 - a pair
@@ -96,7 +106,10 @@ def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str
             "overwrites the other's data."
         )
     yield from _finding_counts(review, new)
-    yield from _repairs(new)
+    yield from _repairs(tuple(f for f in new if f.severity_in_cluster != "none"))
+    if review.differences:
+        count = counted(len(review.differences), "place")
+        yield f"The design and the cluster differ in {count}."
     yield from _evidence_sentences(review)
     if free := len(without_finding(review)):
         count = counted(free, "other resource" if review.findings else "resource")
@@ -112,8 +125,10 @@ def without_finding(review: ReviewDocument) -> tuple[str, ...]:
 def _finding_counts(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
     """Yield a sentence that accounts for every finding, if they are of more than one kind."""
     losing = sum(bool(finding.conflicts) for finding in new)
+    proposed = sum(finding.severity_in_cluster == "none" for finding in new)
     kinds = {
-        "can lose data": losing,
+        "can lose data": losing - proposed,
+        NOT_IN_CLUSTER: proposed,
         "kept apart only by possible owners": len(new) - losing,
         "accepted": len(review.findings) - len(new),
     }
