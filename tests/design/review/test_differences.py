@@ -220,3 +220,24 @@ def test_a_table_that_no_prompt_ends_is_assumed_to_be_complete(tmp_path, ending,
 
     assert document.status == 0
     assert sum("assumed to be complete: checkpoints" in t for t in document.assumptions) == count
+
+
+OWNERS = """Get-ClusterOwnerNode
+
+ClusterObject OwnerNodes
+------------- ----------
+Fax           {N1}"""
+DEPENDENCIES = """Get-ClusterResourceDependency
+
+Resource DependencyExpression
+-------- --------------------
+Fax"""
+
+
+@pytest.mark.parametrize("output", [OWNERS, DEPENDENCIES], ids=["owners", "dependencies"])
+def test_a_last_table_of_owners_or_dependencies_needs_no_assumption(tmp_path, output):
+    """Those of a resource that it does not list are unknown anyway."""
+    ending = f"\\Print\n\nPS C:\\> Get-ClusterResource | {output}\n"
+    document = review(edited(tmp_path, "last-row-not-copied.txt", "\\Print\n", ending))
+
+    assert [text for text in document.assumptions if "assumed to be complete" in text] == []

@@ -43,7 +43,7 @@ from clusckpt.importers.powershell.outputs import (
     CommandOutput,
     ShownObjects,
     complete_lists,
-    describe_assumption,
+    describe_assumptions,
     names_a_key,
     owned_kind,
     possible_kinds,
@@ -154,11 +154,7 @@ class _FactsBuilder:
         if not output.refused:
             self._apply_changes(shown="checkpoint" in shown)
         lists = [*complete_lists(output, shown)]
-        if lists and output.commands is None:
-            self._assumed.append(describe_assumption(self._path, lists, "no command is shown"))
-        elif lists and output.may_be_cut:
-            reason = "no prompt follows the output"
-            self._assumed.append(describe_assumption(self._path, lists, reason))
+        self._assumed += describe_assumptions(self._path, output, lists)
         self._add_complete(lists)
 
     def _add_complete(self, lists: list[tuple[ParsedCommand, ShownObjects]]) -> None:

@@ -157,10 +157,18 @@ def complete_lists(
             yield command, objects
 
 
-def describe_assumption(
-    path: str, lists: Sequence[tuple[ParsedCommand, ShownObjects]], reason: str
-) -> str:
-    """Return the message that names the lists that are assumed to be complete."""
+def describe_assumptions(
+    path: str, output: CommandOutput, lists: Sequence[tuple[ParsedCommand, ShownObjects]]
+) -> list[str]:
+    """Return a message if some of the complete lists of an output are only assumed to be so.
+
+    Nothing is assumed about owners and dependencies: those of an unlisted resource are unknown.
+    """
+    lists = [(command, objects) for command, objects in lists if command.kind in _PLURALS]
+    has_command = output.commands is not None
+    if not lists or (has_command and not output.may_be_cut):
+        return []
+    reason = "no prompt follows the output" if has_command else "no command is shown"
     lines = [objects.line for _, objects in lists if objects.line]
     place = f"{escaped(path)}:{min(lines)}" if lines else escaped(path)
     named = ", ".join(
@@ -169,7 +177,7 @@ def describe_assumption(
         else _PLURALS[command.kind]
         for command, _ in lists
     )
-    return f"{place}: {reason}, so these lists are assumed to be complete: {named}"
+    return [f"{place}: {reason}, so these lists are assumed to be complete: {named}"]
 
 
 def _assumed_commands(shown: dict[ObjectKind, ShownObjects]) -> Iterator[ParsedCommand]:
