@@ -10,17 +10,13 @@ from hypothesis.stateful import run_state_machine_as_test
 import clusckpt
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.testkit.conformance.execution.walk_state import KnownCluster
-from clusckpt.testkit.conformance.generators.clusters import walk_start
-from clusckpt.testkit.conformance.generators.walk import random_walk
 from clusckpt.testkit.conformance.generators.walk_blocks import Blocker
-from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX
-from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_model.names import is_under
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import TraceLine
 from tests.support.machines import bounded
 from tests.support.stateful.blocking_replicator import VARIANTS, Replicator
+from tests.support.stateful.generated_programs import UncheckedRun
 
 UNREAD = partial(Replicator, bug="denied_subkey_not_read")
 
@@ -28,16 +24,6 @@ UNREAD = partial(Replicator, bug="denied_subkey_not_read")
 def machine_for(factory):
     """Return a machine with the default cluster."""
     return type("Machine", (CheckpointMachine,), {"create_system": staticmethod(factory)})
-
-
-class UncheckedRun:
-    """A run in which every call succeeds and nothing is observed."""
-
-    def __init__(self, random):
-        """Make the calls of one walk."""
-        self.program, self.lines = Program(walk_start(random, None, None), ()), []
-        for burst in random_walk(self, OPERATIONS, random):
-            self.lines += [TraceLine(0, event) for event in burst]
 
 
 def test_blocks_last_on_every_kind_of_key_and_stay_in_the_sandbox():
@@ -79,8 +65,9 @@ def test_a_key_whose_name_is_too_long_is_not_blocked(monkeypatch):
 
 
 @pytest.mark.thorough
+@pytest.mark.repeated
 def test_conform_finds_a_denied_subkey_that_is_not_read():
-    """The default budget is enough."""
+    """The default budget is enough. The gate replays the program that it finds."""
     (finding,) = clusckpt.conform(UNREAD, shrink=False).findings
 
     assert any("RegSetKeySecurity" in line for line in finding.trace)

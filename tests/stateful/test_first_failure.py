@@ -11,13 +11,13 @@ import clusckpt
 from clusckpt.stateful import RuleBroken, clusters
 from clusckpt.stateful.coverage import UNREPORTED
 from tests.support.machines import bounded
-from tests.support.selection import sampled
+from tests.support.selection import sampled, sizes
 from tests.support.stateful import shipping_replicator
 from tests.support.stateful.replicators import machine_for
 from tests.support.stateful.write_behind_manager import Manager
 
 
-@pytest.mark.parametrize("number", sampled(range(3), 0, 2))
+@pytest.mark.parametrize("number", sampled(range(3), 0))
 def test_a_write_that_is_lost_after_a_failover_is_a_violation_of_five_calls(number, tmp_path):
     resets = []
 
@@ -49,7 +49,7 @@ def test_conform_adopts_no_choice_for_that_lost_write():
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("number", sampled(range(2), 0))
-@pytest.mark.parametrize("bug", shipping_replicator.BUGS)
+@pytest.mark.parametrize("bug", sampled(shipping_replicator.BUGS, "deletes_keys_last"))
 def test_bugs_in_shipped_operations_are_found(bug, number):
     system = partial(shipping_replicator.Replicator, bug=bug)
 
@@ -57,7 +57,8 @@ def test_bugs_in_shipped_operations_are_found(bug, number):
 
 
 @pytest.mark.thorough
-def test_correctly_merged_operations_conform():
+@pytest.mark.parametrize("budget", sizes(25, 80))
+def test_correctly_merged_operations_conform(budget):
     system = partial(shipping_replicator.Replicator, variant="merges_writes_into_the_last")
 
-    assert clusckpt.conform(system, budget=80).passed
+    assert clusckpt.conform(system, budget=budget).passed

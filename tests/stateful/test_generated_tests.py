@@ -1,4 +1,7 @@
-"""Generated tests find the bugs of a realistic replicator, which has a background watcher."""
+"""Generated tests find the bugs of a realistic replicator, which has a background watcher.
+
+The gate searches for some of the bugs. `test_failing_programs.py` replays all of them.
+"""
 
 from functools import partial
 from itertools import count
@@ -17,7 +20,9 @@ from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.systems.objects import ObjectSystem
 from tests.support.machines import bounded
+from tests.support.selection import sampled, sizes
 from tests.support.stateful import diff_replicator
+from tests.support.stateful.diff_replicator import SEARCHED_BUGS
 from tests.support.stateful.journal_replicator import BUGS, VARIANTS, Replicator
 
 THREE_NODES = replace(CheckpointMachine.cluster, nodes=("N1", "N2", "N3"))
@@ -38,7 +43,7 @@ def reproduction(machine, steps=50):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.parametrize("bug", sampled(BUGS, "failover_does_not_watch", "readd_reuses_journal"))
 def test_the_machine_finds_each_bug(bug):
     """The default numbers of examples and steps are enough."""
     with pytest.raises(RuleBroken):
@@ -46,7 +51,9 @@ def test_the_machine_finds_each_bug(bug):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.parametrize(
+    "bug", sampled(BUGS, "fail_keeps_watching", "replay_deletes_by_prefix", "string_cut_at_nul")
+)
 def test_conform_finds_and_shrinks_each_bug(bug):
     """The first line of a finding's trace is its header."""
     report = clusckpt.conform(partial(Replicator, bug=bug))
@@ -57,11 +64,12 @@ def test_conform_finds_and_shrinks_each_bug(bug):
 
 
 @pytest.mark.parametrize("variant", [None, *VARIANTS])
-def test_valid_variants_pass_the_machine(variant):
+@pytest.mark.parametrize("examples", sizes(4, 8))
+def test_valid_variants_pass_the_machine(variant, examples):
     """They capture at once, restart by themselves, or hide their state."""
     machine = machine_for(partial(Replicator, variant=variant))
 
-    run_state_machine_as_test(machine, settings=bounded(8, 50))
+    run_state_machine_as_test(machine, settings=bounded(examples, 50))
 
 
 def test_a_reproduction_with_a_raw_value_runs_without_imports():
@@ -87,11 +95,12 @@ def test_intermittent_bug_is_shrunk():
     assert len(reproduction(machine_for(factory), steps=12)) <= 10
 
 
-def test_a_failure_is_not_carried_into_the_next_run():
+@pytest.mark.parametrize("examples", sizes(8, 30))
+def test_a_failure_is_not_carried_into_the_next_run(examples):
     """The same machine and the same draws pass once the bug is fixed."""
     options = {"bug": "failover_reads_snapshot_only"}
     machine = machine_for(lambda *arguments: Replicator(*arguments, **options))
-    few = settings(bounded(30, 50), phases=[Phase.generate])
+    few = settings(bounded(examples, 50), phases=[Phase.generate])
     with pytest.raises(RuleBroken):
         run_state_machine_as_test(machine, settings=few)
     options.clear()
@@ -139,10 +148,7 @@ def test_the_quick_suite_shrinks_to_ten_calls(monkeypatch, case, bug):
     assert len(finding.execution.trace.lines) <= 10
 
 
-DIFF_BUGS = ["slash_in_key", "xor_digest", "shared_debounce", "watch_recreated"]
-
-
-@pytest.mark.parametrize("bug", DIFF_BUGS)
+@pytest.mark.parametrize("bug", sampled(SEARCHED_BUGS, "xor_digest", "watch_recreated"))
 def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
     factory = partial(diff_replicator.Replicator, bug=bug)
     machine = machine_for(factory)
@@ -151,7 +157,7 @@ def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
         run_state_machine_as_test(machine, settings=SEARCH)
 
 
-@pytest.mark.parametrize("bug", DIFF_BUGS)
+@pytest.mark.parametrize("bug", sampled(SEARCHED_BUGS, "slash_in_key", "shared_debounce"))
 def test_conform_shrinks_bugs_beyond_fixed_pools_and_one_root(bug):
     (finding,) = clusckpt.conform(partial(diff_replicator.Replicator, bug=bug)).findings
 

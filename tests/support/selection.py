@@ -79,6 +79,16 @@ def sampled(values, *kept):
     ]
 
 
+def sizes(in_gate, in_long_run):
+    """Return two cases for `parametrize`: a small size for the gate, and the full one."""
+    return sampled([in_gate, in_long_run], in_gate)
+
+
+def repeated(*values, **options):
+    """Return one case for `parametrize`, which only `.ci/long` runs."""
+    return pytest.param(*values, marks=pytest.mark.repeated, **options)
+
+
 @cache
 def slow_tests():
     """Return the lines of the list of slow tests."""

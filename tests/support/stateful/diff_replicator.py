@@ -22,6 +22,9 @@ BUGS = {
     "equal_roots_share_a_copy": "Removing a checkpoint removes every copy with the same data.",
     "rename_unseen": "A restore skips a root that has the same values in other keys.",
 }
+SEARCHED_BUGS = ["slash_in_key", "xor_digest", "shared_debounce", "watch_recreated"]
+"""The tests require that these are found. The others are for a benchmark."""
+
 VARIANTS = {}
 
 
