@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+import pytest
 from z3 import And, Implies, Not
 
 from clusckpt_proofs.examples.witness_run import checkpoint_program, checkpoint_witness_run, run
@@ -26,6 +27,7 @@ SMALL = Bounds(1, 1, 1, 3)
 HOW_TO = Path(__file__).parents[2] / "docs/how-to/query-invariants.md"
 
 
+@pytest.mark.interface
 def test_a_violation_ends_in_the_violating_step():
     """A step property is not assumed in its own proof, even if it is given as a lemma."""
     query = step_property(lambda s, t, n: Implies(t.up(n), s.up(n)), n="node")

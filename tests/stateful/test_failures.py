@@ -19,6 +19,7 @@ from clusckpt.stateful import RuleBroken, clusters, machine, shrinking
 from clusckpt.stateful.coverage import UNREPORTED
 from clusckpt.stateful.failures import Artifacts
 from tests.support.machines import bounded
+from tests.support.selection import sampled
 from tests.support.stateful.replicators import NeverSaves, Replicator, machine_for
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
@@ -119,6 +120,7 @@ def test_a_finished_shrink_does_not_mention_the_limit():
     assert not any("max_shrinks" in note for note in error.__notes__)
 
 
+@pytest.mark.interface
 def test_the_limit_applies_to_own_rules():
     """Their preconditions may depend on the system, so a skipped example would be flaky."""
     base, resets = counting(Replicator, max_shrinks=8)
@@ -169,6 +171,7 @@ class DropsOneName(Replicator):
         super().set_value(node, key, name, "" if name == "(Default)" else value)
 
 
+@pytest.mark.interface
 def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
     tested, _ = counting(DropsOneName, max_shrinks=0)
     notes = "\n".join(failure_of(tested).__notes__)
@@ -177,7 +180,9 @@ def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
     assert "(Default)" in str(failure_of(reproduce_failure(version, blob.encode())(tested)))
 
 
-@pytest.mark.parametrize("system", [NeverSaves, DropsOneName])
+@pytest.mark.parametrize(
+    "system", [pytest.param(NeverSaves, marks=pytest.mark.interface), DropsOneName]
+)
 def test_the_next_run_goes_on_shrinking(monkeypatch, system):
     """Hypothesis would take the saved example as fully shrunk."""
     unseeded = hypothesis.core.get_random_for_wrapped_test
@@ -240,6 +245,7 @@ def test_ctrl_c_prints_the_shortest_failure(printed, method, after):
     assert checked(lines).exit_code == 1
 
 
+@pytest.mark.interface
 def test_ctrl_c_between_examples_prints_the_failure_at_exit():
     """No method of the machine is running then."""
     script = f"import {__name__} as tests; tests.interrupt_between_examples()"
@@ -262,7 +268,7 @@ def interrupt_between_examples():
     run_state_machine_as_test(create, settings=bounded(100, 6))
 
 
-@pytest.mark.parametrize("number", range(3))
+@pytest.mark.parametrize("number", sampled(range(3), 0))
 def test_no_call_of_a_shrunk_failure_is_needless(number):
     """The demo's bug takes a write and a restore, although most steps of a walk have more calls."""
     tested = seed(number)(type("Machine", (ReplicatorMachine,), {"max_shrinks": 40}))

@@ -26,7 +26,10 @@ from tests.support.machines import bounded
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing
 from tests.support.stateful.replicators import NeverSaves, Replicator
 
-pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
+pytestmark = [
+    pytest.mark.interface,
+    pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning"),
+]
 
 PRIVATE = re.compile(
     r"_repr_step|RULE_MARKER|build_context|\.data\.choices|wrapped_test|_initialize_rules_to_run"

@@ -104,7 +104,9 @@ def test_a_correct_system_passes(system):
     assert ("crash" in machine_for(system)().left_out) is (system is Replicator)
 
 
-@pytest.mark.parametrize("bug", [NeverSaves, Merges, SavesWhileOffline])
+@pytest.mark.parametrize(
+    "bug", [NeverSaves, pytest.param(Merges, marks=pytest.mark.interface), SavesWhileOffline]
+)
 def test_a_bug_shrinks_to_five_steps(bug):
     """The printed reproduction fails in the same way."""
     machine = machine_for(bug)
@@ -133,6 +135,7 @@ def test_a_missing_watcher_shows_after_a_crash():
         machine.crash("N1")
 
 
+@pytest.mark.interface
 def test_custom_rules_and_invariants_run():
 
     class Machine(machine_for(Replicator)):

@@ -4,6 +4,8 @@ import pytest
 
 from clusckpt_proofs.recheck.solvers import SOLVERS, declares, unsafe_reason, with_assertions
 
+pytestmark = pytest.mark.interface
+
 GOOD = """; clusckpt: the answer is unsat
 (set-logic ALL)
 (declare-fun a () Bool)
