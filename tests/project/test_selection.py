@@ -1,5 +1,6 @@
-"""The main tests exist, and only `--all` or `-m thorough` changes which tests `.ci/test` runs."""
+"""Which tests a plain `pytest` and `.ci/test` run, and the list of slow tests."""
 
+import os
 import shutil
 import subprocess
 import sys
@@ -7,42 +8,103 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.selection import MAIN
+from tests.support.costs import report, with_slow_tests
+from tests.support.selection import MAIN, function_of, slow_tests
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 
 
-def collect(*arguments):
-    """Run the collection of the main tests."""
-    command = [
-        sys.executable,
-        "-m",
-        "pytest",
-        "-p",
-        "tests.support.selection",
-        "--collect-only",
-        "-q",
-    ]
+def run_pytest(*arguments, **options):
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", *arguments]
     return subprocess.run(  # noqa: S603 - our own command
-        [*command, *arguments], cwd=REPOSITORY, capture_output=True, encoding="utf-8", check=False
+        command, cwd=REPOSITORY, capture_output=True, encoding="utf-8", check=False, **options
     )
+
+
+def collect(*arguments):
+    return run_pytest("--collect-only", *arguments)
+
+
+def files_in(collected):
+    return {line.partition("::")[0] for line in collected.splitlines() if "::" in line}
 
 
 def test_every_listed_path_exists():
     assert [name for name in MAIN if not (REPOSITORY / name).exists()] == []
 
 
-def test_a_folder_and_a_marker_only_narrow_the_main_tests():
-    collected = collect("tests/proofs", "-x", "-m", "rule or not rule").stdout
-    files = {line.partition("::")[0] for line in collected.splitlines() if "::" in line}
+def test_plain_pytest_runs_the_main_tests_and_says_how_to_run_more():
+    done = collect()
+    listed = {name for name in MAIN if name.endswith(".py")}
 
-    assert files == {name for name in MAIN if name.startswith("tests/proofs/")}
+    assert done.returncode == 0
+    assert listed <= files_in(done.stdout)
+    assert [name for name in files_in(done.stdout) if not name.startswith(MAIN)] == []
+    assert "`pytest PATH`" in done.stdout
+
+
+def test_a_path_runs_all_its_tests():
+    collected = collect("tests/proofs/test_engine.py").stdout
+
+    assert "test_every_obligation_holds[ms-cmrp]" in collected
+    assert "Only the main tests" not in collected
+
+
+@pytest.mark.parametrize(
+    ("module", "is_gate", "outcomes"),
+    [
+        ("jsonschema", "", "2 skipped"),
+        ("jsonschema", "1", "1 failed, 1 error"),
+        ("typo", "", "1 failed, 1 error"),
+    ],
+)
+def test_only_a_missing_development_tool_skips_a_test(tmp_path, module, is_gate, outcomes):
+    lines = ["import sys", f"sys.modules['{module}'] = None", f"import {module}"]
+    (tmp_path / "test_at_import.py").write_text("\n".join(lines), encoding="utf-8")
+    (tmp_path / "test_in_body.py").write_text(f"def test_it(): {'; '.join(lines)}", "utf-8")
+    options = "-p", "tests.support.missing_tools", "--continue-on-collection-errors", "-rs"
+    done = run_pytest(*options, tmp_path, env={**os.environ, "CLUSCKPT_REQUIRE_PROGRAMS": is_gate})
+
+    assert outcomes in done.stdout.splitlines()[-1]
+    assert ("jsonschema not found" in done.stdout) == ("skipped" in outcomes)
+
+
+def test_every_slow_test_exists():
+    """A renamed test would silently return to `.ci/check`."""
+    missing = []
+    for entry in sorted({function_of(entry) for entry in slow_tests()}):
+        path, *_, name = entry.split("::")
+        text = (REPOSITORY / path).read_text("utf-8") if (REPOSITORY / path).exists() else ""
+        if name.rpartition(".")[2] not in text:
+            missing.append(entry)
+
+    assert missing == []
+
+
+def test_a_function_is_listed_as_slow_only_if_all_its_cases_are():
+    records = [("a::f[1]", 0.6), ("a::f[2]", 9), ("a::g[1]", 0.5), ("a::g[2]", 2), ("b::h", 0.1)]
+
+    assert with_slow_tests({"c::old"}, records) == ["a::f", "a::g[2]", "c::old"]
+
+
+def test_the_report_has_the_twenty_most_expensive_files_and_the_total():
+    records = [(f"file{number}::f[{case}]", number) for number in range(30) for case in "ab"]
+    _, *rows, total = (line.split() for line in report(records))
+
+    assert rows == [[str(2 * number), "2", f"file{number}"] for number in range(29, 9, -1)]
+    assert total[:2] == ["870", "60"]
+
+
+def test_a_folder_and_a_marker_only_narrow_the_main_tests():
+    collected = collect("--main", "tests/proofs", "-x", "-m", "rule or not rule").stdout
+
+    assert files_in(collected) == {name for name in MAIN if name.startswith("tests/proofs/")}
     assert "test_every_obligation_holds[mscs-page]" in collected
     assert "test_every_obligation_holds[ms-cmrp]" not in collected
 
 
 def test_a_folder_without_main_tests_is_an_error():
-    done = collect("tests/project/powershell")
+    done = collect("--main", "tests/project/powershell")
 
     assert done.returncode == pytest.ExitCode.USAGE_ERROR
     assert "tests/project/powershell has no main tests; add --all to run it" in done.stderr
@@ -73,5 +135,5 @@ def test_the_script_selects_the_environment_and_the_tests(given, is_main, passed
         (tmp_path / folder / "python").chmod(0o755)
     printed = subprocess.check_output(["bash", script, *given], encoding="utf-8")  # noqa: S603, S607
 
-    assert ("-p tests.support.selection" in printed, "runtime/bin" in printed) == (is_main, is_main)
+    assert ("--main" in printed, "runtime/bin" in printed) == (is_main, is_main)
     assert printed.partition("worksteal")[2].strip() == passed
