@@ -20,6 +20,7 @@ from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.trace import Trace
 from tests.support.checking.busy_logs import LAYOUTS, busy_log, busy_trace
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.selection import repeated
 
 ROOT = Path(__file__).parents[2]
 FOLDERS = ("docs", "tests/data", "tools/clusckpt/data")
@@ -70,14 +71,22 @@ def verdict(trace, *, strict=False):
 
 
 SAMPLES = [*samples()]
+LONGEST = {
+    "tests/data/hard/slow-missing-207.jsonl",
+    "tests/data/realistic/nested-3.jsonl",
+    "tests/data/realistic/one-root-many-crashes.jsonl",
+    "tests/data/realistic/ten-fci.jsonl",
+    "tests/data/released/trace-page.jsonl",
+}
+"""These take longer than all others together. Other tests check their verdicts without times."""
 
 
 def test_the_samples_are_found():
     assert len(SAMPLES) > 140
-    assert EXCEPTIONS.keys() <= {*SAMPLES}
+    assert {*EXCEPTIONS, *LONGEST} <= {*SAMPLES}
 
 
-@pytest.mark.parametrize("name", SAMPLES)
+@pytest.mark.parametrize("name", [repeated(name) if name in LONGEST else name for name in SAMPLES])
 def test_sample(name):
     trace = None
     with suppress(UnusableInput):

@@ -15,6 +15,7 @@ from tests.support.importers.printed_clusters import (
     useless_advice,
 )
 from tests.support.importers.printed_tables import table
+from tests.support.selection import repeated
 
 DATA = Path(__file__).parents[1] / "data" / "cut"
 DESIGN, CUT, COMMAND = (
@@ -215,7 +216,7 @@ def test_a_column_that_does_not_fit_is_lost(stage, expected):
 
 SEEDS = [
     range(60),
-    *(pytest.param(range(n, n + 60), marks=pytest.mark.thorough) for n in (60, 120)),
+    *(repeated(range(n, n + 60)) for n in (60, 120)),
 ]
 
 

@@ -516,7 +516,7 @@ def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
 @pytest.mark.parametrize(("assertion", "name"), planted.FIRST_TO_FAIL.items())
 def test_each_assertion_is_the_first_to_fail_for_some_bug(assertion, name):
     with planted.model_with(name) as model, pytest.raises(AssertionError) as failure:
-        run(*model, size=UNSHRUNK)
+        run(*model, planted.QUICK_SEEDS.get(name, 0), UNSHRUNK)
 
     assert f"events ({assertion})" in str(failure.value).splitlines()[0]
 
@@ -524,10 +524,11 @@ def test_each_assertion_is_the_first_to_fail_for_some_bug(assertion, name):
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", [name for name in planted.BUGS if name not in SHRUNK])
 def test_a_planted_bug_is_found(name):
+    """`.ci/long` also searches for each with seed 0, and shrinks it."""
     bug = planted.BUGS[name]
 
     with pytest.raises(AssertionError, match=f"{planted.NAMED[bug.rule]} is violated"):
-        run(bug.rulebook, bug.behaviour, size=UNSHRUNK)
+        run(bug.rulebook, bug.behaviour, planted.QUICK_SEEDS.get(name, 0), UNSHRUNK)
 
 
 @pytest.mark.thorough

@@ -66,9 +66,7 @@ def test_a_visible_bug_is_found(bug, seed, tmp_path):
     "seed",
     sampled(
         [181, 377, 509, 543, 611, 871, 1925, 2001, 2977, 3215, 3923, 4499, 5613, 18409],
-        181,
         377,
-        509,
     ),
 )
 def test_a_visible_bug_is_found_where_the_search_is_slow(seed, tmp_path):

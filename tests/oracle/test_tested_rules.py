@@ -23,6 +23,7 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.register import RuleID
 from tests.support.plain_cluster import cluster_class
+from tests.support.selection import repeated
 
 KEY, NODES = "Software\\App", ("N1", "N2")
 BUGS = {bug.name: bug for bug in GALLERY}
@@ -141,10 +142,13 @@ def test_no_rule_about_data_is_tested_if_no_resource_starts(checkpoint_oracle):
     assert tested == (RuleID.MOVE_GROUP,)
 
 
-@pytest.mark.parametrize(("quirk", "status"), [("", 0), ("skip capture", 1)])
-def test_the_quick_suite_tests_capture_with_a_failure(quirk, status):
+@pytest.mark.parametrize(
+    ("quirk", "status", "cases"),
+    [("", 0, []), ("skip capture", 1, ["captured-while-online"]), repeated("skip capture", 1, [])],
+)
+def test_the_quick_suite_tests_capture_with_a_failure(quirk, status, cases):
     report = clusckpt.conform(
-        cluster_class(quirk, ["wait", "fail", "state"]), suite="quick", shrink=False
+        cluster_class(quirk, ["wait", "fail", "state"]), suite="quick", shrink=False, cases=cases
     )
 
     assert report.status == status

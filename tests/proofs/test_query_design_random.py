@@ -57,11 +57,11 @@ def compare(path, reading, seed, names, steps):
 
 
 @pytest.mark.parametrize("reading", sampled(READINGS, "mscs-page", "windows-observed", "live-pair"))
-def test_verdicts_agree_with_the_model(tmp_path, reading):
+@pytest.mark.parametrize("seed", sampled([0, 1, 2, 8], 0, 8))
+def test_verdicts_agree_with_the_model(tmp_path, reading, seed):
     """A query is violated only if a run of the whole design violates it, and else proved."""
     # Under live-pair, the last design has a collision that only replication causes.
-    for seed in (0, 1, 2, 8):
-        compare(tmp_path / "design.json", reading, seed, ("anywhere", "alone", "own data"), 3)
+    compare(tmp_path / "design.json", reading, seed, ("anywhere", "alone", "own data"), 3)
 
 
 @pytest.mark.thorough

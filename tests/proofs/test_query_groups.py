@@ -39,9 +39,12 @@ def test_a_member_moves_along():
     assert check_invariant(query, design=DATA / "web3.json").verdict == "proved"
 
 
-def test_a_long_plain_run_has_one_line_for_each_group():
+def test_a_long_plain_run_has_one_line_for_each_group_and_numbers_its_steps_without_gaps():
     result = answer("all_online.py", "pin5.json")
+    ranges = re.findall(r"(?m)^ *(\d+)(?:-(\d+))?\. ", str(result))
+    numbers = [n for first, last in ranges for n in range(int(first), int(last or first) + 1)]
 
+    assert numbers == [*range(1, len(result.steps) + 1)]
     assert result.verdict == "reachable"
     assert len(result.counterexample) < len(result.steps) / 2
     assert clusckpt.check(result.trace, other_readings=False).passed
@@ -72,11 +75,3 @@ def test_random_designs_notice_members_that_move_one_by_one(tmp_path, seed, monk
     _, expected, result = next(ask(tmp_path, seed, group_queries))
 
     assert (expected, result.verdict) == ("refuted by a run", "proved")
-
-
-def test_the_lines_of_a_run_number_its_steps_without_gaps():
-    result = answer("all_online.py", "pin5.json")
-    ranges = re.findall(r"(?m)^ *(\d+)(?:-(\d+))?\. ", str(result))
-    numbers = [n for first, last in ranges for n in range(int(first), int(last or first) + 1)]
-
-    assert numbers == [*range(1, len(result.steps) + 1)]

@@ -12,6 +12,7 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.system.seven_rules import setting_survives
 from clusckpt_spec.system.survival import delayed_guarantee
 from tests.support.proofs.large_designs import SHOP, random_design, verdicts
+from tests.support.selection import sampled
 
 pytestmark = pytest.mark.thorough
 
@@ -64,7 +65,7 @@ def test_implication_in_a_reachability_question_gets_a_warning():
     assert any("premise is false" in warning for warning in ask("s6").warnings)
 
 
-@pytest.mark.parametrize("seed", [0, 6])
+@pytest.mark.parametrize("seed", sampled([0, 6], 0))
 def test_query_agrees_with_review(tmp_path, seed):
     found, expected = verdicts(tmp_path, random_design(seed, 5 + 2 * seed, 4))
 

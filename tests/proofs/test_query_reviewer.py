@@ -21,6 +21,7 @@ from clusckpt_proofs.queries import (
 from clusckpt_proofs.queries.design import Design
 from clusckpt_proofs.queries.design_runs import DesignRun
 from tests.support.proofs.design_questions import ask
+from tests.support.selection import sampled, sizes
 
 pytestmark = pytest.mark.thorough
 
@@ -54,7 +55,7 @@ def test_verdict(query, design, verdict):
         assert clusckpt.check(result.trace, other_readings=False).passed
 
 
-@pytest.mark.parametrize("seed", [2, 7])
+@pytest.mark.parametrize("seed", sampled([2, 7, 29], 29))
 def test_random_designs_get_the_direct_answer(tmp_path, seed):
     found = [(name, expected, result.verdict) for name, expected, result in ask(tmp_path, seed)]
 
@@ -62,7 +63,7 @@ def test_random_designs_get_the_direct_answer(tmp_path, seed):
     assert {entry[1] for entry in found} == {"proved", "violated", "reachable", "unreachable"}
 
 
-@pytest.mark.parametrize("seed", [2, 5])
+@pytest.mark.parametrize("seed", sampled([2, 5, 29, 36], 29, 36))
 def test_random_designs_notice_a_forgotten_collision(tmp_path, seed, monkeypatch):
     monkeypatch.setattr(Design, "is_alone", lambda *_, **__: True)
 
@@ -128,21 +129,23 @@ def test_group_moves_in_one_step_of_a_counterexample():
     assert answer(apart, "eight", steps=3).verdict != "violated"
 
 
-def test_run_that_is_false_of_the_whole_design_is_no_answer(monkeypatch):
+@pytest.mark.parametrize("design", sizes("five", "forty"))
+def test_run_that_is_false_of_the_whole_design_is_no_answer(monkeypatch, design):
     """A part with one resource satisfies the formula, but the design never does."""
     query = reachable(lambda s: for_all(lambda r: s.owner(r) == "N1", r="resource"))
     monkeypatch.setattr("clusckpt_proofs.queries.induction.Induction._solve", lambda *_: None)
 
-    assert answer(query, "forty", steps=1).status == 3
+    assert answer(query, design, steps=1).status == 3
     monkeypatch.setattr(DesignRun, "refutes", lambda *_: True)
-    assert answer(query, "forty", steps=1).verdict == "reachable"
+    assert answer(query, design, steps=1).verdict == "reachable"
 
 
 @pytest.mark.parametrize(("node", "verdict"), [("N1", "reachable"), ("N4", "unreachable")])
-def test_every_group_can_leave_a_node(node, verdict):
+@pytest.mark.parametrize("design", sizes("eight", "forty"))
+def test_every_group_can_leave_a_node(design, node, verdict):
     query = reachable(lambda s: for_all(lambda r: s.owner(r) != node, r="resource"))
 
-    assert answer(query, "forty").verdict == verdict
+    assert answer(query, design).verdict == verdict
 
 
 def test_resource_without_a_checkpoint_is_found():

@@ -13,6 +13,7 @@ from clusckpt.testkit.next_steps import regression_test
 from clusckpt.testkit.systems.objects import event_of
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.trace import Observation
+from tests.support.selection import sampled
 from tests.support.stateful.many_writes import (
     MOVE,
     ONLINE,
@@ -175,7 +176,7 @@ def by_saw_and_check(system, calls):
     return oracle.judgement.kind.value, report.verdict
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", sampled(range(3), 1))
 def test_watch_saw_and_check_agree(seed):
     faulty = [on_value_7(DAMAGES[name]) for name in ("own value", "other node")]
     calls, verdicts = random_calls(seed), []

@@ -9,6 +9,7 @@ from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from tests.support.route_matrix.cases import BUGS, CASES, CHOICES, UNOBSERVABLE, VARIANTS
 from tests.support.route_matrix.cells import directed_cells, generated_cells, verdicts
+from tests.support.selection import sampled
 
 
 def test_the_matrix_has_every_bug_of_the_seven_rules_and_every_valid_variant():
@@ -34,7 +35,9 @@ def test_each_program_passes_without_its_quirk(case):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", ["no restore at failover", "stray subkey"])
+@pytest.mark.parametrize(
+    "name", sampled(["no restore at failover", "stray subkey"], "stray subkey")
+)
 def test_generated_programs_find_the_bug(name):
     (case,) = (case for case in BUGS if case.name == name)
 

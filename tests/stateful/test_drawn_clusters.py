@@ -14,8 +14,9 @@ from clusckpt.stateful.coverage import UNREPORTED, Coverage
 from clusckpt.testkit.conformance.generators.clusters import WALK_LAYOUTS
 from clusckpt_spec.formats.cluster import Resource
 from tests.support.machines import bounded
+from tests.support.selection import sizes
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing
-from tests.support.stateful.replicators import NeverSaves, Replicator, machine_for
+from tests.support.stateful.replicators import Replicator, machine_for
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 
@@ -109,11 +110,12 @@ class WithDependencies(Replicator):
             super().move(group, node)
 
 
-def test_a_class_that_supports_dependencies_passes():
+@pytest.mark.parametrize("examples", sizes(15, 40))
+def test_a_class_that_supports_dependencies_passes(examples):
     """It gets every kind of cluster."""
     machine = type("Machine", (machine_for(WithDependencies),), {"cluster": clusters()})
 
-    run_state_machine_as_test(machine, settings=bounded(40, 12))
+    run_state_machine_as_test(machine, settings=bounded(examples, 12))
 
 
 def test_shrinking_is_announced_once_despite_capture(tmp_path):
@@ -129,10 +131,16 @@ def test_shrinking_is_announced_once_despite_capture(tmp_path):
     assert done.stderr.count("Machine: found a violation of CKPT-") == 1
 
 
+class LosesWrites(Replicator):
+    """Fails at its first write."""
+
+    def set_value(self, *_):
+        """Write nothing."""
+
+
 def fail_three_times():
     """Find a bug with shrinking, without it, and quietly."""
+    machine = type("Machine", (machine_for(LosesWrites),), {"max_shrinks": 5})
     for changes in ({}, {"phases": [Phase.generate]}, {"verbosity": Verbosity.quiet}):
         with pytest.raises(RuleBroken):
-            run_state_machine_as_test(
-                machine_for(NeverSaves), settings=settings(bounded(100, 4), **changes)
-            )
+            run_state_machine_as_test(machine, settings=settings(bounded(100, 4), **changes))

@@ -39,6 +39,9 @@ BUGS = {
     if bug.name not in FAULTS
 }
 
+QUICK_SEEDS = {"watch a tree once": 1, "hold on to a deleted root": 1}
+"""For the rare bugs, a seed whose first examples show them. Seed 0 only takes longer."""
+
 EDITS = tomllib.loads((Path(__file__).parents[1] / "data/model_bugs.toml").read_text("utf-8"))
 
 

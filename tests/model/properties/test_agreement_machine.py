@@ -29,7 +29,7 @@ def test_random_runs_agree(reading: Reading) -> None:
     assert [name for name in wanted if reached[name] < 5] == []
 
 
-@pytest.mark.parametrize("first", range(2))
+@pytest.mark.parametrize("first", sampled(range(2), 0))
 @pytest.mark.parametrize(
     "name",
     [

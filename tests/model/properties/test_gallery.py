@@ -13,6 +13,7 @@ from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.record import PREMISES
 from tests.support.machines import RuleBroken, bounded, check_model
 from tests.support.monitors.run import shrink_run, start_run
+from tests.support.selection import repeated
 from tests.support.seven_rules_bugs import BUGS
 
 pytestmark = pytest.mark.thorough
@@ -92,16 +93,37 @@ def test_the_transition_system_disagrees_with_a_bug(name: str) -> None:
     assert compare(scope, bug.rulebook, behaviour=bug.behaviour).disagreement is not None
 
 
+QUICK_SEEDS = {
+    "go offline before a dependent": 1,
+    "capture on a full quorum": 5,
+    "delete what is not listed": 0,
+    "keep a deleted crypto checkpoint on the list": 0,
+    "leave the copy of a deleted crypto checkpoint": 0,
+    "case-sensitive duplicate check": 0,
+}
+"""For the rare bugs, a seed whose first runs show them. Any other seed only takes longer."""
+
+REMAINING = [bug for bug in GALLERY if bug.name not in {*DISAGREEING, *BUGS}]
+
+
 @pytest.mark.parametrize(
-    "bug",
-    [one for one in GALLERY if one.name not in {*DISAGREEING, *BUGS}],
-    ids=lambda one: one.name,
+    ("bug", "first"),
+    [
+        *(pytest.param(bug, QUICK_SEEDS.get(bug.name), id=bug.name) for bug in REMAINING),
+        *(
+            repeated(bug, None, id=f"{bug.name}, default seed")
+            for bug in REMAINING
+            if bug.name in QUICK_SEEDS
+        ),
+    ],
 )
-def test_monitor_detects_each_remaining_bug(bug: PlantedBug) -> None:
+def test_monitor_detects_each_remaining_bug(bug: PlantedBug, first: int | None) -> None:
     """The stateful test fails, and its shrunk program violates the rule of the bug."""
     with pytest.raises(RuleBroken) as caught:
         check_model(
-            lambda state: start_run(bug.rulebook, state, bug.judged_by, bug.behaviour), SEARCH
+            lambda state: start_run(bug.rulebook, state, bug.judged_by, bug.behaviour),
+            SEARCH,
+            first,
         )
     run, violation = shrink_run(caught.value.begun, caught.value.run.program)
 

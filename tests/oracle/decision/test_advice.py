@@ -24,6 +24,7 @@ from tests.support.oracle.simulator import (
     Simulator,
     simulate,
 )
+from tests.support.selection import repeated
 
 DATA = Path(__file__).parents[2] / "data" / "verdicts"
 
@@ -116,8 +117,8 @@ def verdicts(seed, folder):
     [
         (5, "late capture", "violates"),
         (61, "pending", "violates"),
-        pytest.param(81, "pending", "violates", marks=pytest.mark.thorough),
-        (97, "pending", "violates"),
+        repeated(81, "pending", "violates"),
+        repeated(97, "pending", "violates"),
         (105, "failed restore", "unconditional"),
         (183, "pending", "violates"),
         (197, "pending", "unconditional"),

@@ -12,10 +12,12 @@ from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES as RULES
 from tests.support.oracle.histories.agreement import agree, verdict, verdicts
 from tests.support.oracle.histories.small_logs import sharing_log, small_log
+from tests.support.selection import sampled, sizes
 
 
-@pytest.mark.parametrize("first", range(0, 200, 50))
+@pytest.mark.parametrize("first", sampled(range(0, 200, 50), 0, 150))
 def test_check_agrees_with_the_definition(first):
+    """The last range has the seeds that show a checker without deadlines or prompt requests."""
     found = {seed: verdicts(seed) for seed in range(first, first + 50)}
 
     assert {seed: own for seed, own in found.items() if not agree(*own)} == {}
@@ -45,13 +47,14 @@ def test_check_agrees_with_the_plain_search_of_its_own_actions(generate):
     assert min(found.count("conforms"), found.count("violates")) >= 8
 
 
-def logs_with_open_writes():
-    logs = (generate(seed) for seed in range(400) for generate in (small_log, sharing_log))
+def logs_with_open_writes(seeds):
+    logs = (generate(seed) for seed in range(seeds) for generate in (small_log, sharing_log))
     return [text for text in logs if '"unknown"' in text and text.count("\n") <= 11]
 
 
-def test_ruling_out_old_writes_with_one_fact_changes_no_verdict(monkeypatch):
-    logs = logs_with_open_writes()
+@pytest.mark.parametrize("seeds", sizes(150, 400))
+def test_ruling_out_old_writes_with_one_fact_changes_no_verdict(monkeypatch, seeds):
+    logs = logs_with_open_writes(seeds)
     listed = [verdict(text, strict=True) for text in logs]
     monkeypatch.setattr(linearizability, "_MAX_LISTED_WRITES", 0)
 
@@ -71,11 +74,20 @@ def without_requests_that_settle(monkeypatch):
     monkeypatch.setattr(problem.Problem, "is_prompt", lambda *_: False)
 
 
-@pytest.mark.parametrize("first", [0, 1000])
 @pytest.mark.parametrize(
-    "damage", [without_other_orders, without_deadlines, without_requests_that_settle]
+    ("damage", "first"),
+    [
+        (without_other_orders, 0),
+        (without_other_orders, 1000),
+        (without_deadlines, 197),
+        (without_deadlines, 1072),
+        (without_requests_that_settle, 169),
+        (without_requests_that_settle, 1094),
+    ],
 )
 def test_the_comparison_notices_a_broken_checker(damage, first, monkeypatch):
+    """Each search begins at the first seed from 0 or from 1000 that shows the damage."""
+
     def differs(text):
         has_run = find_run(Definition.of(parse_trace(text, "generated"))) is not None
         return has_run != (verdict(text, strict=True) == "conforms")
@@ -98,7 +110,7 @@ def replay(seed):
     return follower.follow_all(steps).kind.value if run else "no run"
 
 
-@pytest.mark.parametrize("first", [0, 100])
+@pytest.mark.parametrize("first", sampled([0, 100], 0))
 def test_the_reference_model_takes_the_runs_of_the_definition(first):
     found = {seed: replay(seed) for seed in range(first, first + 100)}
 

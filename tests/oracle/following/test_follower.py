@@ -26,6 +26,7 @@ from tests.support.oracle.factored import clusters
 from tests.support.oracle.factored.comparison import compare, random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
+from tests.support.selection import sampled
 
 randoms = st.randoms(use_true_random=True)
 
@@ -45,7 +46,7 @@ def test_states_and_verdict_match_the_reference_follower(name, random):
     compare(*random_trace(random, rules), rules)
 
 
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", sampled(range(40), *range(20)))
 def test_states_match_in_a_group_with_dependencies(seed):
     """A cell sees only its own resource, yet starts and stops with those that it is tied to."""
     random = Random(seed)  # noqa: S311 - repeatable

@@ -10,6 +10,7 @@ from clusckpt_model.logs.definition import Definition
 from tests.support.oracle.histories.model_logs import Setup, Simulation
 from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.threads import random_workload, simulate
+from tests.support.selection import sampled
 
 
 @pytest.mark.parametrize("first", [0, 300])
@@ -36,7 +37,7 @@ def test_a_violation_in_one_group_does_not_try_the_orders_of_another():
     assert found.stuck.taken.moment.line.number == 102
 
 
-@pytest.mark.parametrize("first", [0, 150])
+@pytest.mark.parametrize("first", sampled([0, 150], 0))
 def test_one_read_is_refuted_only_in_a_log_without_a_run(first):
     refuted = 0
     for seed in range(first, first + 150):

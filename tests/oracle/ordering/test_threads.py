@@ -20,13 +20,15 @@ from tests.support.benchmarks.every_version import conforms
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.mixed import mixed_history
 from tests.support.oracle.histories.threads import FAULTS, Workload, random_workload, simulate
+from tests.support.selection import sizes
 
 
 @pytest.mark.parametrize("fault", [None, *FAULTS])
-def test_verdict_is_that_of_the_direct_checker(fault):
+@pytest.mark.parametrize("seeds", sizes(8, 16))
+def test_verdict_is_that_of_the_direct_checker(fault, seeds):
     # With seed 86 and a cached tree, the orders of two groups contradict each other.
     violations = 0
-    for seed in [*range(16 if fault else 32), 86]:
+    for seed in [*range(seeds if fault else 2 * seeds), 86]:
         recording = simulate(seed, random_workload(seed, fault))
         wanted = "conforms" if conforms(recording.header, recording.lines()) else "violates"
         violations += wanted == "violates"

@@ -23,7 +23,8 @@ from tests.support.powershell.adapter import (
     SERVICE,
     START,
 )
-from tests.support.powershell.harness import final_state, prepare, run
+from tests.support.powershell.harness import ENVIRONMENT, LONG_RUN, final_state, prepare, run
+from tests.support.selection import sizes
 
 WINDOWS = {SERVICE: {"Start": 3}, r"Software\WOW6432Node\Microsoft": {"Kept": "yes"}}
 BEFORE = {node: {**tree, **WINDOWS} for node, tree in REGISTRY.items()}
@@ -121,10 +122,23 @@ def test_a_root_in_use_is_refused(untouched, root):
     assert state(left) == untouched
 
 
+SOME_CASES = ("add-list-delete", "captured-while-online", "node-crash")
+WITHOUT_CMDLETS = {
+    "backup-files",
+    "blocked-restore",
+    "32-bit-view",
+    "key-container",
+    "quorum-loss",
+    "database-restore",
+}
+
+
 @pytest.mark.thorough
-def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkeypatch):
+@pytest.mark.parametrize("cases", sizes(SOME_CASES, ()), ids=["some cases", "all cases"])
+def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkeypatch, cases):
     """Only cases that no cmdlet can run are skipped."""
-    monkeypatch.setenv("POWERSHELL_TELEMETRY_OPTOUT", "1")
+    for name, value in (ENVIRONMENT | LONG_RUN).items():
+        monkeypatch.setenv(name, value)
     prefix = r"Software\ClusckptTest"
     adapter = prepare(
         tmp_path,
@@ -136,6 +150,7 @@ def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkey
     )
     options = ["--suite", "quick", "--allow", "crashes", "--key-prefix", prefix, "--format", "json"]
 
+    options += [f"--case={name}" for name in cases]
     done = subprocess.run(  # noqa: S603
         [sys.executable, "-m", "clusckpt", "conform", *options, "--", *adapter],
         cwd=tmp_path,
@@ -144,14 +159,10 @@ def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkey
         check=False,
     )
 
-    cases = json.loads(done.stdout)["cases"]
-    assert done.returncode == 0, [case for case in cases if case["verdict"] != "conforms"]
-    assert {case["name"] for case in cases if case["verdict"] != "conforms"} == {
-        "backup-files",
-        "blocked-restore",
-        "32-bit-view",
-        "key-container",
-        "quorum-loss",
-        "database-restore",
-    }
+    results = json.loads(done.stdout)["cases"]
+    chosen = [case for case in results if not cases or case["name"] in cases]
+    assert done.returncode == 0, [case for case in chosen if case["verdict"] != "conforms"]
+    assert [case["name"] for case in chosen if case["verdict"] != "conforms"] == [
+        case["name"] for case in chosen if case["name"] in WITHOUT_CMDLETS
+    ]
     assert state(final_state(tmp_path)) == untouched

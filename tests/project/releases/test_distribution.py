@@ -16,7 +16,7 @@ from packaging.utils import canonicalize_name
 from packaging.version import Version
 
 from tests.support.programs import python_package
-from tests.support.selection import case
+from tests.support.selection import repeated
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 PINNED = re.compile(r"^(?P<name>[a-z0-9-]+)==(?P<version>[^ \n]+)", re.MULTILINE)
@@ -197,6 +197,12 @@ EXAMPLES = {
     "state": ("read_state.py", 0, "Online N2 {'Port': 1}"),
     "conform": ("run_conform.py", 0, "conforms\n"),
     "stateful": ("-m pytest test_replicator.py", 0, "1 passed"),
+    "short stateful": ("-m pytest test_replicator.py --hypothesis-profile=few", 0, "1 passed"),
+    "short query": (
+        "-m clusckpt prove --invariant own_data.py --design cluster.yaml",
+        1,
+        "violated",
+    ),
     "queries": (
         "-m clusckpt prove --invariant questions.py --steps 6",
         1,
@@ -206,14 +212,17 @@ EXAMPLES = {
 
 
 @pytest.mark.parametrize(
-    "name", [case(name, thorough=name in {"conform", "stateful", "queries"}) for name in EXAMPLES]
+    "name", [repeated(name) if name in {"stateful", "queries"} else name for name in EXAMPLES]
 )
 def test_examples_run_from_the_wheel(unpacked, tmp_path, name):
     """Each runs in a copy of docs/examples outside the checkout."""
     arguments, status, expected = EXAMPLES[name]
+    folder = shutil.copytree(REPOSITORY / "docs" / "examples", tmp_path / "examples")
+    profile = "import hypothesis\nhypothesis.settings.register_profile('few', max_examples=4)\n"
+    (folder / "conftest.py").write_text(profile, encoding="utf-8")
     finished = subprocess.run(  # noqa: S603 - our own examples
         [sys.executable, *arguments.split()],
-        cwd=shutil.copytree(REPOSITORY / "docs" / "examples", tmp_path / "examples"),
+        cwd=folder,
         env={**os.environ, "PYTHONPATH": str(unpacked)},
         capture_output=True,
         encoding="utf-8",

@@ -17,6 +17,7 @@ from clusckpt.testkit.conformance.generators.awkward_data import catalogue
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_spec.formats.values import RawValue, RegistryType
 from tests.support.machines import bounded
+from tests.support.selection import repeated
 from tests.support.stateful import converting_replicator
 from tests.support.stateful.converting_replicator import BUGS, Replicator, has_line_feed
 
@@ -47,7 +48,13 @@ def test_conform_finds_the_bug_in_its_first_programs(bug):
 
 
 @pytest.mark.parametrize(
-    ("number", "bug"), [*enumerate(["long_dword", "expands", "default_name", "short_type"])]
+    ("number", "bug"),
+    [
+        repeated(0, "long_dword"),
+        (1, "expands"),
+        repeated(2, "default_name"),
+        repeated(3, "short_type"),
+    ],
 )
 def test_machine_shrinks_to_one_value_and_prints_a_test(number, bug):
     with pytest.raises(RuleBroken) as failure:

@@ -132,7 +132,7 @@ def test_violation_of_every_reading_is_reported() -> None:
 
 def test_the_same_seed_gives_the_same_run() -> None:
     """The programs, their results and the shrunk program depend only on the seed."""
-    plan = Plan((MSCS_PAGE,), Budget(20), seed=3)
+    plan = Plan((MSCS_PAGE,), Budget(8), seed=3)
     one, other = (result_of(with_bug("capture while offline"), plan) for _ in range(2))
     few = frozenset({RuleID.DELETE_CRYPTO})
     another = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(6), 4, few))

@@ -15,6 +15,7 @@ from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_spec.formats.adapter import InputKind
 from clusckpt_spec.formats.values import RawValue
 from tests.support.machines import bounded
+from tests.support.selection import sizes
 from tests.support.stateful.replicators import machine_for
 
 EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
@@ -53,10 +54,11 @@ def test_a_correct_copier_conforms(system, options):
     assert report.excluded_inputs == (("empty-keys",) if system is Replicator else ())
 
 
-def test_a_correct_copier_passes_on_clusters_with_dependencies():
+@pytest.mark.parametrize("examples", sizes(8, 25))
+def test_a_correct_copier_passes_on_clusters_with_dependencies(examples):
     machine = type("Machine", (machine_for(Deleting),), {"cluster": clusters()})
 
-    run_state_machine_as_test(machine, settings=bounded(25, 30))
+    run_state_machine_as_test(machine, settings=bounded(examples, 30))
 
 
 @pytest.mark.parametrize("options", [{"budget": 15}, {"suite": "quick"}])

@@ -8,19 +8,22 @@ from hypothesis.stateful import run_state_machine_as_test
 from clusckpt import ReferenceCluster, conform
 from clusckpt.stateful import CheckpointMachine, clusters
 from tests.support.machines import bounded
+from tests.support.selection import sizes
 
 
-def test_it_passes_conform():
-    report = conform(ReferenceCluster, budget=30)
+@pytest.mark.parametrize("budget", sizes(12, 30))
+def test_it_passes_conform(budget):
+    report = conform(ReferenceCluster, budget=budget)
 
     assert report.passed, str(report)
 
 
-def test_it_passes_the_machine():
+@pytest.mark.parametrize("examples", sizes(10, 30))
+def test_it_passes_the_machine(examples):
     class Machine(CheckpointMachine):
         cluster, artifacts, create_system = clusters(), None, ReferenceCluster
 
-    run_state_machine_as_test(Machine, settings=bounded(30, 30))
+    run_state_machine_as_test(Machine, settings=bounded(examples, 30))
 
 
 def test_example_shrinks_the_collision():
