@@ -6,7 +6,7 @@
 
 The time of a test includes the programs that it starts and waits for. A fixture or a cache that
 tests share is charged to the first of them. So after marking, measure `.ci/check` again: another
-test may now be the first.
+test may now be the first. It writes its times to .venv/cpu-times-check.jsonl.
 """
 
 import argparse
