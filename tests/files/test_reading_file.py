@@ -159,9 +159,9 @@ SEE = "see docs/reference/formats.md for the format"
         ),
         (
             'A1 = "optional"',
-            'A46 = "optional"',
+            'A47 = "optional"',
             (
-                'FILE:6: got unknown ambiguity "A46" at choices.A46; allowed: A1 to A45; next: '
+                'FILE:6: got unknown ambiguity "A47" at choices.A47; allowed: A1 to A46; next: '
                 "to see an ambiguity and its choices, run: clusckpt rules A1"
             ),
         ),

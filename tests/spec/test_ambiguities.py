@@ -1,4 +1,4 @@
-"""All 45 ambiguities are present, each with distinct choices."""
+"""All 46 ambiguities are present, each with distinct choices."""
 
 import re
 
@@ -64,6 +64,7 @@ NAMES_IN_USE = {
     AmbiguityID.A41: {"list-unchanged", "listed-without-copy"},
     AmbiguityID.A43: {"all-codes", "before-2008", "since-2008"},
     AmbiguityID.A45: {"followed", "not-followed", "either"},
+    AmbiguityID.A46: {"either", "resource-failed"},
 }
 
 
@@ -72,8 +73,8 @@ def number(identifier: AmbiguityID) -> int:
     return int(identifier.removeprefix("A"))
 
 
-def test_ids_run_from_a1_to_a45_without_gaps() -> None:
-    assert [number(identifier) for identifier in AmbiguityID] == list(range(1, 46))
+def test_ids_run_from_a1_to_a46_without_gaps() -> None:
+    assert [number(identifier) for identifier in AmbiguityID] == list(range(1, 47))
 
 
 def test_every_ambiguity_has_one_record() -> None:

@@ -126,7 +126,10 @@ def _offline_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> fro
         return unchanged(Status.ERROR_SUCCESS, state, rule)
     if state.resources[name].state is ResourceState.FAILED:
         ends = with_failures_cleared(Transition(state), [name])
-        return frozenset(outcome(Status.ERROR_RESOURCE_FAILED, end, rule) for end in ends)
+        outcomes = {outcome(Status.ERROR_RESOURCE_FAILED, end, rule) for end in ends}
+        if rules.reading.may_stop_failed_resource:  # Status 0 means that it is offline now.
+            outcomes |= {outcome(Status.ERROR_SUCCESS, end, rule) for end in ends[1:]}
+        return frozenset(outcomes)
     stopping = [*running_dependents(state, name), name]
     if any(
         state.resources[resource].state is ResourceState.ONLINE_PENDING for resource in stopping

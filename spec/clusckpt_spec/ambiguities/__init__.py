@@ -1,4 +1,4 @@
-"""The 45 ambiguities: questions on which the published documents disagree or are silent.
+"""The 46 ambiguities: questions on which the published documents disagree or are silent.
 
 This package only lists the choices. A reading selects one for each ambiguity, and code that depends
 on a choice receives the reading as an argument. Start reading at `record`. Other packages may use
@@ -48,4 +48,4 @@ AMBIGUITIES: Final[Mapping[AmbiguityID, Ambiguity]] = MappingProxyType(
         )
     }
 )
-"""Every ambiguity by its ID, from A1 to A45."""
+"""Every ambiguity by its ID, from A1 to A46."""

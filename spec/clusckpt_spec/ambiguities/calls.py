@@ -187,6 +187,22 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
         ),
         stance="This is a parameter of the implementation, not a rule.",
     ),
+    Ambiguity(
+        id=AmbiguityID.A46,
+        question="What does a request to take a failed resource offline return?",
+        evidence=(
+            "[MS-CMRP] 3.1.4.2.19 gives ERROR_RESOURCE_FAILED. The page for OfflineClusterResource "
+            "says that the call succeeds and leaves the resource offline, and names only Windows "
+            "Server 2008 as returning that error."
+        ),
+        sources=("ms-cmrp-3-1-4-2-19", "mscs-offline-cluster-resource"),
+        scope=Scope.INTERFACE,
+        choices=(
+            Choice("either", "ERROR_RESOURCE_FAILED, or 0 if the resource then is offline."),
+            Choice("resource-failed", "Always ERROR_RESOURCE_FAILED."),
+        ),
+        stance="Both statuses are allowed.",
+    ),
 )
 """The ambiguities about calls, in order of their numbers."""
 

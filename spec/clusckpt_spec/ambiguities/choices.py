@@ -60,12 +60,15 @@ DEFAULT_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
         AmbiguityID.A43: "all-codes",
         AmbiguityID.A44: "should-dominates",
         AmbiguityID.A45: "followed",
+        AmbiguityID.A46: "either",
     }
 )
 """One choice name per ambiguity, in order of their numbers."""
 
 
-LATER_QUESTIONS: Final[Mapping[AmbiguityID, str]] = MappingProxyType({AmbiguityID.A45: "followed"})
+LATER_QUESTIONS: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
+    {AmbiguityID.A45: "followed", AmbiguityID.A46: "either"}
+)
 """The ambiguities added after the first release, with the choice for readings that omit them.
 
 An older reading file thus keeps its meaning, whatever its base reading now chooses.

@@ -1,4 +1,4 @@
-"""The data types of an ambiguity, and the IDs A1 to A45."""
+"""The data types of an ambiguity, and the IDs A1 to A46."""
 
 from dataclasses import dataclass
 from enum import StrEnum
@@ -52,6 +52,7 @@ class AmbiguityID(StrEnum):
     A43 = "A43"
     A44 = "A44"
     A45 = "A45"
+    A46 = "A46"
 
 
 class Scope(StrEnum):

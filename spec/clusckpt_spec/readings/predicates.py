@@ -90,3 +90,4 @@ class ChoicePredicates(ABC):
     monitors_recreated_root = _Chooses(AmbiguityID.A45, "followed")
     ignores_recreated_root = _Chooses(AmbiguityID.A45, "not-followed")
     may_monitor_recreated_root = _Chooses(AmbiguityID.A45, "either")
+    may_stop_failed_resource = _Chooses(AmbiguityID.A46, "either")

@@ -85,7 +85,7 @@ def departures(product: Product) -> tuple[str, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Reading(ChoicePredicates):
-    """An interpretation of the documents: one choice for each of A1 to A45.
+    """An interpretation of the documents: one choice for each of A1 to A46.
 
     `choices` maps each ambiguity to the name of a choice, and `product` holds product-specific
     behaviour. `reasons` gives the reason and source for each choice that is not the default, and

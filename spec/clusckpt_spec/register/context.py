@@ -181,7 +181,8 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         grade=Grade.DOCUMENTED,
         meaning=(
             "An online resource goes offline after its dependents. The call returns 0 for an "
-            "offline resource and 0x13AE for a failed one, and is rejected in a pending state."
+            "offline resource, and is rejected in a pending state. A failed one gives 0x13AE, or "
+            "0 if it then is offline."
         ),
         example=WorkedExample(
             steps=(
@@ -192,10 +193,10 @@ CONTEXT_RULES: tuple[Rule, ...] = (
             ),
             ending=(
                 "Both resources are Offline. If the disk had been Failed, the call would have "
-                "returned 0x13AE."
+                "returned 0x13AE or 0."
             ),
         ),
-        ambiguities=(AmbiguityID.A2, AmbiguityID.A3),
+        ambiguities=(AmbiguityID.A2, AmbiguityID.A3, AmbiguityID.A46),
     ),
     Rule(
         id=RuleID.DELETE_STATES,

@@ -263,6 +263,7 @@ CHOICE_VARIANTS: Final = (
             _A.A17: "success",
             _A.A19: "registry-codes",
             _A.A38: "must-refuse",
+            _A.A46: "resource-failed",
         },
     ),
     _other_choices(

@@ -226,7 +226,7 @@ LIFE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "answer success for a failed resource",
         RuleID.OFFLINE_STATES,
-        "Taking a failed resource offline returns success.",
+        "Taking a failed resource offline returns success, although it may stay failed.",
         behaviour=service_faults.failed_counts_as_offline,
     ),
     PlantedBug(
