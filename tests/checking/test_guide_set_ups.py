@@ -340,3 +340,78 @@ def test_a_second_process_logs_a_poll_a_death_a_request_and_a_crash(language, tm
     monitor.write_text(json.dumps(lines[0] | {"observed": {"owners": {"FAX": "N2"}}}) + "\n")
     app.execute(app.set_up, app.example.splitlines()[-1])
     assert app.check() == "violates"
+
+
+FAILURES = {
+    "throw [ComponentModel.Win32Exception]::new(5960)": 5960,
+    "throw [Exception]::new('moved', [ComponentModel.Win32Exception]::new(1722))": 1722,
+    "throw [Runtime.InteropServices.COMException]::new('pending', 0x8007139F)": 5023,
+    "throw [UnauthorizedAccessException]::new()": 5,
+    "throw [TimeoutException]::new()": "unknown",
+    "throw [ArgumentException]::new()": "unknown",
+}
+"""PowerShell code that fails as a request can, and the status that must be logged for it."""
+
+# The guide's `powershell` function runs the real program. Only the poll is answered here.
+REAL_POWERSHELL = """
+def check_output(command, text):
+    if "Get-" in command[-1]:
+        return "Online N1"
+    return subprocess.run([PWSH, *command[1:]], text=text, check=True, capture_output=True).stdout
+
+
+subprocess.check_output = check_output
+for code in CODES:
+    with suppress(subprocess.CalledProcessError), logged("OfflineClusterResource", resource="Fax"):
+        powershell(code)
+"""
+
+
+@EACH_LANGUAGE
+def test_a_failed_request_has_its_status_and_a_poll(language, tmp_path):
+    app = _Application(language, tmp_path)
+    if app.is_python:
+        app.execute(
+            app.set_up, f"PWSH, CODES = {program('pwsh')!r}, {[*FAILURES]}", REAL_POWERSHELL
+        )
+    else:
+        request = "Invoke-Traced OfflineClusterResource @{ resource = 'Fax' }"
+        app.execute(app.set_up, *(f"try {{ {request} {{ {c} }} }} catch {{ }}" for c in FAILURES))
+    lines = app.lines("N1")
+
+    assert [line["returned"] for line in lines[1::3]] == [*FAILURES.values()]
+    poll = {"states": {"Fax": "Online"}, "owners": {"FAX": "N1"}}
+    assert [line["observed"] for line in lines[2::3]] == [poll] * len(FAILURES)
+
+
+def test_a_write_that_fails_in_a_module_or_a_program_is_no_success(tmp_path):
+    app = _Application("powershell", tmp_path)
+    (tmp_path / "Trace.ps1").write_text(app.set_up)
+    sample = Path(__file__).parents[1] / "data" / "polls" / "set-ups" / "failed-write-in-module.ps1"
+    blocks = [
+        f"& '{sys.executable}' -c 'raise SystemExit(1)'",
+        f"& '{sys.executable}' -c 'pass'",
+        "Get-Content missing -ErrorAction SilentlyContinue",
+        "'nothing fails'",
+    ]
+    write = "Invoke-Traced RegSetValueEx @{ key = 'K'; name = 'V'; value = 1 }"
+    # The sample needs the real cmdlet, and not the mock.
+    real = "Microsoft.PowerShell.Management\\Remove-Item Function:Set-ItemProperty"
+    calls = (f"$null = {write} {{ {block} }}" for block in blocks)
+
+    printed = app.execute(real, sample.read_text(), *calls, "$global:ErrorActionPreference")
+
+    statuses = [line["returned"] for line in app.lines("N1") if "end" in line]
+    assert statuses == [2, "unknown", 0, "unknown", 0]
+    assert printed == ["2", "Continue"]
+
+
+def test_powershell_converts_lists_and_strings_that_have_extra_properties(tmp_path):
+    """Windows PowerShell 5.1 writes those as objects, which `check` refuses."""
+    app = _Application("powershell", tmp_path)
+    values = "[psobject] @('a', 'b')", "('text' | Add-Member Extra 1 -PassThru)"
+
+    app.execute(app.set_up, *(f"Write-Trace RegSetValueEx @{{ value = {v} }}" for v in values))
+
+    as_bytes = {"type": "7", "hex": "a\0b\0\0".encode("utf-16-le").hex()}
+    assert [line["value"] for line in app.lines("N1")] == [as_bytes, "text"]
