@@ -6,13 +6,13 @@ from contextlib import closing, suppress
 import pytest
 from msgspec.structs import replace
 
-from clusckpt import MemoryCopier
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt.pytest_plugin.watched import FULLY_READ_WRITES
 from clusckpt_spec.formats.trace import ConformSettings
 from tests.support.messages import assert_facts
 from tests.support.plain_cluster import PlainCluster
+from tests.support.stateful.faulty_copiers import Correct
 
 pytest_plugins = ["pytester"]
 
@@ -142,15 +142,6 @@ def test_the_marker_reaches_saw_through_the_fixture(pytester):
     )
 
     run(pytester, source).assert_outcomes(passed=1)
-
-
-class Correct(MemoryCopier):
-    def capture(self, node, root):
-        return self.read_tree(node, root)
-
-    def restore(self, node, root, copy):
-        self.delete_key(node, root)
-        self.write_tree(node, copy)
 
 
 class Lenient(PlainCluster):

@@ -74,12 +74,14 @@ def test_conform_finds_a_denied_subkey_that_is_not_read():
 
 
 def test_the_machine_finds_a_denied_subkey_that_is_not_read():
-    """The default numbers of examples and steps are enough."""
-    search = settings(bounded(100, 50), phases=[Phase.generate])
+    """The default numbers of examples and steps are enough, and the program is shrunk."""
+    search = settings(bounded(100, 50), phases=[Phase.generate, Phase.shrink])
     with pytest.raises(RuleBroken) as failure:
         run_state_machine_as_test(machine_for(UNREAD), settings=search)
 
-    assert any("state.set_writable(" in note for note in failure.value.__notes__)
+    steps = [note for note in failure.value.__notes__ if note.startswith("state.")]
+    assert any("state.set_writable(" in step for step in steps)
+    assert len(steps) <= 10
 
 
 @pytest.mark.parametrize("variant", [None, *VARIANTS])

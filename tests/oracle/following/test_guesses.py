@@ -32,3 +32,11 @@ def test_a_value_that_was_written_after_the_crash_does_not_steer_the_guess():
     upcoming = [line(events.RegSetValueEx("N2", ROOT, "a", 2), 0), read(a=2), read(b=1)]
 
     assert _likeliest(key_path(ROOT), versions, upcoming) == versions[0]
+
+
+def test_a_read_of_a_missing_key_steers_the_guess():
+    subkey = valid_value(events.RegSetValueEx("N1", ROOT, "a", 1))
+    versions = [tree(a=1), with_value(tree(a=1), ("Sub",), subkey)]
+    missing = line(events.Observe(), registry={"N2": {f"{ROOT}\\Sub": None}})
+
+    assert _likeliest(key_path(ROOT), versions, [missing]) == versions[0]
