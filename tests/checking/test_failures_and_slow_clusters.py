@@ -7,7 +7,6 @@ import pytest
 
 import clusckpt
 from clusckpt.files.trace_file import load_trace
-from clusckpt.oracle.preparation.refused_requests import OUTSIDE_CAUSES
 from clusckpt.pytest_plugin.oracle import RuleBroken
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from tests.support.messages import assert_facts
@@ -95,7 +94,9 @@ def test_a_longer_time_out_is_advised_although_a_later_line_violates_too():
 def test_pending_timeout_is_a_positive_number(seconds, tmp_path):
     path = changed(DATA / "limits" / "long-heartbeat.jsonl", tmp_path, pending_timeout=seconds)
 
-    assert clusckpt.check(path).status == 2
+    report = clusckpt.check(path)
+
+    assert (report.status, report.unreadable[0].allowed) == (2, "a number above 0 or null")
 
 
 REQUESTS = [
@@ -113,8 +114,10 @@ def test_a_refused_request_changes_nothing(call, times):
         lines = REQUESTS[2] | {"returned": 0}, call | {"returned": status} | seen
         return checked(tiny_log(*(line | times for line in lines))).verdict
 
-    assert {verdict(status) for status in (*OUTSIDE_CAUSES, 0x80070005 - 2**32)} == {"conforms"}
-    assert {verdict(87), verdict(5023), verdict(70, "Offline")} == {"violates"}
+    refusals = 5, 87, 1722, 5960, "ERROR_ACCESS_DENIED", 0x80070005 - 2**32, 0x80004005
+    assert {verdict(status) for status in refusals} == {"conforms"}
+    assert {verdict(status) for status in (5023, 5007, 5038, 0x8007139F)} == {"violates"}
+    assert verdict(70, "Offline") == "violates"
 
 
 def test_other_calls_cannot_be_refused():

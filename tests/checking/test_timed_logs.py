@@ -121,3 +121,10 @@ def test_live_replication_is_decided(lines, verdict):
     (report,) = clusckpt.check(tiny_log(*lines), reading="live-pair", strict=True).traces
 
     assert report.verdict == verdict
+
+
+def test_a_request_that_only_the_guards_rule_out_names_its_status():
+    text = text_of(tiny_log("1 Started A N1", "2 move G N2", "3 move G N1", "4 Stopped A N1"))
+
+    assert_facts(text, "CKPT-MOVE-GROUP", "status")
+    assert text.startswith("violates CKPT-MOVE-GROUP <trace 1>:4 ")

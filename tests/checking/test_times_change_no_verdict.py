@@ -27,6 +27,13 @@ FOLDERS = ("docs", "tests/data", "tools/clusckpt/data")
 
 SHOWN_FAILURE = "a timed log may show a failure that it does not log"
 EXCEPTIONS = {
+    "tests/data/ordinary/failed-readd.jsonl": (
+        "conforms",
+        "in a timed log, a retry may restore the keys between two polls of Failed",
+    ),
+    "tests/data/polls/hints/failed-start-polled-later.jsonl": ("conforms", SHOWN_FAILURE),
+    "tests/data/polls/keep/untimed-failure-loses-write.bad.jsonl": ("conforms", SHOWN_FAILURE),
+    "tests/data/polls/keep/untimed-owner-jumps.bad.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/realistic/unlogged-failure.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/released/0.4.0/trace-failed.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/histories/write-during-move.jsonl": (

@@ -10,7 +10,9 @@ Start with `checkpoint_rules`. It has the six guards that state Microsoft's rule
 All other guards are our conventions for reading a log, which says less than the cluster did.
 `conventions` describes each with an example, and these modules define them:
 
-- `lifetimes`: starts, stops, moves, deaths, failures and crashes
+- `lifetimes`: starts, stops, moves and crashes
+- `failures`: the deaths, failures and failovers that no line states
+- `unexplained`: which polls can show those
 - `data`: whose write or read a line is
 - `requests`: the operator's requests, and when their work is over
 - `polls`: observed states and owners

@@ -179,12 +179,14 @@ class Action:
         effects: the assignments that it makes.
         subject: the group whose work this action ends. For the late effect of a call that never
             returned, it is the moment of that call.
+        is_inferred: whether it is a failure or a failover that no line states.
     """
 
     event: AnyEvent = field(default_factory=Observe)
     guards: list[Condition] = field(default_factory=list)
     effects: list[Effect] = field(default_factory=list)
     subject: object = None
+    is_inferred: bool = False
 
     def needs(self, guard: str, *options: Option) -> Self:
         """Add a named guard, which holds if one of the options does."""

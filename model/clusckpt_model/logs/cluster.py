@@ -7,7 +7,7 @@ from functools import cache, partial
 from itertools import accumulate
 from math import inf
 from operator import attrgetter
-from typing import Final
+from typing import Final, NamedTuple
 
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
@@ -33,13 +33,20 @@ CAPTURE_SECONDS: Final = 60
 OFFLINE, FAILED, DELETED = "Offline", "Failed", "deleted"
 STARTING, ONLINE, STOPPING = RUNNING = "OnlinePending", "Online", "OfflinePending"
 PENDING: Final = "Pending"
+PARTLY_ONLINE: Final = "PartialOnline"
+
+START_FAILED: Final = "a start has failed"
+FAILED_TWICE: Final = "it has failed, and so has a retry"
+FAILURES: Final = FAILED, START_FAILED, FAILED_TWICE
+"""The values of `Resource.unseen` after a failure."""
+
+SHOWN_FOR_GROUP: Final = "only a poll of its group has shown that, and may be about another member"
+"""A value of `Resource.died_on`."""
 
 TERMINATED: Final = "it has failed, and its application is about to log Stopped"
 """A value of `must_stop`. Such a stop has no save."""
 
-STARTS: Final = "a line that can start a resource"
-
-_MEANINGS: Final = {PENDING: (STARTING, STOPPING), "PartialOnline": (OFFLINE,)}
+_MEANINGS: Final = {PENDING: (STARTING, STOPPING), PARTLY_ONLINE: (OFFLINE,)}
 """The states of a resource that a less exact label can stand for."""
 
 DEADLINES: Final = "deadlines"
@@ -71,6 +78,9 @@ class Group:
         self.left = Var(table, "left")  # the node that the last request told it to leave
         self.pinned = Var(table, "pinned")  # it does not move without a request or a crash
         self.moved_unseen = Var(table, "moved unseen")  # no line has shown its new node yet
+        self.unseen = Var(table, "unseen")  # it fails over by itself; a poll must show that
+        self.is_steady = Var(table, "is steady")  # no poll would show that, so it cannot
+        self.stays = Var(table, "stays")  # a failure does not move it before the next poll
         self.busy_with = Var(table, "busy with")  # the last line that gave it work
 
 
@@ -92,6 +102,7 @@ class Resource:
         self.unconfirmed = Var(table, "unconfirmed")  # no line has shown this start yet
         self.started_by = Var(table, "started by")  # a deadline, if it was seen online before that
         self.unseen = Var(table, "unseen")  # it failed or stops by itself; a poll must show that
+        self.is_steady = Var(table, "is steady")  # no poll would show that, so it cannot
         self.gave_up_on = Var(table, "gave up on")  # the node of an abandoned start
         self.may_stop, self.may_die = Var(table, "may stop"), Var(table, "may die")  # unlogged
         self.leave_by = Var(table, "leave by")  # the time by which a request has stopped it
@@ -107,8 +118,14 @@ class Resource:
         """Whether it has neither a log nor a checkpoint, in a group with a log, as a disk has."""
         return self.group.is_logging and not (self.is_logging or self.checkpoints)
 
+    @property
+    def has_sibling(self) -> bool:
+        """Whether it has a log, and another member without one can be down while it runs."""
+        others = (other for other in self.group.members if other not in self.providers)
+        return self.is_logging and not all(other.is_logging for other in others)
+
     def died_on(self, node: Folded) -> Var:
-        """Return the variable that is set if its last lifetime on a node ended without a line."""
+        """Return the variable that is set if no line states the end of its last lifetime there."""
         return Var(self._table, ("died on", node))
 
 
@@ -127,6 +144,33 @@ class Checkpoint:
         self.snapshot_due = Var(DEADLINES, f"snapshot of {table}")
         self.deadlines = self.due, self.snapshot_due
         self.missed = Var(table, "missed")  # the deadline that its last unlogged death came before
+
+
+class Poll(NamedTuple):
+    """The owner and the state of a group, and the states of its members, where they were seen."""
+
+    owner: Folded | None
+    label: str | None
+    states: dict[Resource, str]
+
+    @classmethod
+    def of(cls, seen: Observation | None, group: Group) -> "Poll":
+        """Return the part of an observation that is about a group."""
+        if seen is None:
+            return cls(None, None, {})
+        parts = seen.owners, seen.groups, seen.states
+        owners, labels, states = ({fold(name): part[name] for name in part} for part in parts)
+        of_members = {r: states[fold(r.name)] for r in group.members if fold(r.name) in states}
+        owner = owners.get(fold(group.name))
+        return cls(None if owner is None else fold(owner), labels.get(fold(group.name)), of_members)
+
+    def label_of(self, member: Resource) -> str | None:
+        """Return the state of a member if it was seen, and else that of its group."""
+        return self.states.get(member, self.label)
+
+    def shows(self, *labels: str) -> bool:
+        """Return whether the group or a member is in one of some states."""
+        return not {self.label, *self.states.values()}.isdisjoint(labels)
 
 
 def capture_seconds(header: Header) -> float:
@@ -190,15 +234,19 @@ class Log:
                     resource, listed.given, listed.folded_root or container_path(listed.given)
                 )
         self._index: dict[Hashable, list[Moment]] = defaultdict(list)
+        for name in sorted(start.resources):
+            self._add_providers(self.resources[name], name)
         for moment in self.other_lines:
             self._learn(moment)
+        self.has_polls, self.polled_by_name = False, set[Resource]()
+        for moment in self.other_lines:
+            if seen := moment.line.observed:
+                self._learn_poll(moment, seen)
         self._earliest = {
             key: [*accumulate(reversed(lines), partial(min, key=attrgetter("early")))][::-1]
             for key, lines in self._index.items()
         }
         """For each line in `_index`, the one that begins first among it and those after it."""
-        for name in sorted(start.resources):
-            self._add_providers(self.resources[name], name)
         for resource in self.resources.values():
             shown_by = [resource] if resource.is_logging else resource.dependents
             resource.starters += (other for other in shown_by if other.is_logging)
@@ -225,7 +273,7 @@ class Log:
                 self._add_providers(resource, name)
 
     def _learn(self, moment: Moment) -> None:
-        event, seen = moment.line.event, moment.line.observed
+        event = moment.line.event
         if isinstance(event, events.CreateClusterResource):
             self._add_resource(event.resource, fold(event.group), self.nodes)
         resource = self.resource_of(event)
@@ -237,27 +285,29 @@ class Log:
         elif resource and isinstance(event, events.ClusterResourceControl):
             for path in self.added_paths(event):
                 self._add_root(resource, event.input or "", path)
-        if seen:
-            self._learn_poll(moment, seen)
-        if event.traits.starts != "none":
-            self._index[STARTS, self.group_of(event)].append(moment)
+        elif isinstance(event, events.FailoverClusterGroup):
+            self.groups[fold(event.group)].shown_on.add(moment.node)
         for subject in {resource, self.group_of(event), moment.node, (resource, moment.node)}:
             self._index[type(event), subject].append(moment)
 
     def _learn_poll(self, moment: Moment, seen: Observation) -> None:
         """Index a line by the owners that it shows, and by the states that resources may have."""
+        self.has_polls |= bool(seen.states or seen.owners or seen.groups)
         labels = {
             member: label
             for name, label in seen.groups.items()
             for member in self.groups[fold(name)].members
         }
-        labels |= {
+        states = {
             self.resources[fold(name)]: label
             for name, label in seen.states.items()
             if fold(name) in self.resources
         }
-        for resource, label in labels.items():
+        self.polled_by_name.update(states)
+        for resource, label in (labels | states).items():
             resource.group.shown_on.update(self.nodes)
+            if label == PARTLY_ONLINE and resource.has_sibling:
+                continue
             for state in _MEANINGS.get(label, (label,)):
                 self._index[state, resource].append(moment)
         for name, node in seen.owners.items():
@@ -272,6 +322,10 @@ class Log:
                 yield container_path(event.input)
             elif event.input and code.startswith("ADD"):
                 yield key_path(event.input, "32" if "32" in code else "native", self.start.platform)
+
+    def first_owner(self, group: Group) -> Folded:
+        """Return the owner of a group in the header."""
+        return self.start.groups[fold(group.name)].owner
 
     def resource_of(self, event: events.Event) -> Resource | None:
         """Return the resource that an event names, if it names one."""
@@ -289,7 +343,6 @@ class Log:
         |---|---|---|
         | a type of event | a resource, group or node, or a resource and a node | those events |
         | a state | a resource | the polls that may show it in that state |
-        | `STARTS` | a group, or None for the cluster | the events that can start a resource |
         | a node | a group and "owner" | the polls that show that owner |
         """
         return self._index.get((kind, subject), ())
@@ -366,8 +419,8 @@ class Log:
         """Return the state in which every resource is offline, with a copy of its owner's data."""
         items = {node: [*self.initial_items(node)] for node in self.nodes}
         values = {self.item(node, *item): data for node in items for item, data in items[node]}
-        for name, group in self.groups.items():
-            values[group.owner] = self.start.groups[name].owner
+        for group in self.groups.values():
+            values[group.owner] = self.first_owner(group)
             values[group.pinned] = None if group.is_logging else True
         for name, resource in self.resources.items():
             entry = self.start.resources.get(name)

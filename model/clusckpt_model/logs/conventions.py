@@ -67,7 +67,7 @@ stop:
 death:
     A lifetime dies without a line only if it has no `Stopped`, and a later start, stop or poll
     needs it to have ended. Resources of its group that log nothing may die with it. Any other
-    failure needs a line that shows it.
+    failure needs a poll that the logged requests and failures do not explain.
     Example: `1 online A 0`, `2 set N1 5`, `3 poll A Online`, `4 move G N2`, `5 poll G N2`,
     `6 poll A Failed`, `7 poll A Online`, `8 read N2 1`
 
@@ -75,6 +75,7 @@ sign of life:
     Until a line shows its death, a lifetime is alive at each write or read of its keys on its node.
     A key that another running instance covers does not count. It is also alive until the detection
     time before a poll of `Online`, unless the next `Started` follows within the pending time.
+    A polled start on its node that logs no `Started` is that lifetime, if it writes or lasts.
     Example: `1 Started A N1`, `2 set N1 5`, `600 set N1 6`, `601 Started A N2 1`
 
 two lifetimes:
@@ -84,8 +85,14 @@ two lifetimes:
 
 unlogged move:
     A group moves on request, or after a crash or a failure. If one of its applications keeps a log,
-    it may also move once between two lines about it.
-    Example: `1 online A`, `2 poll G N2`
+    it may also move once between two lines about it. Otherwise it may fail over just before a poll
+    that `unexplained` singles out.
+    Example: `1 online A 0`, `2 read N2 1`, `3 poll A Online`
+
+arrival:
+    Within the pending time after a move returned 0, a poll shows its target, unless a failure, a
+    crash or a `Started` line explains another owner.
+    Example: `1 online A 0`, `2 move G N2 0`, `3 poll G N1`, `900 Started A N1`
 
 poll:
     A poll shows the present state. It may show `Online` before `Started`, `OnlinePending` after it,

@@ -3,7 +3,7 @@
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable
 from functools import cache
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from clusckpt_model.logs.actions import Action, AtMost, Effect, Option, Test, Var
 from clusckpt_model.logs.checkpoint_rules import (
@@ -21,6 +21,7 @@ from clusckpt_model.logs.cluster import (
     ONLINE,
     OPTIONAL,
     RUNNING,
+    SHOWN_FOR_GROUP,
     STARTING,
     STOPPING,
     TERMINATED,
@@ -32,8 +33,9 @@ from clusckpt_model.logs.cluster import (
     container_path,
     status_of,
 )
-from clusckpt_model.logs.evidence import logged_ends, may_be_starting
+from clusckpt_model.logs.evidence import logged_ends, may_be_starting, reaches_own_line
 from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.logs.unexplained import Unexplained
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status
@@ -65,12 +67,27 @@ class _Change(NamedTuple):
     deadlines: list[Effect]
 
 
+class _Excuses(NamedTuple):
+    """The resources that need not capture a write, although they are running.
+
+    Attributes:
+        without_run: those whose start at this time fails or logs no `Started`. It captures nothing.
+        before_crash: those whose node may crash unlogged before the capture is due.
+    """
+
+    without_run: frozenset[Resource] = frozenset()
+    before_crash: frozenset[Resource] = frozenset()
+
+
+_NO_EXCUSES: Final = _Excuses()
+
+
 class Accesses:
     """The actions for the writes and reads of one log."""
 
-    def __init__(self, log: Log) -> None:
+    def __init__(self, log: Log, unexplained: Unexplained) -> None:
         """Index the writes: how often each data occurs, and what is below each deleted key."""
-        self._log = log
+        self._log, self._unexplained = log, unexplained
         self._change, self._author = cache(self._find_change), cache(self._author_guards)
         self._written = {
             moment: self._item_and_data(event)
@@ -112,7 +129,9 @@ class Accesses:
             return (path, Folded("")), event.keys
         return (path, None), isinstance(event, events.RegCreateKeyEx) or None
 
-    def _find_change(self, node: Folded, path: FoldedPath, kind: type) -> _Change:
+    def _find_change(
+        self, node: Folded, path: FoldedPath, kind: type, excuses: _Excuses = _NO_EXCUSES
+    ) -> _Change:
         log, is_tree = self._log, kind is events.RegDeleteTree
         checkpoints = self._log.covering(path, or_below=is_tree)
         action = Action() if is_tree or kind is events.RegDeleteValue else created(log, node, path)
@@ -120,10 +139,10 @@ class Accesses:
         on_change, deadlines = Action(), Action()
         for checkpoint in checkpoints:
             resource, is_watched = checkpoint.resource, watched(log, checkpoint, node)
-            action.includes(touched(log, checkpoint, node))
-            deadlines.sets(
-                checkpoint.due, when=[*is_watched, resource.must_stop.is_not(TERMINATED)]
-            )
+            is_real_run = _is_past_start(resource) if resource in excuses.without_run else []
+            action.includes(touched(log, checkpoint, node), when=is_real_run)
+            is_due = [*is_watched, *is_real_run, resource.must_stop.is_not(TERMINATED)]
+            deadlines.sets(checkpoint.due, when=[resource not in excuses.before_crash, *is_due])
             is_severed = (
                 is_tree and lies_under(path, checkpoint.path) and log.rules.severs_deleted_roots
             )
@@ -148,6 +167,11 @@ class Accesses:
         (path, name), data = written = self._written[moment]
         change, target = self._change(node, path, type(event)), log.item(node, path, name)
         sign, effect, returns = Action(event), Action(event), None
+        deadline = self._deadline(EVENTUALLY if moment.is_open else moment.end)
+        if log.is_timed and log.has_polls:
+            excuses = self._excuses(moment, change.checkpoints, deadline)
+            change = self._change(node, path, type(event), excuses)
+            sign.includes(self._not_from_old_lifetime(node, path, excuses))
         for checkpoint in change.checkpoints:
             start = self._next_start(checkpoint.resource, moment, node)
             alive, alone, early = self._author(checkpoint, node, path, start)
@@ -167,7 +191,7 @@ class Accesses:
         # Writing the same data again is not a change. Data that occurs only once is always one.
         is_unique = name is not None and data is not None and self._counts[written] == 1
         is_change = () if is_unique else (target.is_not(data),)
-        due = AtMost(self._deadline(EVENTUALLY if moment.is_open else moment.end))
+        due = AtMost(deadline)
         effect.effects = [Effect(target, data), *change.effects]
         effect.effects += [Effect(var, due, when + is_change) for var, _, when in change.deadlines]
         effect.effects += [
@@ -183,6 +207,35 @@ class Accesses:
         if status is None or status == Status.ERROR_SUCCESS:
             return [effect], returns, None
         return [Action().includes(sign), *[effect] * (status == UNKNOWN)], returns, None
+
+    def _excuses(self, write: Moment, checkpoints: list[Checkpoint], deadline: float) -> _Excuses:
+        without_run, before_crash = set[Resource](), set[Resource]()
+        for resource in {checkpoint.resource for checkpoint in checkpoints}:
+            if resource.is_logging:
+                has_run = reaches_own_line(self._log, write, resource)
+            else:
+                has_run = not self._unexplained.stays_failed(write, resource)
+            if not has_run:
+                without_run.add(resource)
+            if self._unexplained.may_crash_before(write, resource.group, deadline):
+                before_crash.add(resource)
+        return _Excuses(frozenset(without_run), frozenset(before_crash))
+
+    def _not_from_old_lifetime(self, node: Folded, path: FoldedPath, excuses: _Excuses) -> Action:
+        """Forbid a write during a start without `Started`, if the old lifetime could have made it.
+
+        For example, `1 Started A N1`, `2 Started A N2`, a poll of Online on N1 and `4 set N1 5`
+        show that A runs on two nodes, and not that it has died twice.
+        """
+        action = Action()
+        for checkpoint in self._log.covering(path):
+            resource = checkpoint.resource
+            if resource.is_logging and resource in excuses.without_run:
+                is_old = [resource.started_by.is_set, resource.died_on(node).is_set]
+                is_old += checkpoint.listed.is_set, resource.group.owner.is_(node)
+                others = self._others(checkpoint, node, path)
+                action.needs("sign of life", *(~test for test in is_old), *others)
+        return action
 
     def _deadline(self, end: float) -> float:
         log = self._log
@@ -224,17 +277,17 @@ class Accesses:
         return var
 
     def _next_start(self, resource: Resource, moment: Moment, node: Folded) -> _NextStart:
-        log, is_here, is_far, overlaps, is_overtaken = self._log, False, False, False, False
+        log, is_here, is_near, overlaps, is_overtaken = self._log, False, False, False, False
         for starter in resource.starters:
             first = start = log.next(moment, events.Started, starter)
             if first and first.node != node and not precedes(moment, first):
                 is_overtaken, start = True, log.next(moment, events.Started, starter, skip=1)
             if start and start.node == node:
                 is_here, overlaps = True, overlaps or not precedes(moment, start)
-                is_far = not may_be_starting(log, moment, starter, start) and not any(
+                is_near |= may_be_starting(log, moment, starter, start) or any(
                     precedes(end, start) for end in logged_ends(log, moment, starter, node)
                 )
-        return _NextStart(is_here, is_far, overlaps, is_overtaken)
+        return _NextStart(is_here, is_here and not is_near, overlaps, is_overtaken)
 
     def _others(self, checkpoint: Checkpoint, node: Folded, path: FoldedPath) -> list[list[Test]]:
         """Return the options for "another running instance covers the key on that node"."""
@@ -255,7 +308,8 @@ class Accesses:
         excuses = checkpoint.listed.is_unset, _is_running(resource, node), is_starting, *others
         alive.needs("sign of life", resource.unnoticed_on.is_not(node), *excuses)
         for starter in resource.starters:
-            is_alone = starter.died_on(node).is_unset, starter.started_on.is_(None, node)
+            has_ended = starter.died_on(node).is_(None, SHOWN_FOR_GROUP)
+            is_alone = has_ended, starter.started_on.is_(None, node)
             alone.needs("two lifetimes", *is_alone, *excuses)
         is_confirmed = resource.unconfirmed.is_unset
         reasons: list[Option] = [start.overlaps, *([not start.is_far, *other] for other in others)]
@@ -336,6 +390,11 @@ class Accesses:
             }
             action.includes(matches(self._log, checkpoint, tree, seen))
         return action
+
+
+def _is_past_start(resource: Resource) -> list[Test]:
+    """Return the tests that a resource is neither starting nor online before its `Started`."""
+    return [resource.state.is_not(STARTING), resource.started_by.is_unset]
 
 
 def _is_running(resource: Resource, node: Folded) -> list[Test]:

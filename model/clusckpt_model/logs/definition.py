@@ -3,13 +3,14 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from clusckpt_model.logs import lifetimes, polls, requests
+from clusckpt_model.logs import failures, lifetimes, polls, requests
 from clusckpt_model.logs.actions import Action, InTime, State, Var
 from clusckpt_model.logs.checkpoint_rules import has_no_capture_due, transfers
 from clusckpt_model.logs.cluster import (
     DEADLINES,
     Group,
     Log,
+    Poll,
     Write,
     capture_seconds,
     down,
@@ -18,6 +19,7 @@ from clusckpt_model.logs.cluster import (
 from clusckpt_model.logs.data import Accesses
 from clusckpt_model.logs.moments import Moment, Part, by_end, moments_of, precedes
 from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
+from clusckpt_model.logs.unexplained import Unexplained
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, Observation, Trace, TraceLine
@@ -37,7 +39,8 @@ class Definition:
 
     def __init__(self, log: Log) -> None:
         """Translate the lines."""
-        self.log, self.accesses = log, Accesses(log)
+        self.log, self.unexplained = log, Unexplained(log)
+        self.accesses = Accesses(log, self.unexplained)
         lines = (moment.line for moment in log.other_lines)
         self.has_snapshots = log.rules.delays_captures and any(map(shows_copy, lines))
         self.hidden = [*self.hidden_steps()]
@@ -61,6 +64,7 @@ class Definition:
         for checkpoint in self.log.checkpoints:
             yield from transfers(self.log, checkpoint, has_snapshots=self.has_snapshots)
         yield from lifetimes.hidden_steps(self.log)
+        yield from failures.inferred_steps(self.log, self.unexplained)
 
     def _add(self, moment: Moment) -> None:
         """Add the parts of a line. Each meets the deadlines, and waits for the one before it."""
@@ -73,7 +77,7 @@ class Definition:
             reader = ways[0] if isinstance(event, events.RunEvent) else look
             reader.includes(read)
             if isinstance(event, events.Observe):
-                parts = [(moment, [look])]
+                parts = [(moment, [look]), *self._restarts(moment)]
             elif look.guards:
                 parts.append((moment.as_part(Part.OBSERVATION), [look]))
         in_time, previous = InTime("deadline", DEADLINES, moment.begin), None
@@ -87,6 +91,13 @@ class Definition:
                 action.guards.append(in_time)
             previous = previous if part.part is Part.SETTLED_LATER else taken
         self.moments += parts
+
+    def _restarts(self, poll: Moment) -> Iterator[tuple[Moment, list[Action]]]:
+        """Yield the parts of a poll in which the failovers and restarts that it shows are over."""
+        for group in self.log.groups.values():
+            if self.unexplained.news(poll, group).change and self.is_prompt(poll, group):
+                settled = requests.settled(self.log, poll, group)
+                yield requests.settled_by(self.log, poll, group), [settled]
 
     def _write(self, moment: Moment, event: Write) -> list[tuple[Moment, list[Action]]]:
         actions, returns, late_effect = self.accesses.write(moment, event)
@@ -108,7 +119,11 @@ class Definition:
                 self.hidden.append(late.includes(action).clears(is_issued))
             return [(moment, [Action().sets(is_issued)])]
         parts = [(moment, [Action(), *actions] if moment.line.returned == UNKNOWN else actions)]
-        group = log.group_of(event)
+        group, resource = log.group_of(event), log.resource_of(event)
+        if resource and isinstance(event, events.FailClusterResource | events.Died):
+            is_steady = failures.steady(self.unexplained, moment, resource.group)
+            for action in actions:  # The resource may retry, and fail again.
+                action.includes(is_steady).clears(resource.is_steady)
         if group and type(event) in REQUESTS and status_of(moment.line) in ACCEPTED:
             parts.append((moment.as_part(Part.RETURN), [requests.returned(log, moment, group)]))
         if event.traits.starts != "none" or isinstance(event, REQUESTS):
@@ -165,7 +180,10 @@ class Definition:
         """Check the parts of an observation that are not data."""
         action = Action()
         for group in self.log.groups.values() if seen.states or seen.owners or seen.groups else ():
-            action.includes(polls.polled(self.log, moment, group))
+            news = self.unexplained.news(moment, group)
+            action.includes(polls.polled(self.log, moment, group, news))
+            if any(Poll.of(seen, group)):
+                action.includes(failures.steady(self.unexplained, moment, group))
         return action
 
     def is_prompt(self, _moment: Moment, _group: Group, /) -> bool:
@@ -178,7 +196,9 @@ class Definition:
 
 
 def shows_copy(line: TraceLine) -> bool:
-    """Return whether a line reads a stored copy. Only then can a capture be seen in two steps."""
+    """Return whether a line can show that a capture takes two steps, as a stored copy does."""
+    if isinstance(line.event, events.TakeSnapshot | events.StoreSnapshot):
+        return True
     return line.event.traits.can_change("backups") or bool(line.observed and line.observed.stored)
 
 

@@ -12,15 +12,18 @@ from clusckpt_model.logs.cluster import (
     FAILED,
     OFFLINE,
     ONLINE,
+    PENDING,
     STARTING,
-    STARTS,
     STOPPING,
+    Group,
     Log,
+    Poll,
     Resource,
     status_of,
 )
 from clusckpt_model.logs.moments import Moment, by_end, first_not_before, precedes
-from clusckpt_model.names import Folded
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN
@@ -41,18 +44,18 @@ def logged_ends(log: Log, moment: Moment, resource: Resource, node: Folded) -> l
     return [end for end in ends if end and precedes(moment, end)]
 
 
-def polled_ends(log: Log, moment: Moment, resource: Resource) -> list[Moment]:
+def polled_ends(log: Log, moment: Moment, resource: Resource, node: Folded) -> list[Moment]:
     """Return the first poll of each kind that shows a resource to have failed after a moment.
 
     Any state but Failed could also be the result of a request, so it counts only before one.
     """
     online = _after(log, moment, ONLINE, resource)
-    others = [
-        _after(log, moment, OFFLINE, resource),
-        online and _after(log, online, STARTING, resource),
-    ]
-    elsewhere = (node for node in log.nodes if moment.node and node != moment.node)
-    others += (_after(log, moment, node, (resource.group, "owner")) for node in elsewhere)
+    restart = online and _after(log, online, STARTING, resource)
+    if restart and resource.has_sibling and _label(restart, resource) == PENDING:
+        restart = None
+    others = [_after(log, moment, OFFLINE, resource), restart]
+    elsewhere = (other for other in log.nodes if node and other != node)
+    others += (_after(log, moment, other, (resource.group, "owner")) for other in elsewhere)
     kinds = events.MoveClusterGroup, events.OfflineClusterResource
     requests = [*filter(None, (_after(log, moment, kind, resource.group) for kind in kinds))]
     ends = [end for end in others if end and all(precedes(end, request) for request in requests)]
@@ -61,18 +64,8 @@ def polled_ends(log: Log, moment: Moment, resource: Resource) -> list[Moment]:
     ]
 
 
-def shows_restart(log: Log, moment: Moment, resource: Resource) -> bool:
-    """Return whether a pending poll follows one of Online, and no line can have caused a start.
-
-    In a group without a log, only a failure explains such a poll.
-    """
-    online = log.last(moment, ONLINE, resource)
-    causes = filter(None, (log.last(moment, STARTS, group) for group in (resource.group, None)))
-    return bool(
-        online
-        and not resource.group.is_logging
-        and all(precedes(cause, online) for cause in causes)
-    )
+def _label(poll: Moment, resource: Resource) -> str | None:
+    return Poll.of(poll.line.observed, resource.group).label_of(resource)
 
 
 def _lines_after(log: Log, moment: Moment, kind: Hashable, subject: Hashable) -> Iterator[Moment]:
@@ -86,24 +79,48 @@ def _after(log: Log, moment: Moment, kind: Hashable, subject: Hashable) -> Momen
     return next(_lines_after(log, moment, kind, subject), None)
 
 
-def may_die(log: Log, moment: Moment, resource: Resource) -> bool:
-    """Return whether the lifetime that a `Started` line begins may end without a line.
+def may_die(log: Log, moment: Moment, resource: Resource, node: Folded) -> bool:
+    """Return whether a lifetime that runs on a node at a moment may end without a line.
 
     It may if a later line needs it to have ended, and no `Stopped`, `Died`, failure or crash ends
     it before that line.
     """
-    ends = logged_ends(log, moment, resource, moment.node)
-    restart = log.next(moment, events.Started, (resource, moment.node))
+    ends = logged_ends(log, moment, resource, node)
+    restart = log.next(moment, events.Started, (resource, node))
     for end in ends:
         if isinstance(end.line.event, events.Stopped) and (not restart or precedes(end, restart)):
             return False
     needs = [restart, *(log.next(moment, events.Stopped, other) for other in resource.providers)]
-    needs += polled_ends(log, moment, resource)
     for other in resource.group.members:
-        needs += (
-            log.next(moment, events.Started, (other, n)) for n in log.nodes if n != moment.node
-        )
-    return any(need and not any(precedes(end, need) for end in ends) for need in needs)
+        needs += (log.next(moment, events.Started, (other, n)) for n in log.nodes if n != node)
+    if any(need and not any(precedes(end, need) for end in ends) for need in needs):
+        return True
+    # A logged end explains every poll that it may precede.
+    polls = polled_ends(log, moment, resource, node)
+    return any(all(precedes(poll, end) for end in ends) for poll in polls)
+
+
+def reaches_own_line(log: Log, write: Moment, resource: Resource) -> bool:
+    """Return whether an application's run at a write would go on to log `Started` or `Stopped`.
+
+    A poll can show a start that ends before it logs anything, but such a start explains no write.
+    A log may also begin during a run, so the first run needs no line, unless it was requested and
+    then seen to fail.
+    """
+    node = write.node
+    start = log.next(write, events.Started, (resource, node))
+    stop = log.next(write, events.Stopped, (resource, node))
+    if stop and not (start and precedes(start, stop)):
+        return True
+    polled = [_after(log, write, state, resource) for state in (FAILED, OFFLINE)]
+    ends = [*logged_ends(log, write, resource, node), *filter(None, polled)]
+    is_cut_off = start is None or any(precedes(end, start) for end in ends)
+    if start and not is_cut_off and may_be_starting(log, write, resource, start):
+        return True
+    if log.last(write, events.Started, resource):
+        return False
+    request = log.last(write, events.OnlineClusterResource, resource.group)
+    return not (request and any(polled))
 
 
 def outlives_failure(log: Log, moment: Moment, resource: Resource) -> bool:
@@ -140,10 +157,30 @@ def _open_until(log: Log, moment: Moment, resource: Resource, kind: type) -> Ite
             yield request
 
 
+def _last_sign_of_stop(log: Log, moment: Moment, resource: Resource) -> Moment:
+    """Return the last poll that shows a stop in progress after a moment, or else that moment.
+
+    `Pending` can also mean a start. So in `10 Stopped A N1`, `7200 poll G Pending`,
+    `7210 Started A N1`, the poll shows nothing of the stop.
+    """
+    start = log.next(moment, events.Started, resource)
+    ends = [_after(log, moment, state, resource) for state in (OFFLINE, FAILED)]
+    request = _after(log, moment, events.OnlineClusterResource, resource.group)
+    last = moment
+    for poll in _lines_after(log, moment, STOPPING, resource):
+        if any(end and precedes(end, poll) for end in (start, *ends)):
+            break
+        if _label(poll, resource) == PENDING and not log.is_near(last, poll):
+            is_requested = request and not precedes(poll, request)
+            if is_requested or resource.has_sibling or log.is_near(poll, start):
+                break
+        last = poll
+    return last
+
+
 def stop_limit(log: Log, moment: Moment, resource: Resource) -> float:
     """Return the time by which a stop that is in progress at a moment has ended."""
-    poll = log.last(log.next(moment, events.Started, resource), STOPPING, resource)
-    limit = max(moment.end, poll.end if poll else 0) + log.pending_time
+    limit = _last_sign_of_stop(log, moment, resource).end + log.pending_time
     requests = _open_until(log, moment, resource, events.OfflineClusterResource)
     return max([limit, *(request.end for request in requests)]) + log.skew
 
@@ -189,6 +226,37 @@ def may_lag_behind_start(log: Log, moment: Moment, resource: Resource) -> bool:
         return False
     start = log.next(last, events.Started, resource)
     return not (start and log.is_near(moment, start)) or bool(online and precedes(online, start))
+
+
+def is_seen_elsewhere(log: Log, group: Group) -> bool:
+    """Return whether a log could show a restore on a node that no poll shows as the owner."""
+    own = [checkpoint for member in group.members for checkpoint in member.checkpoints]
+    sharers = (other for entry in own for other in log.covering(entry.path, or_below=True))
+    if any(other.resource.group is not group for other in sharers):
+        return True
+    for read in log.other_lines:
+        seen = read.line.observed
+        if seen is None:
+            continue
+        for node, tree in seen.registry.items():
+            covered = (c for key in tree for c in log.covering(key_path(key), or_below=True))
+            is_own = any(checkpoint.resource.group is group for checkpoint in covered)
+            if is_own and not _is_polled_owner(log, read, group, fold(node)):
+                return True
+        if any(not _is_polled_owner(log, read, group, fold(node)) for node in seen.containers):
+            return True
+    return False
+
+
+def _is_polled_owner(log: Log, moment: Moment, group: Group, node: Folded) -> bool:
+    """Return whether the last poll before a moment, or the first after it, shows a node."""
+    subject = group, "owner"
+    before = {other: log.last(moment, other, subject) for other in log.nodes}
+    after = {other: log.next(moment, other, subject) for other in log.nodes}
+    last = max(filter(None, before.values()), key=by_end, default=None)
+    first = min(filter(None, after.values()), key=by_end, default=None)
+    is_next = first is None or first is after[node]
+    return is_next or (last is not None and last is before[node])
 
 
 def may_show_stop(log: Log, moment: Moment, resource: Resource, owner: Folded | None) -> bool:

@@ -1,4 +1,4 @@
-"""Starts, stops, moves, deaths and crashes: the application's lines, and the steps around them.
+"""Starts, stops, moves and crashes: the application's lines, and the steps around them.
 
 A *lifetime* lasts from a `Started` line to the end of that run. Each function returns an action, or
 a part of one. The first argument of `needs` is the name of the guard.
@@ -18,6 +18,7 @@ from clusckpt_model.logs.checkpoint_rules import (
 )
 from clusckpt_model.logs.cluster import (
     FAILED,
+    FAILURES,
     OFFLINE,
     ONLINE,
     RUNNING,
@@ -29,7 +30,7 @@ from clusckpt_model.logs.cluster import (
     Resource,
     down,
 )
-from clusckpt_model.logs.evidence import may_die, polled_ends, shows_restart, stop_limit
+from clusckpt_model.logs.evidence import may_die, polled_ends, stop_limit
 from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.names import Folded, overlap
 from clusckpt_spec.formats import events
@@ -67,6 +68,12 @@ def confirmed(resource: Resource, *excuses: Option) -> Action:
     )
 
 
+def nothing_unseen(group: Group) -> Action:
+    """Require that polls have shown every failure and failover that was inferred in a group."""
+    marks = group.unseen, *(member.unseen for member in group.members)
+    return Action().needs("death", [mark.is_unset for mark in marks])
+
+
 def seen_online(
     log: Log, moment: Moment, resource: Resource, guard: str, *excuses: Option
 ) -> Action:
@@ -98,7 +105,8 @@ def _before_started(log: Log, moment: Moment, resource: Resource) -> Action:
     # Without an owner, a line after a `Started` could excuse any offline change by two deaths.
     is_first = not log.is_just_after(moment, events.Started, resource, inf)
     has_owner = bool(moment.line.observed and moment.line.observed.owners)
-    start, ends = log.next(moment, events.Started, resource), polled_ends(log, moment, resource)
+    start = log.next(moment, events.Started, resource)
+    ends = polled_ends(log, moment, resource, moment.node)
     has_failed = any(not (start and precedes(start, end)) for end in ends)
     action = Action().sets(resource.wanted).sets(resource.may_stop)
     action.sets(resource.may_die, when=is_first or has_owner or has_failed)
@@ -121,7 +129,7 @@ def started(log: Log, moment: Moment, resource: Resource) -> Action:
     action.clears(group.pinned, group.left, group.moved_unseen).sets(group.busy_with, moment.first)
     action.clears(resource.cause, started_by, resource.may_stop, resource.leave_by)
     action.sets(resource.wanted, when=resource.state.is_(STARTING))
-    action.sets(resource.may_die, may_die(log, moment, resource) or None)
+    action.sets(resource.may_die, may_die(log, moment, resource, node) or None)
     return action.sets(resource.started_on, node)
 
 
@@ -176,6 +184,7 @@ def terminated(resource: Resource) -> Action:
 def logged_death(log: Log, moment: Moment, resource: Resource, state: str) -> Action:
     """Take a line that ends a run without a save."""
     action = Action(moment.line.event).includes(ended(resource, state))
+    action.includes(nothing_unseen(resource.group))
     action.clears(
         resource.started_on, resource.unnoticed_on, resource.leave_by, resource.gave_up_on
     )
@@ -193,6 +202,7 @@ def crash(log: Log, moment: Moment, node: Folded) -> Action:
     for group in log.groups.values():
         here = group.owner.is_(node)
         action.needs("unlogged move", group.moved_unseen.is_unset, ~here)
+        action.includes(nothing_unseen(group))
         action.clears(group.left).clears(group.pinned, when=group.is_logging)
         for is_hit in (here, group.target.is_(node)):
             action.clears(group.target, when=is_hit).sets(
@@ -217,11 +227,6 @@ def hidden_steps(log: Log) -> Iterator[Action]:
         yield from _stops(log, resource)
     for group in log.groups.values():
         yield from _moves(log, group)
-    for resource in log.resources.values():
-        yield from _deaths(resource) if resource.group.is_logging else ()
-        yield from (
-            _failures(log, resource) if log.allows_failures and not resource.is_bystander else ()
-        )
     for node in log.nodes:
         join = Action(events.NodeJoin(log.start.nodes[node].name))
         yield join.needs("crash", down(node).is_(_MAY_REJOIN)).clears(down(node))
@@ -244,7 +249,7 @@ def _starts(resource: Resource) -> Iterator[Action]:
     begin.needs("start", [state.is_(OFFLINE, FAILED), group.target.is_unset]).needs(
         "start", *places
     )
-    begin.needs("death", not group.is_logging, resource.unseen.is_not(FAILED))
+    begin.needs("death", not group.is_logging, resource.unseen.is_not(*FAILURES))
     begin.sets(state, STARTING).clears(resource.stale)
     is_unasked = [group.is_logging, *(r.cause.is_not(REQUESTED) for r in resource.starters)]
     if resource.is_logging:  # Only a line brings it online.
@@ -261,7 +266,7 @@ def _starts(resource: Resource) -> Iterator[Action]:
     yield begin.sets(resource.unconfirmed, when=[*is_unasked, resource.wanted.is_unset])
 
 
-def _is_captured(resource: Resource) -> list[Test]:
+def is_captured(resource: Resource) -> list[Test]:
     """Return the tests that no capture is due at once. Such a capture precedes a stop or death."""
     return [~checkpoint.due.is_below(0) for checkpoint in resource.checkpoints]
 
@@ -273,7 +278,7 @@ def _stops(log: Log, resource: Resource) -> Iterator[Action]:
     begin.needs("stop", resource.group.target.is_set, resource.must_stop.is_set)
     begin.needs("stop", [not resource.is_logging or resource.may_stop.is_set, state.is_(ONLINE)])
     begin.needs(
-        "stop", [*(r.state.is_not(STARTING, ONLINE) for r in dependents), *_is_captured(resource)]
+        "stop", [*(r.state.is_not(STARTING, ONLINE) for r in dependents), *is_captured(resource)]
     )
     yield begin.includes(confirmed(resource)).includes(begins_to_stop(log, resource))
     finish = Action(events.DllOffline(resource.name)).needs("stop", state.is_(STOPPING))
@@ -293,8 +298,10 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
     """
     target, silent = group.target, [r for r in group.members if not r.is_logging]
     is_free = [group.pinned.is_unset, target.is_unset]
+    is_free += [] if group.is_logging else [group.stays.is_unset]
     is_lost = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
-    is_shown = [resource.unseen.is_not(FAILED) for resource in group.members if group.is_logging]
+    is_shown = [resource.unseen.is_not(*FAILURES) for resource in group.members]
+    is_shown = is_shown if group.is_logging else []
     for node in group.hosts:
         is_unlogged = [node in group.shown_on, *([target.is_(_ANYWHERE)] if silent else is_free)]
         move = Action(events.FailoverClusterGroup(group.name, log.start.nodes[node].name))
@@ -314,77 +321,17 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
         )
         for member in silent:
             is_off = member.wanted.is_unset, member.held.is_set, member.unnoticed_on.is_set
-            leave.needs("unlogged move", member.state.is_(ONLINE, FAILED), *is_off)
+            waits = ([member.state.is_(OFFLINE), r.state.is_(FAILED)] for r in member.providers)
+            leave.needs("unlogged move", member.state.is_(ONLINE, FAILED), *is_off, *waits)
         yield leave.sets(target, _ANYWHERE).sets(group.moved_unseen, when=group.is_logging)
-
-
-def _deaths(resource: Resource) -> Iterator[Action]:
-    """Yield the hidden steps in which a resource dies, or abandons a start, without a line.
-
-    A resource without a log may die only after a member of its group that has a log.
-    """
-    group, state = resource.group, resource.state
-    for node in resource.hosts:
-        here, death = group.owner.is_(node), Action(events.Died(resource.name))
-        if resource.is_logging:
-            death.needs("death", resource.may_die.is_set).clears(resource.wanted)
-        else:
-            death.needs("death", *(r.unnoticed_on.is_(node) for r in group.members if r.is_logging))
-            death.needs("death", resource.died_on(node).is_unset)
-        death.needs("death", [here, state.is_(ONLINE), *_is_captured(resource)])
-        death.includes(confirmed(resource)).includes(ended(resource, OFFLINE))
-        for checkpoint in resource.checkpoints:  # A snapshot is older than any other change.
-            death.sets(checkpoint.missed, checkpoint.due)
-            death.sets(
-                checkpoint.missed, checkpoint.snapshot_due, when=checkpoint.snapshot_due.is_set
-            )
-        yield death.sets(resource.died_on(node)).sets(resource.unnoticed_on, node)
-        abandon = Action(events.Died(resource.name))
-        abandon.needs("abandon", [resource.polled.is_set, here, state.is_(STARTING)])
-        abandon.includes(ended(resource, OFFLINE)).clears(resource.wanted, resource.cause)
-        yield abandon.sets(resource.gave_up_on, node)
-
-
-def _failures(log: Log, resource: Resource) -> Iterator[Action]:
-    """Yield the hidden steps in which a resource fails or stops by itself, and a poll shows that.
-
-    Until that poll, `unseen` keeps the resource from coming online, and the group from taking a
-    request. So the poll cannot excuse an earlier run. A running application needs no such step,
-    because it either dies or logs `Stopped`.
-    """
-    group, state, unseen = resource.group, resource.state, resource.unseen
-    is_unasked = [state.is_(ONLINE), group.target.is_unset, resource.must_stop.is_unset]
-    stop_dependents = Action()
-    for other in (dependent for dependent in resource.dependents if not dependent.is_logging):
-        stop_dependents.sets(other.must_stop, when=other.state.is_(ONLINE))
-
-    def failure(*tests: Test) -> Action:
-        action = Action(events.Died(resource.name)).needs("death", tests)
-        action.needs("death", unseen.is_unset).includes(ended(resource, FAILED))
-        return action.sets(unseen, FAILED).clears(resource.cause, group.pinned)
-
-    restarts = (shows_restart(log, poll, resource) for poll in log.lines(STARTING, resource))
-    if log.lines(FAILED, resource) or any(restarts):
-        yield failure(state.is_(STARTING))
-        if not resource.is_logging:
-            is_running = [*is_unasked, *_is_captured(resource)]
-            yield failure(*is_running).includes(confirmed(resource))
-            if stop_dependents.effects:
-                yield failure(*is_running).includes(confirmed(resource)).includes(stop_dependents)
-            yield failure(state.is_(STOPPING)).includes(has_shut_down(resource))
-    if group.is_logging and not resource.is_logging:
-        # It stops with its group, or because of another resource. That saves its keys.
-        has_stopped = [other.state.is_not(ONLINE) for other in group.members if other.is_logging]
-        is_polled = any(log.lines(label, resource) for label in (OFFLINE, STARTING, STOPPING))
-        stop = Action().needs("stop", [is_polled, unseen.is_unset, *is_unasked, *has_stopped])
-        yield stop.includes(stop_dependents).sets(resource.must_stop).sets(unseen, STOPPING)
 
 
 def end_of_log(log: Log) -> Action:
     """Require that the lines have confirmed every start, failure and move."""
     action = Action()
     for resource in log.resources.values():
-        action.includes(confirmed(resource)).needs("death", resource.unseen.is_unset)
+        action.includes(confirmed(resource))
     for group in log.groups.values():
+        action.includes(nothing_unseen(group))
         action.needs("unlogged move", [group.target.is_not(_ANYWHERE), group.moved_unseen.is_unset])
     return action

@@ -8,62 +8,42 @@ N1 without a line, and a poll shows it as Online. That could still be about the 
 it neither shows the death nor confirms a new start. With the owner N2, it would do both.
 """
 
-from typing import NamedTuple
-
 from clusckpt_model.logs.actions import Action, Option, Test
 from clusckpt_model.logs.cluster import (
     DELETED,
     FAILED,
+    FAILED_TWICE,
+    FAILURES,
     OFFLINE,
     ONLINE,
+    PARTLY_ONLINE,
     PENDING,
     RUNNING,
+    SHOWN_FOR_GROUP,
     STARTING,
     STOPPING,
     TERMINATED,
     Group,
     Log,
+    Poll,
     Resource,
     down,
 )
 from clusckpt_model.logs.evidence import (
+    may_die,
     may_lag_behind_start,
     may_precede_start,
     may_show_stop,
     outlives_failure,
-    shows_restart,
 )
 from clusckpt_model.logs.lifetimes import noticed, seen_online, terminated
 from clusckpt_model.logs.moments import Moment, precedes
-from clusckpt_model.names import Folded, fold
+from clusckpt_model.logs.unexplained import ORDERLY, News
+from clusckpt_model.names import Folded
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import Observation
 
 
-class Poll(NamedTuple):
-    """The owner and the state of a group, and the states of its members, where they were seen."""
-
-    owner: Folded | None
-    label: str | None
-    states: dict[Resource, str]
-
-    @classmethod
-    def of(cls, seen: Observation | None, group: Group) -> "Poll":
-        """Return the part of an observation that is about a group."""
-        if seen is None:
-            return cls(None, None, {})
-        parts = seen.owners, seen.groups, seen.states
-        owners, labels, states = ({fold(name): part[name] for name in part} for part in parts)
-        of_members = {r: states[fold(r.name)] for r in group.members if fold(r.name) in states}
-        owner = owners.get(fold(group.name))
-        return cls(None if owner is None else fold(owner), labels.get(fold(group.name)), of_members)
-
-    def shows(self, *labels: str) -> bool:
-        """Return whether the group or a member is in one of some states."""
-        return not {self.label, *self.states.values()}.isdisjoint(labels)
-
-
-def polled(log: Log, moment: Moment, group: Group) -> Action:
+def polled(log: Log, moment: Moment, group: Group, news: News) -> Action:
     """Check what a line shows of a group."""
     (owner, label, states), event = Poll.of(moment.line.observed, group), moment.line.event
     if isinstance(event, events.RunEvent) and log.group_of(event) is group:
@@ -72,6 +52,7 @@ def polled(log: Log, moment: Moment, group: Group) -> Action:
     action = Action().clears(group.pinned, when=group.is_logging and any((owner, label, states)))
     if owner:
         action.includes(_owner(log, moment, group, owner))
+        action.needs("arrival", not news.contradicts_move)
     if label in {ONLINE, OFFLINE} or (label and len(group.members) == 1):
         for member in group.members:
             action.includes(_state(log, moment, member, label or "", member.state.is_(DELETED)))
@@ -79,6 +60,13 @@ def polled(log: Log, moment: Moment, group: Group) -> Action:
         action.includes(_mixed_state(log, moment, group, label))
     for member, state in states.items():
         action.includes(_state(log, moment, member, state))
+    poll = Poll(owner, label, states)
+    for member in group.members:
+        if member_label := poll.label_of(member):
+            action.includes(_shows_failure(moment, member, member_label, news))
+            action.includes(_shows_death(log, moment, member, poll))
+    if any(poll) and not group.is_logging:
+        action.includes(_shows_failover(moment, group, news)).sets(group.stays, news.stays or None)
     return action
 
 
@@ -117,14 +105,25 @@ def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
         action.needs(
             "poll", member.state.is_not(*excluded), [group.is_logging, member.state.is_(FAILED)]
         )
-        shown = noticed(member) if is_one_log else Action()  # Or it may be about another one.
+        is_about_it = is_one_log and not _may_be_about_sibling(log, moment, member, label)
+        shown = noticed(member) if is_about_it else Action()
         if label == PENDING:
             shown.clears(member.unconfirmed).sets(
                 member.polled, STARTING, member.state.is_(STARTING)
             )
         action.includes(shown, when=_is_news(log, moment, member, label))
-        action.includes(_shows_failure(log, moment, member, label))
+        # If an application outlives this poll, only a later line can show its death.
+        for node in member.hosts if member.is_logging else ():
+            is_last_need = not may_die(log, moment, member, node)
+            action.clears(member.may_die, when=[is_last_need, member.started_on.is_(node)])
     return action
+
+
+def _may_be_about_sibling(log: Log, moment: Moment, resource: Resource, label: str) -> bool:
+    """Return whether a member without a log can explain the label of a group."""
+    if label == PENDING and log.is_near(moment, log.next(moment, events.Started, resource)):
+        return False
+    return resource.has_sibling and label in {PENDING, PARTLY_ONLINE}
 
 
 def _is_news(log: Log, moment: Moment, resource: Resource, label: str) -> Test | bool:
@@ -140,13 +139,49 @@ def _is_news(log: Log, moment: Moment, resource: Resource, label: str) -> Test |
     return resource.unnoticed_on.is_not(owner) if owner else resource.unnoticed_on.is_unset
 
 
-def _shows_failure(log: Log, moment: Moment, resource: Resource, label: str) -> Action:
+def _shows_failure(moment: Moment, resource: Resource, label: str, news: News) -> Action:
     """Record that a poll has shown a failure or a stop that no other line logs."""
     action, unseen = Action(), resource.unseen
-    is_unexplained = label in {STARTING, PENDING} and shows_restart(log, moment, resource)
-    is_restart = [is_unexplained, resource.state.is_(STARTING)]
+    if resource in news.still_failed:  # It was not online since, so only a retry can have failed.
+        action.needs("death", unseen.is_not(FAILED, FAILED_TWICE))
+    is_restart = [resource in news.restarted, resource.state.is_(STARTING)]
     action.clears(unseen, when=label == FAILED).clears(unseen, when=is_restart)
-    return action.clears(unseen, when=[label != ONLINE, unseen.is_(STOPPING)])
+    shows_stop = label != ONLINE and (resource.group.is_logging or news.change is not None)
+    has_stopped = [shows_stop, unseen.is_(STOPPING)]
+    action.sets(resource.group.busy_with, moment.first, when=[*has_stopped, news.change])
+    return action.clears(unseen, when=has_stopped)
+
+
+def _shows_failover(moment: Moment, group: Group, news: News) -> Action:
+    """Require that the first poll after an inferred failover needs it, and record that it has."""
+    if news.change is None:
+        return Action().needs("unlogged move", group.unseen.is_unset, news.may_follow_change)
+    is_shown = group.unseen.is_(ORDERLY, news.change)
+    action = Action().needs(
+        "unlogged move", group.unseen.is_unset, is_shown, news.may_follow_change
+    )
+    return action.sets(group.busy_with, moment.first, when=is_shown).clears(
+        group.unseen, when=is_shown
+    )
+
+
+def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Action:
+    """Let a poll state the end of a lifetime, so that a later write on its node is not from it.
+
+    The poll must show the resource as down on that node. After a failover alone, the old process
+    could still run on a node that the cluster has lost.
+    """
+    action, label = Action(), poll.label_of(resource)
+    is_down = label == FAILED or (label == OFFLINE and poll.owner is not None)
+    if not (is_down and resource.is_logging):
+        return action
+    is_own = resource in poll.states or label == OFFLINE or len(resource.group.members) == 1
+    has_ended = [resource.state.is_(OFFLINE, FAILED), _is_news(log, moment, resource, FAILED)]
+    for node in resource.hosts:
+        died_on = resource.died_on(node)
+        is_here = [*has_ended, resource.group.owner.is_(node), died_on.is_set]
+        action.sets(died_on, None if is_own else SHOWN_FOR_GROUP, when=is_here)
+    return action
 
 
 def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
@@ -175,7 +210,7 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
         ways.append([is_logging, is_online, resource.polled.is_(None, STARTING)])
     elif label == STOPPING:
         ways += [is_logging, is_online], [is_logging, resource.stale.is_(STOPPING)], may_have_failed
-        ways.append([resource.unseen.is_(FAILED), has_ended])
+        ways.append([resource.unseen.is_(*FAILURES), has_ended])
     elif label == FAILED:
         is_outlived = log.allows_failures and outlives_failure(log, moment, resource)
         ways += [is_online, is_outlived or resource.must_stop.is_(TERMINATED)], may_have_failed
@@ -199,7 +234,7 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
 def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: Option) -> Action:
     state, last = resource.state, resource.polled
     action = Action().needs("poll", *_may_show(log, moment, resource, label), *excuses)
-    action.includes(_shows_failure(log, moment, resource, label)).clears(resource.gave_up_on)
+    action.clears(resource.gave_up_on)
     shown, is_news = noticed(resource), _is_news(log, moment, resource, label)
     if label not in {*RUNNING, PENDING}:
         action.includes(terminated(resource), when=[label == FAILED, state.is_(ONLINE)])
@@ -228,6 +263,11 @@ def _is_alive(log: Log, moment: Moment, resource: Resource, is_news: Test) -> Ac
     since = moment.begin - log.detection_time - log.skew
     is_recent = [~checkpoint.missed.is_below(since) for checkpoint in resource.checkpoints]
     action.needs("sign of life", is_news, is_recent, is_next)
+    # A start that logs no `Started` in time is the old lifetime, if no line states its end.
+    for node in resource.hosts if resource.is_logging else ():
+        is_old = [resource.group.owner.is_(node), resource.died_on(node).is_set]
+        is_overdue = resource.started_by.is_below(moment.begin)
+        action.needs("sign of life", ~is_overdue, *(~test for test in is_old))
     return action.needs(
         "request", ~resource.leave_by.is_below(moment.begin), resource.state.is_not(ONLINE)
     )

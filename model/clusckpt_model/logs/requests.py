@@ -20,6 +20,7 @@ from clusckpt_model.logs.cluster import (
     STOPPING,
     Group,
     Log,
+    Poll,
     Resource,
     down,
     status_of,
@@ -29,12 +30,12 @@ from clusckpt_model.logs.lifetimes import (
     EXPECTED,
     REQUESTED,
     logged_death,
+    nothing_unseen,
     noticed,
     seen_online,
     terminated,
 )
 from clusckpt_model.logs.moments import FLOAT_TOLERANCE, Moment, Part, precedes
-from clusckpt_model.logs.polls import Poll
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN
@@ -66,7 +67,9 @@ def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
         yield Action().clears(*(other.held for other in started))
     elif has_failed or status in ACCEPTED:
         yield from accepted(log, moment, group)
-    if status is None or status not in ACCEPTED:
+    is_stop = isinstance(moment.line.event, events.OfflineClusterResource)
+    is_carried_out = is_stop and status == Status.ERROR_RESOURCE_FAILED
+    if (status is None or status not in ACCEPTED) and not is_carried_out:
         yield refused(log, moment, group)
 
 
@@ -78,14 +81,11 @@ def accepted(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
         _resource_requests(log, moment, resource) if resource else _moves(log, moment, group)
     ):
         action.needs("request", *is_served).sets(group.busy_with, moment.first)
-        action.needs("death", [member.unseen.is_unset for member in group.members])
+        action.includes(nothing_unseen(group))
         yield action.clears(group.pinned, when=group.is_logging)
     if moment.node and status_of(moment.line) != Status.ERROR_IO_PENDING:  # It is there already.
-        yield (
-            Action(event)
-            .needs("request", group.owner.is_(moment.node))
-            .needs("request", *is_served)
-        )
+        action = Action(event).needs("request", group.owner.is_(moment.node))
+        yield action.needs("request", *is_served).includes(nothing_unseen(group))
 
 
 def _moves(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
@@ -106,12 +106,21 @@ def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator
         (ONLINE, OFFLINE, FAILED),
     )
     # An application can log `Stopped` before the request that caused it is logged.
-    before = (
-        states
-        if is_start or group.is_logging
-        else _STOPPED_FROM.get(status_of(moment.line), states)
+    status = status_of(moment.line)
+    is_open = is_start or group.is_logging or reports_failure(log, moment)
+    before = states if is_open else _STOPPED_FROM.get(status, states)
+    # Status 0 for a failed resource means that it is offline now (A46).
+    may_clear_failure = (
+        not is_open and status == Status.ERROR_SUCCESS and log.reading.may_stop_failed_resource
     )
-    common = Action().needs("request", resource.state.is_(*before))
+    common = Action().needs(
+        "request", resource.state.is_(*before), [may_clear_failure, resource.state.is_(FAILED)]
+    )
+    if may_clear_failure:
+        has_failed = resource.state.is_(FAILED)
+        common.sets(resource.state, OFFLINE, when=has_failed).clears(
+            resource.stale, when=has_failed
+        )
     if is_start:
         common.needs("request", *([group.owner.is_(n), down(n).is_unset] for n in resource.hosts))
     for affected in (resource, *others):
@@ -138,6 +147,8 @@ def _asked_to_leave(log: Log, moment: Moment, resource: Resource) -> Action:
     later += (end for node in log.nodes for end in logged_ends(log, moment, resource, node))
     is_last = [resource.is_logging and not any(later), resource.state.is_(ONLINE)]
     action = Action().sets(resource.may_stop, when=is_last)
+    if not action.effects:
+        return action
     limit = max(stop_limit(log, moment, other) for other in (resource, *resource.dependents))
     return action.sets(resource.leave_by, limit, when=is_last)
 
@@ -185,12 +196,9 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
         return action
     if isinstance(event, events.OfflineClusterResource):
         may_wait = not is_done and bool(resource.dependents)
-        return action.needs(
-            "request",
-            resource.state.is_not(*(RUNNING if is_done else [ONLINE])),
-            may_wait,
-            was_refused,
-        )
+        unfinished = RUNNING if group.is_logging else (*RUNNING, FAILED)
+        has_stopped = resource.state.is_not(*(unfinished if is_done else [ONLINE]))
+        return action.needs("request", has_stopped, may_wait, was_refused)
     if is_done:
         start = log.next(moment, events.Started, resource)
         has_started = bool(start and not precedes(moment, start))  # Then it means that start.
@@ -230,23 +238,51 @@ def failed(log: Log, moment: Moment, resource: Resource, *, may_recover: bool) -
 
 
 def reports_failure(log: Log, moment: Moment) -> bool:
-    """Return whether a request has returned an error, and the next poll shows a failure."""
-    group, status = log.group_of(moment.line.event), status_of(moment.line)
-    is_error = type(moment.line.event) in REQUESTS and status not in {
-        *ACCEPTED,
-        Status.ERROR_INVALID_STATE,
-    }
-    if not (group and is_error and log.allows_failures):
+    """Return whether a request has returned an error, and a poll explains that by a failure."""
+    status = status_of(moment.line)
+    is_error = status not in ACCEPTED and status != Status.ERROR_INVALID_STATE
+    is_request = type(moment.line.event) in REQUESTS
+    return is_request and is_error and log.allows_failures and is_polled_as_failed(log, moment)
+
+
+def is_polled_as_failed(log: Log, request: Moment) -> bool:
+    """Return whether the next poll of a request's group shows Failed, or its own result does.
+
+    Its result is the first state of its resource, or of a dependent, that is not a pending one.
+    """
+    group, resource = log.group_of(request.line.event), log.resource_of(request.line.event)
+    if group is None:
         return False
-    polls = (Poll.of(later.line.observed, group) for later in _later_lines(log, moment, group))
-    first = next((poll for poll in polls if poll.label or poll.states), None)
-    return first is not None and first.shows(FAILED)
+    waiting = {resource, *resource.dependents} if resource else {*group.members}
+    last_poll = None
+    for later in later_lines(log, request, group):
+        if not waiting or (last_poll and not log.is_near(last_poll, later)):
+            break
+        poll = Poll.of(later.line.observed, group)
+        if last_poll is None and poll.shows(FAILED):
+            return True
+        labels = {member: label for member in waiting if (label := poll.label_of(member))}
+        if FAILED in labels.values():
+            return True
+        waiting -= {r for r in labels if labels[r] not in {STARTING, STOPPING, PENDING}}
+        if labels or (last_poll is None and poll.states):
+            last_poll = later
+    return False
 
 
 def shows_recovery(log: Log, moment: Moment, group: Group) -> bool:
-    """Return whether a poll after a failure could show a restart or a failover."""
-    polls = (Poll.of(later.line.observed, group) for later in _later_lines(log, moment, group))
-    return any(poll.owner or poll.shows(*RUNNING, PENDING) for poll in polls)
+    """Return whether a line after a failure could show a restart or a failover.
+
+    Between two polls of Failed, a retry may have restored the keys.
+    """
+    failed_polls = 0
+    for later in later_lines(log, moment, group):
+        poll, event = Poll.of(later.line.observed, group), later.line.event
+        is_step = event.traits.origin == "service" and log.group_of(event) is group
+        failed_polls += poll.shows(FAILED) and log.allows_failures
+        if is_step or poll.owner or poll.shows(*RUNNING, PENDING) or failed_polls > 1:
+            return True
+    return False
 
 
 def settled(log: Log, moment: Moment, group: Group) -> Action:
@@ -255,10 +291,10 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
     if not group.is_logging:  # Otherwise a move waits for the application's lines.
         is_homeless = [down(node).is_set for node in group.hosts]
         is_home = ([group.target.is_unset, group.owner.is_(n), down(n).is_unset] for n in log.nodes)
-        has_failed = (member.unseen.is_set for member in group.members)
+        has_failed = [group.unseen.is_set, *(member.unseen.is_set for member in group.members)]
         action.needs("settled", is_superseded, is_homeless, *is_home, *has_failed)
     is_away: list[Option] = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
-    is_away += (member.unseen.is_set for member in group.members)
+    is_away += group.unseen.is_set, *(member.unseen.is_set for member in group.members)
     is_failure = isinstance(moment.line.event, events.FailClusterResource)
     for member in (resource for resource in group.members if not resource.is_logging):
         state = member.state
@@ -282,7 +318,7 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
     return action
 
 
-def _later_lines(log: Log, moment: Moment, group: Group) -> Iterator[Moment]:
+def later_lines(log: Log, moment: Moment, group: Group) -> Iterator[Moment]:
     """Yield a line itself, and those after it until the next one that gives its group work."""
     yield moment
     for later in log.lines_after(moment):
@@ -308,7 +344,7 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
         [request for request in nearby if request and precedes(moment, request)],
         False,
     )
-    for later in _later_lines(log, moment, group):
+    for later in later_lines(log, moment, group):
         if looks_finished and any(not precedes(later, request) for request in requests):
             break  # What this line shows may be the work of the next request.
         poll = Poll.of(later.line.observed, group)
@@ -369,9 +405,14 @@ def _shows_unfinished(log: Log, cause: Moment, later: Moment, poll: Poll, group:
     event, is_behind = cause.line.event, False
     if log.group_of(later.line.event) is group:
         is_behind = status_of(later.line) == Status.ERROR_INVALID_STATE
-        is_behind |= later.line.event.traits.origin == "service"
+        traits = later.line.event.traits
+        # A capture can be the save of a stop, but it is no part of a start.
+        is_start = isinstance(event, events.OnlineClusterResource)
+        is_behind |= traits.origin == "service" and (traits.can_change("states") or not is_start)
     if isinstance(event, events.NodeCrash | events.FailClusterResource):
         is_behind |= poll.owner == cause.node or poll.shows(FAILED, OFFLINE)
+    elif isinstance(event, events.Observe):  # It has shown a restart or a failover.
+        is_behind |= poll.shows(OFFLINE) and log.is_near(cause, later)
     elif (
         isinstance(event, events.MoveClusterGroup) and status_of(cause.line) != Status.ERROR_SUCCESS
     ):

@@ -3,7 +3,24 @@
 Sources: the control-code pages (MsCS), [MS-CMRP] 3.1.4.x, win32 system error codes.
 """
 
+from collections.abc import Mapping
 from enum import IntEnum
+from types import MappingProxyType
+from typing import Final
+
+OUTSIDE_ERRORS: Final[Mapping[str, int]] = MappingProxyType(
+    {
+        "ERROR_ACCESS_DENIED": 5,
+        "ERROR_SHARING_PAUSED": 70,
+        "ERROR_DISK_FULL": 112,
+        "RPC_S_SERVER_UNAVAILABLE": 1722,
+        "RPC_S_CALL_FAILED": 1726,
+        "RPC_S_CALL_FAILED_DNE": 1727,
+        "EPT_S_NOT_REGISTERED": 1753,
+        "ERROR_CLUSTER_NODE_PAUSED": 5070,
+    }
+)
+"""Names that a trace may use for common errors whose cause lies outside the model."""
 
 
 class Status(IntEnum):

@@ -76,6 +76,20 @@ class AssumptionRecord(_Part, frozen=True):
     decisive: str
 
 
+class InferenceRecord(_Part, frozen=True):
+    """What a pass infers although no line states it (`text`), and the `resources` that it concerns.
+
+    It happened `after` one line and `before` another; line 1 is the header. For a request that
+    returned an error, both are its own line.
+    """
+
+    kind: Literal["failure", "failover", "refused request", "uncertain request"]
+    resources: tuple[str, ...]
+    after: int
+    before: int
+    text: str
+
+
 class ReadingReport(_Part, frozen=True):
     """The verdict under one reading.
 
@@ -202,6 +216,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     that reproduces the verdict. `advice` is about data that was lost although the rules allow it.
     Under windows-observed, `lost_setting` says where the last lost setting was written and lost,
     and `recovery` has the steps that recover it. `evidence` is set with `--evidence`.
+    `inferred` lists the failures, failovers and refusals that a pass takes from polls and errors.
     `warnings` lists defects of the log. `files` is set if the trace was read from several files.
     """
 
@@ -230,6 +245,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     strict: bool = False
     errors: tuple[str, ...] = ()
     files: tuple[LogFile, ...] = ()
+    inferred: tuple[InferenceRecord, ...] = ()
 
 
 class AgainstReading(_Part, frozen=True):

@@ -16,7 +16,7 @@ from typing import Any, get_args
 import msgspec
 
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
-from clusckpt_spec.api.status import Status
+from clusckpt_spec.api.status import OUTSIDE_ERRORS, Status
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
     Answer,
@@ -325,7 +325,7 @@ def _returned() -> Schema:
         ),
         "anyOf": [
             {"type": "integer", "minimum": LEAST_STATUS, "maximum": MOST_STATUS},
-            {"enum": [*Status.__members__, UNKNOWN]},
+            {"enum": [*Status.__members__, *OUTSIDE_ERRORS, UNKNOWN]},
             {"type": "null"},
         ],
     }

@@ -3,6 +3,8 @@
 python -m tests.support.simulation correct FIRST_SEED COUNT
 python -m tests.support.simulation faulty FIRST_SEED COUNT
 python -m tests.support.simulation correct 17 --show polls     # print one trace
+
+In an operator's view, a correct run is counted apart if it has an accident that no line shows.
 """
 # ruff: noqa: T201
 
@@ -12,40 +14,52 @@ from collections import Counter
 
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.simulation.cluster import FAULTS
-from tests.support.simulation.runs import VIEWS, Run, faulty_run
+from tests.support.simulation.runs import APPLICATION_VIEWS, OPERATOR_VIEWS, VIEWS, Run, faulty_run
+from tests.support.simulation.truth import hidden_accidents
 
-KINDS = {"correct": (Run, "conforms"), "faulty": (faulty_run, "violates")}
+EXPECTED = {"correct": "conforms", "faulty": "violates"}
 
 
 def views_of(seed, turn):
     """Return the views that have the application's lines. Five turns cover them for every run."""
-    views = [view for view in VIEWS if view != "operator"]
+    views = APPLICATION_VIEWS
     return views if turn is None else [views[(seed // len(FAULTS) + seed + turn) % len(views)]]
+
+
+def drawn(health, seed, view, kind="eventful"):
+    """Return a correct run, or one whose fault the view shows."""
+    kind = "vendor" if view == "vendor" else kind
+    return Run(seed, kind=kind) if health == "correct" else faulty_run(seed, kind, view)
 
 
 def main():
     """Print each unexpected verdict and the totals, and return whether a verdict is wrong."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("kind", choices=KINDS)
+    parser.add_argument("health", choices=EXPECTED)
     parser.add_argument("first", type=int)
     parser.add_argument("count", type=int, nargs="?", default=1)
     parser.add_argument("--turn", type=int, help="check each run in one view, by its seed and this")
     parser.add_argument("--view", choices=VIEWS, help="check each run in this view only")
+    parser.add_argument("--kind", choices=["plain", "eventful"], default="eventful")
     parser.add_argument("--show", choices=VIEWS)
     options, counts = parser.parse_args(), Counter()
-    draw, expected = KINDS[options.kind]
+    expected = EXPECTED[options.health]
     if options.show:
-        print(draw(options.first).text(options.show), end="")
+        run = drawn(options.health, options.first, options.show, options.kind)
+        print(run.text(options.show), end="")
         return False
     for seed in range(options.first, options.first + options.count):
-        run = draw(seed)
         for view in [options.view] if options.view else views_of(seed, options.turn):
-            counts[view, found := verdict(run.text(view), strict=True)] += 1
-            if found != expected:
+            run = drawn(options.health, seed, view, options.kind)
+            found = verdict(run.text(view), strict=True)
+            is_apart = view in OPERATOR_VIEWS and bool(hidden_accidents(run.cluster, VIEWS[view]))
+            counts[view, is_apart, found] += 1
+            if found != expected and not is_apart:
                 print(f"seed {seed}, {view}: {found}", flush=True)
-    for (view, found), number in sorted(counts.items()):
-        print(f"{view}: {number} {found}")
-    return any(found not in {expected, "undecided"} for _, found in counts)
+    for (view, is_apart, found), number in sorted(counts.items()):
+        print(f"{view}{', with an accident that no line shows' * is_apart}: {number} {found}")
+    allowed = {expected, "undecided"}
+    return any(found not in allowed for _, is_apart, found in counts if not is_apart)
 
 
 if __name__ == "__main__":

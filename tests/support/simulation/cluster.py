@@ -9,6 +9,7 @@ import heapq
 from copy import deepcopy
 from dataclasses import dataclass, field
 from itertools import count
+from math import inf
 
 BOX = "1\\Provider\\Box"
 """A key container. It is stored like a key with one value, but only a stop saves it."""
@@ -25,6 +26,8 @@ FAULTS = (
     "offline change kept",
     "two nodes",
 )
+
+EVENTFUL_FAULTS = (*FAULTS, "second instance")
 
 
 def is_under(key, root):
@@ -80,6 +83,36 @@ class Process:
     versions: list = field(default_factory=list)  # its keys at the start, and after each write
 
 
+@dataclass
+class Poll:
+    """What was true at a poll. It may have logged only some parts."""
+
+    time: float
+    source: str
+    seen: dict
+    processes: list  # those whose resource was Online
+
+
+@dataclass
+class Request:
+    group: Group
+    begin: float
+    target: str | None
+    end: float = inf
+    status: int | None = None
+
+
+@dataclass
+class Accident:
+    """A failure, a crash or a move that the operator's view has no line for."""
+
+    time: float
+    group: Group
+    owner: str
+    resources: list
+    is_logged: bool = False  # only what follows it is not
+
+
 class Cluster:
     """`settings` is a `runs.Settings`. `lines` has each logged line with the log that has it."""
 
@@ -106,6 +139,7 @@ class Cluster:
         for resource in self.resources.values():
             resource.copies = self.trees(resource, resource.group.owner)
         self.lines, self.processes, self.excuses = [], [], []
+        self.polls, self.requests, self.accidents, self.ends = [], [], [], []
 
     # Time and logging
 
@@ -140,6 +174,18 @@ class Cluster:
         at = round(self.now + self.offsets.get(clock, self.offsets["operator"]), 4)
         self.lines.append((source, {"at": at, "call": call, **deepcopy(fields)}))
 
+    def log_step(self, call, subject, **fields):
+        """Log an internal step of the Cluster service, with the clock of the group's owner."""
+        is_group = isinstance(subject, Group)
+        node = subject.owner if is_group else subject.group.owner
+        line = {"at": round(self.now + self.offsets[node], 4), "call": call, "clock": node}
+        line["group" if is_group else "resource"] = subject.name
+        self.lines.append(("steps", line | fields))
+
+    def note_accident(self, group, resources):
+        running = [resource for resource in resources if resource.state != "Offline"]
+        self.accidents.append(Accident(self.now, group, group.owner, running))
+
     def has_fault(self, fault, probability=1):
         return self.settings.fault == fault and self.rng.random() < probability
 
@@ -151,6 +197,11 @@ class Cluster:
     def trees(self, resource, node):
         return {root: self.tree(node, root) for root in resource.roots}
 
+    @property
+    def edited_states(self):
+        """The states in which the operator changes the key of a resource that is not running."""
+        return ("Offline", "Failed") if self.settings.is_eventful else ("Offline",)
+
     def notify(self, node, key):
         """Schedule a capture of each watched root that a change is in."""
         for resource in self.resources.values():
@@ -159,7 +210,7 @@ class Cluster:
                     continue
                 if resource.watch and not self.has_fault("no capture"):
                     self.spawn(self.capture_later(resource, root, resource.watch))
-                elif resource.state == "Offline" and self.has_fault("offline change kept"):
+                elif resource.state in self.edited_states and self.has_fault("offline change kept"):
                     self.capture(resource, root)
 
     def capture_later(self, resource, root, watch):
@@ -174,6 +225,8 @@ class Cluster:
             if self.has_fault("torn capture", 0.5) and "X" in old[root]:
                 new[root]["X"] = old[root]["X"]
             resource.older_copies[root], resource.copies[root] = old, new
+            if resource.watch:
+                self.log_step("CaptureCheckpoint", resource, checkpoint=root)
 
     def restore(self, resource, root):
         node, copy = resource.group.owner, resource.copies[root]
@@ -186,6 +239,8 @@ class Cluster:
         for key in self.tree(node, root):
             kept = self.data[node].pop(key) if self.has_fault("merging restore") else {}
             self.data[node][key] = kept | copy[key]
+        if resource.watch is None:
+            self.log_step("RestoreCheckpoint", resource, checkpoint=root)
         self.notify(node, root)
 
     def log_failed_restore(self, resource):
@@ -230,8 +285,11 @@ class Cluster:
                     yield 0.2
                 yield self.seconds((0, 3), (0, 3), self.settings.long_wait)
         resource.state = "Failed" if fails else "Online"
-        if fails:
+        if not fails:
+            self.log_step("DllOnline", resource)
+        else:
             resource.mishap = None
+            self.note_accident(resource.group, [resource])
             # Its restore has overwritten a shared key. No checker could know that without a line.
             if self.rivals(resource):
                 self.excuses.append(self.now)
@@ -258,6 +316,7 @@ class Cluster:
                 self.capture(resource, root)
             if process:
                 process.is_saved = True
+            self.log_step("DllOffline", resource)
         self.end_run(resource, "Offline")
 
     def kill(self, process):
@@ -268,8 +327,7 @@ class Cluster:
     def end_run(self, resource, state):
         self.kill(resource.process)
         resource.state, resource.watch, resource.process = state, None, None
-        if state == "Failed":
-            self.log("failures", "Observe", observed={"states": {resource.name: state}})
+        self.ends.append((resource.name, self.now))
 
     def dependents(self, resource):
         return [other for other in resource.group.members if resource in other.providers]
@@ -283,22 +341,27 @@ class Cluster:
             if any(is_under(a, b) or is_under(b, a) for a in other.roots for b in resource.roots)
         ]
 
-    def start_group(self, group):
+    def start_group(self, group, *, is_requested=False):
         for resource in group.members:
             is_due = resource.is_wanted and resource.state != "Online"
+            if is_due and not is_requested:
+                self.log_step("BringOnline", resource)
             if is_due and not (yield from self.start(resource)):
                 yield from self.recover(resource)
                 return
 
-    def stop_all(self, resources):
+    def stop_all(self, resources, *, is_requested=True):
         for resource in reversed(resources):
             if resource.state == "Online":
+                if not is_requested:
+                    self.log_step("TakeOffline", resource)
                 yield from self.stop(resource)
 
     def move(self, group, node):
-        yield from self.stop_all(group.members)
+        yield from self.stop_all(group.members, is_requested=False)
         yield self.seconds((0.05, 1))
         group.owner = node if node in self.up else group.owner
+        self.log_step("FailoverClusterGroup", group, node=group.owner)
         for resource in group.members:
             resource.state = "Offline"
         yield self.seconds((0.01, 0.5))
@@ -331,6 +394,7 @@ class Cluster:
         self.up.remove(node)
         for group in self.groups.values():
             if group.owner == node:
+                self.note_accident(group, group.members)
                 for resource in group.members:
                     self.end_run(resource, resource.state)
                 self.begin_work(group, self.fail_over(group))
@@ -338,6 +402,7 @@ class Cluster:
     def fail_over(self, group):
         yield self.seconds((5, 20), (5, 55), self.settings.long_detection)
         group.owner = self.rng.choice(sorted(self.up))
+        self.log_step("FailoverClusterGroup", group, node=group.owner)
         for resource in group.members:
             resource.state = "Offline"
         yield self.seconds((0.05, 1))

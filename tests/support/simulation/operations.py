@@ -3,7 +3,10 @@
 
 from copy import deepcopy
 
-from tests.support.simulation.cluster import BOX, Process
+from tests.support.simulation.cluster import BOX, Poll, Process, Request
+
+IDLE = "Idle"
+"""A resource of this name is never started, so its group is at most PartialOnline."""
 
 
 class Operator:
@@ -12,6 +15,7 @@ class Operator:
     def __init__(self, cluster):
         self.cluster, self.rng, self.settings = cluster, cluster.rng, cluster.settings
         self.edits, self.survivors, self.done, self.backup = [], [], [], None
+        self.second_instances, self.reads, self._online = [], [], []
 
     def script(self):
         cluster, rng = self.cluster, self.rng
@@ -23,6 +27,8 @@ class Operator:
             resource = rng.choice([r for r in cluster.resources.values() if r.has_log])
             self.done.append(rng.choice(self.settings.actions))
             yield from getattr(self, self.done[-1])(resource)
+            if cluster.has_fault("second instance", 0.5) and not cluster.rivals(resource):
+                yield from self.start_second_instance(resource)
         # The logs can end while the cluster is at work, unless an unlogged restore could be seen.
         if rng.random() < 0.5 and not cluster.rivals(resource):
             cluster.spawn(rng.choice([self.move, self.kill, self.crash])(resource))
@@ -30,27 +36,46 @@ class Operator:
 
     # Polls
 
-    def seen(self):
+    def poll(self, source):
         cluster, parts = self.cluster, self.settings.polled_parts
         seen = {
             "states": {name: resource.state for name, resource in cluster.resources.items()},
             "owners": {name: group.owner for name, group in cluster.groups.items()},
             "groups": {name: group_state(group) for name, group in cluster.groups.items()},
         }
-        return {part: seen[part] for part in parts}
+        cluster.log(source, "Observe", observed={part: seen[part] for part in parts})
+        online = [
+            r.process for r in cluster.resources.values() if r.state == "Online" and r.process
+        ]
+        cluster.polls.append(Poll(cluster.now, source, seen, online))
+        if source == "periodic polls":
+            for process in online:
+                if any(process is earlier for earlier in self._online):
+                    self.read_once(process)
+            self._online = online
+
+    def read_once(self, process):
+        """Read the keys of an application at the second poll that shows it Online."""
+        cluster = self.cluster
+        is_read = any(earlier is process for earlier, _ in self.reads)
+        if process.started and not process.ended and not is_read:
+            self.reads.append((process, cluster.now))
+            at = round(cluster.now + cluster.offsets[process.node], 4)
+            line = {"at": at, "call": "Observe", "clock": process.node}
+            cluster.lines.append(("operator's reads", line | {"observed": cluster.read(process)}))
 
     def poll_periodically(self):
         while True:
             yield self.settings.poll_period
-            self.cluster.log("periodic polls", "Observe", observed=self.seen())
+            self.poll("periodic polls")
 
-    def wait_for(self, *groups):
+    def wait_for(self, *groups, source="polls after an accident"):
         """Poll until the work is over, and every application has logged its start."""
         cluster, pause = self.cluster, 0.3
         while True:
             yield pause
             pause = min(pause * 2.5, 30)
-            cluster.log("waiting polls", "Observe", observed=self.seen())
+            self.poll(source)
             processes = [r.process for group in groups for r in group.members if r.process]
             is_busy = any(cluster.is_running(group.work) for group in groups)
             if not is_busy and all(process.started for process in processes):
@@ -62,6 +87,7 @@ class Operator:
         """Make a request, which returns at once, or when its work has succeeded or failed."""
         cluster, serial, status, result = self.cluster, next(self.cluster.serial), 997, {}
         cluster.log("requests", call, begin=serial, **fields)
+        cluster.requests.append(record := Request(group, cluster.now, fields.get("node")))
         yield cluster.seconds((0.005, 0.05))
         cluster.begin_work(group, work)
         yield cluster.seconds((0.01, 0.05))
@@ -73,14 +99,17 @@ class Operator:
             else:
                 yield 0.1
         cluster.log("requests", call, end=serial, **fields, returned=status, **result)
-        yield from self.wait_for(group)
+        record.end, record.status = cluster.now, status
+        yield from self.wait_for(group, source="polls after a request")
 
     def start(self, resources):
         """Request each resource that no other one needs."""
         for last in (resource for resource in resources if not self.cluster.dependents(resource)):
+            if last.name == IDLE:
+                continue
             for resource in (*last.providers, last):
                 resource.is_wanted = True
-            work = self.cluster.start_group(last.group)
+            work = self.cluster.start_group(last.group, is_requested=True)
             yield from self.request(last.group, work, "OnlineClusterResource", resource=last.name)
 
     def stop(self, resource):
@@ -127,6 +156,8 @@ class Operator:
                 ("OnlineClusterResource", {"resource": resource.name}, 5),
             ]
         )
+        if self.settings.is_eventful:  # The group is locked, or the reply has not arrived.
+            status = self.rng.choice([status, 5960, 1722, 0x80070005])
         self.cluster.log("requests", call, **fields, returned=status)
         yield 1
 
@@ -150,8 +181,9 @@ class Operator:
         cluster = self.cluster
         yield from self.last_write(resource)
         cluster.kill(resource.process)
+        cluster.note_accident(resource.group, [resource])
         if self.rng.random() < 0.4:
-            cluster.log("requests", "Died", resource=resource.name)
+            cluster.log("accidents", "Died", resource=resource.name)
         cluster.begin_work(
             resource.group, cluster.recover(resource, cluster.seconds((0, 5), (0, 55)))
         )
@@ -163,6 +195,8 @@ class Operator:
         yield from self.last_write(resource)
         is_killed = self.rng.random() < 0.5
         cluster.kill(resource.process if is_killed else None)
+        cluster.note_accident(resource.group, [resource])
+        cluster.accidents[-1].is_logged = True
         source = "requests" if is_killed else "always"
         cluster.log(source, "FailClusterResource", resource=resource.name, returned=0)
         cluster.begin_work(resource.group, cluster.recover(resource, cluster.seconds((0, 0.5))))
@@ -170,8 +204,10 @@ class Operator:
 
     def fail_other(self, resource):
         """A disk or an address fails by itself."""
-        if others := [member for member in resource.group.members if not member.has_log]:
-            self.cluster.begin_work(resource.group, self.cluster.recover(self.rng.choice(others)))
+        if others := [m for m in resource.group.members if m.is_wanted and not m.has_log]:
+            other = self.rng.choice(others)
+            self.cluster.note_accident(resource.group, [other])
+            self.cluster.begin_work(resource.group, self.cluster.recover(other))
             yield from self.wait_for(resource.group)
 
     def crash(self, resource):
@@ -183,12 +219,80 @@ class Operator:
             if is_split:
                 cluster.spawn(self.survive(process))
             else:
-                cluster.log("requests", "NodeCrash", node=node)
+                cluster.log("accidents", "NodeCrash", node=node)
             yield from self.wait_for(*cluster.groups.values())
             if not is_split:
                 yield cluster.seconds((5, 100))
                 cluster.up.add(node)
-                cluster.log("requests", "NodeJoin", node=node)
+                cluster.log("accidents", "NodeJoin", node=node)
+
+    def unlogged_move(self, resource, node=None):
+        """Someone else moves the group."""
+        cluster, group = self.cluster, resource.group
+        if node := node or self.other_node(resource):
+            cluster.note_accident(group, group.members)
+            cluster.begin_work(group, cluster.move(group, node))
+            yield from self.wait_for(group)
+
+    def fail_back(self, resource):
+        """The group returns to a node that has crashed and joined again."""
+        node = resource.group.owner
+        yield from self.crash(resource)
+        yield self.cluster.seconds((5, 100))
+        if node in self.cluster.up - {resource.group.owner}:
+            yield from self.unlogged_move(resource, node)
+
+    def stay_failed(self, resource):
+        """An application dies. Its retries fail, until the operator starts it."""
+        cluster, group = self.cluster, resource.group
+        if cluster.rivals(resource):
+            return
+        yield from self.last_write(resource)
+        cluster.note_accident(group, [resource])
+        cluster.end_run(resource, "Failed")
+        yield from cluster.stop_all(cluster.dependents(resource))
+        yield self.settings.poll_period + cluster.seconds((5, 100))
+        if self.rng.random() < 0.7:
+            # The manual asks for this poll. Otherwise the change would be a sign of life.
+            cluster.log("always", "Observe", observed={"states": {resource.name: "Failed"}})
+            yield 2 * self.settings.skew + 1
+            self.edits.append(Process(resource, group.owner))
+            yield from cluster.write(self.edits[-1])
+        if self.rng.random() < 0.5:
+            yield cluster.seconds((5, 100))
+            resource.mishap = "start fails"
+            yield from cluster.start(resource)
+            cluster.accidents.pop()  # A retry needs no line.
+            resource.watch = None
+        yield self.settings.poll_period + cluster.seconds((5, 100))
+        yield from self.start([resource, *cluster.dependents(resource)])
+
+    def fail_sibling(self, resource):
+        """A resource that nothing depends on is failed for a while. The application runs on."""
+        cluster, group = self.cluster, resource.group
+        for other in group.members:
+            if other.is_wanted and not (other.has_log or cluster.dependents(other)):
+                cluster.note_accident(group, [other])
+                cluster.end_run(other, "Failed")
+                yield from self.last_write(resource)
+                yield cluster.seconds((1, 200))
+                cluster.begin_work(group, cluster.start_group(group))
+                yield from self.wait_for(group)
+
+    def start_second_instance(self, resource):
+        """The fault "second instance": someone runs the application by hand, on another node."""
+        cluster, first, node = self.cluster, resource.process, self.other_node(resource)
+        if not (first and node):
+            return
+        yield self.settings.capture_delay + 2 * self.settings.skew + 160
+        for tree in resource.copies.values():
+            cluster.data[node] |= deepcopy(tree)
+        second = Process(resource, node)
+        cluster.log(node, "Started", node=node, resource=resource.name)
+        for process in first, second, first, second:
+            yield 2 * self.settings.skew + cluster.seconds((1, 50))
+            yield from cluster.write(process)
+        self.second_instances.append(second)
 
     def survive(self, process):
         """The fault "two nodes": a process that was taken for dead writes after the failover."""
@@ -232,7 +336,7 @@ class Operator:
         """Back up a stopped cluster, let it run, and return to the backup."""
         cluster, groups = self.cluster, [*self.cluster.groups.values()]
         for is_restore in False, True:
-            for first in (r for r in cluster.resources.values() if not r.providers):
+            for first in (r for r in cluster.resources.values() if r.is_wanted and not r.providers):
                 yield from self.stop(first)
             yield 10
             if is_restore:

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from itertools import count
 from random import Random
 
-from tests.support.simulation.cluster import BOX, FAULTS, Cluster
-from tests.support.simulation.operations import Operator
-from tests.support.simulation.truth import shows_fault
+from tests.support.simulation.cluster import BOX, EVENTFUL_FAULTS, FAULTS, Cluster
+from tests.support.simulation.operations import IDLE, Operator
+from tests.support.simulation.truth import shows_fault, shows_fault_to_operator
 
 KEY, SUBKEY, OTHER = "Software\\Acme", "Software\\Acme\\Sub", "Software\\Other"
 
@@ -35,22 +35,36 @@ LAYOUTS = {
 }
 """For each resource: its group, its roots, its providers, and whether it keeps a log."""
 
+SIBLING_LAYOUTS = {
+    "sibling": {"Disk": _DISK, "Address": _DISK, "A": ("G", [KEY], ["Disk"], True)},
+    "idle sibling": {"Disk": _DISK, IDLE: _DISK, "A": ("G", [KEY], ["Disk"], True)},
+}
+
+_REQUESTS = ("requests", "accidents")
 VIEWS = {
     "application": (),
-    "requests": ("requests",),
+    "requests": _REQUESTS,
     "polls": ("periodic polls",),
-    "requests and waiting": ("requests", "waiting polls"),
-    "requests and polls": ("requests", "periodic polls"),
-    "operator": ("requests", "waiting polls", "periodic polls", "failures"),
+    "requests and waiting": (*_REQUESTS, "polls after a request", "polls after an accident"),
+    "requests and polls": (*_REQUESTS, "periodic polls"),
+    "operator": ("requests", "polls after a request", "periodic polls", "operator's reads"),
+    "operator who does not wait": ("requests", "periodic polls", "operator's reads"),
+    "vendor": (*_REQUESTS, "steps", "operator's reads"),
 }
 """The lines that a log has besides the application's, and those that the manual always asks for.
 
-The operator's view lacks `Started` and `Stopped`, so it does not show every fault that the rest do.
+The last three lack `Started` and `Stopped`. An operator knows of an accident only from the next
+poll. A vendor logs the internal steps of the service, but only for runs without failures.
 """
+
+OPERATOR_VIEWS = ("operator", "operator who does not wait")
+APPLICATION_VIEWS = [view for view in VIEWS if view not in {*OPERATOR_VIEWS, "vendor"}]
 
 COMMON = ("move", "move", "restart", "kill", "crash")
 FAILURES = ("fail", "fail_other", "failed_start", "failed_stop", "refused_request")
 RARE = ("blocked_restore", "full_quorum", "back_up_and_restore")
+EVENTFUL = ("unlogged_move", "fail_back", "stay_failed", "fail_sibling")
+OF_VENDOR = ("move", "move", "restart", "crash")
 
 _SHORT, _LONG = (0.1, 2), (200, 420)
 
@@ -74,6 +88,7 @@ class Settings:
     long_start: tuple = _SHORT  # before `Started`
     long_wait: tuple = _SHORT  # after `Started`, and before and after `Stopped`
     long_detection: tuple = (5, 20)
+    is_eventful: bool = False
 
     @classmethod
     def draw(cls, rng, fault):
@@ -96,6 +111,14 @@ class Settings:
             **rng.choice([{}] * 6 + slow),
         )
 
+    def make_eventful(self, rng):
+        """Add the actions that polls show only in part, and layouts in which they can happen."""
+        self.is_eventful = True
+        self.actions += rng.choice([(), EVENTFUL, EVENTFUL * 2])
+        if rng.random() < 0.2:
+            self.layout = rng.choice([*SIBLING_LAYOUTS.values()])
+            self.polled_parts = rng.choice([self.polled_parts, ("groups", "owners")])
+
     @property
     def pending_timeout(self):
         """A time that no start, stop or detection of a crash exceeds."""
@@ -109,15 +132,25 @@ class Settings:
 
 
 class Run:
-    """One run, which has ended."""
+    """One run, which has ended. Its `kind` is "plain", "eventful" or "vendor"."""
 
-    def __init__(self, seed, fault=None):
+    def __init__(self, seed, fault=None, kind="plain"):
         rng = Random(seed)  # noqa: S311 - repeatable
         self.settings = Settings.draw(rng, fault)
+        if kind == "eventful":
+            self.settings.make_eventful(rng)
+        elif kind == "vendor":
+            self.settings.actions, self.settings.requests_block = OF_VENDOR, False
         self.cluster = Cluster(self.settings, rng)
         self.operator, self._header = Operator(self.cluster), self._first_header()
         self.cluster.run(self.operator.script())
         self.shows_fault = shows_fault(self.cluster, self.operator)
+
+    def shows_fault_in(self, view):
+        """Return whether the lines of a view are known to show a fault."""
+        if view in APPLICATION_VIEWS:
+            return self.shows_fault
+        return shows_fault_to_operator(self.cluster, self.operator, VIEWS[view])
 
     def _first_header(self):
         settings, data = self.settings, deepcopy(self.cluster.data)
@@ -149,23 +182,27 @@ class Run:
             {"pending_timeout": settings.pending_timeout} if settings.states_timeout(view) else {}
         )
         lines = [line for source, line in self.cluster.lines if source in sources]
-        if view == "operator":
-            lines = [_as_read(line) for line in lines if line["call"] != "Stopped"]
+        if view not in APPLICATION_VIEWS:
+            lines = [self._for_operator(line) for line in lines if line["call"] != "Stopped"]
         return "".join(f"{json.dumps(line)}\n" for line in (self._header | stated, *lines))
 
-
-def _as_read(line):
-    if line["call"] != "Started":
+    def _for_operator(self, line):
+        """Turn a start into a read. Without `Stopped`, a failure lasts until the run has ended."""
+        if line["call"] == "Started":
+            read = {"call": "Observe", "clock": line["node"], "observed": line.get("observed")}
+            return {"at": line["at"], **read}
+        if line["call"] == "FailClusterResource":
+            offset = self.cluster.offsets["operator"]
+            ends = (time + offset for name, time in self.cluster.ends if name == line["resource"])
+            done = next((end for end in ends if end > line["at"] - 0.001), line["at"])
+            return line | {"done": round(max(done, line["at"]), 4)}
         return line
-    return {
-        "at": line["at"],
-        "call": "Observe",
-        "clock": line["node"],
-        "observed": line["observed"],
-    }
 
 
-def faulty_run(seed):
-    """Return a run whose log shows a fault. Consecutive seeds have different faults."""
-    runs = (Run(f"{seed}/{attempt}", FAULTS[seed % len(FAULTS)]) for attempt in count())
-    return next(run for run in runs if run.shows_fault)
+def faulty_run(seed, kind="plain", view="application"):
+    """Return a run that shows a fault in a view. Consecutive seeds have different faults."""
+    faults = EVENTFUL_FAULTS if kind == "eventful" else FAULTS
+    if view not in APPLICATION_VIEWS:  # The others need the application's own lines.
+        faults = [fault for fault in FAULTS if fault not in {"two nodes", "late restore"}]
+    runs = (Run(f"{seed}/{attempt}", faults[seed % len(faults)], kind) for attempt in count())
+    return next(run for run in runs if run.shows_fault_in(view))

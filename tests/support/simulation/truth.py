@@ -1,4 +1,4 @@
-"""Decide from the true history of a run whether the application's own lines show a fault.
+"""Decide from the true history of a run whether its lines show a fault, or an accident.
 
 Everything that the manual allows is allowed here, with a margin for the clocks. So a fault that is
 found here must be a violation in every view. Some faults that a log shows are not found.
@@ -18,7 +18,8 @@ def shows_fault(cluster, operator):
             edits = [edit.writes[0] for edit in operator.edits if edit.resource is resource]
             if _is_undisturbed(cluster, old, new) and _is_wrong_start(cluster, old, new, edits):
                 return True
-    return any(_runs_twice(cluster, survivor) for survivor in operator.survivors)
+    is_split = any(_runs_twice(cluster, survivor) for survivor in operator.survivors)
+    return is_split or bool(operator.second_instances)
 
 
 def _runs_twice(cluster, survivor):
@@ -72,6 +73,107 @@ def _is_wrong_start(cluster, old, new, edits):
         if is_whole and tree not in [version[root] for version in old.versions]:
             return True
     return False
+
+
+def shows_fault_to_operator(cluster, operator, sources):
+    """Return whether the operator reads a wrong value after a start that its lines show."""
+    if hidden_accidents(cluster, sources):
+        return False
+    # The internal steps show all that periodic polls would.
+    polls = [poll for poll in cluster.polls if poll.source in {*sources, "periodic polls"}]
+    for new, time in operator.reads:
+        earlier = [p for p in cluster.processes if p.resource is new.resource and p.started]
+        position = earlier.index(new)
+        old = earlier[position - 1]
+        if position and _is_undisturbed(cluster, old, new):
+            edits = [edit.writes[0] for edit in operator.edits if edit.resource is new.resource]
+            if _is_wrong_read(cluster, old, new, time, edits, polls):
+                return True
+    return False
+
+
+def _is_wrong_read(cluster, old, new, time, edits, polls):
+    settings, margin = cluster.settings, 2 * cluster.settings.skew + 0.1
+    is_group_polled = "groups" in settings.polled_parts
+    label = (
+        ("groups", old.resource.group.name) if is_group_polled else ("states", old.resource.name)
+    )
+    online = [poll for poll in polls if poll.seen[label[0]][label[1]] == "Online"]
+    old_polls = [poll.time for poll in online if old in poll.processes]
+    new_polls = [poll.time for poll in online if new in poll.processes and poll.time <= time]
+    if not (old_polls and new_polls and "owners" in settings.polled_parts):
+        return False
+    between = [a for a in cluster.accidents if old.started < a.time < new.started]
+    detection = 60 if settings.pending_timeout == 180 else settings.pending_timeout
+    saved = old_polls[-1] - detection - settings.capture_delay - margin
+    if old.is_saved and not between:
+        requests = [r.begin for r in cluster.requests if r.group is old.resource.group]
+        saved = max(begin for begin in requests if begin < old.stopped) - margin
+    # A write that no poll of Online precedes may have been overwritten by the restore.
+    certain = [write for write in old.writes if write.begin > old_polls[0] + margin]
+    # A change that no poll of a stopped resource precedes may have been saved.
+    stopped = [p.time for p in polls if p.seen[label[0]][label[1]] == "Offline"]
+    unsure = [
+        edit
+        for edit in edits
+        if not any(old.ended < seen < edit.begin - margin for seen in stopped)
+    ]
+    for root, tree in new.versions[0].items():
+        for key, values in tree.items():
+            for name in "XYZ" if root != BOX else "":
+                own = [w for w in certain if (w.key, w.name) == (key, name)]
+                is_due = any((write.end or inf) < saved for write in own)
+                allowed = _possible_values(own, saved)
+                others = [*unsure, *([] if is_due else old.writes)]
+                others += [
+                    w for w in old.writes if w not in certain and (w.end or inf) > old_polls[0]
+                ]
+                allowed += [w.value for w in others if (w.key, w.name) == (key, name)]
+                allowed += [] if is_due else [old.versions[0][root][key].get(name)]
+                is_rewritten = any(
+                    (w.key, w.name) == (key, name) and w.begin < time + margin for w in new.writes
+                )
+                is_known = is_due or old is cluster.processes[0]
+                if is_known and not is_rewritten and values.get(name) not in allowed:
+                    return True
+    return False
+
+
+def hidden_accidents(cluster, sources):
+    """Return the accidents that no line of a view shows, for a view without `Started`."""
+    if "accidents" in sources:
+        return []
+    polls = [poll for poll in cluster.polls if poll.source in sources]
+    return [accident for accident in cluster.accidents if not _is_shown(cluster, accident, polls)]
+
+
+def _is_shown(cluster, accident, polls):
+    """Return whether a poll differs from the steady state, before the next accident or request.
+
+    The manual says that a new owner soon after a move that returned 0 needs a poll of Failed.
+    """
+    group, parts = accident.group, cluster.settings.polled_parts
+    later = [other.time for other in cluster.accidents if other.group is group]
+    later += [request.begin for request in cluster.requests if request.group is group]
+    end = min((time for time in later if time > accident.time), default=inf)
+    moves = [r for r in cluster.requests if r.group is group and r.target and r.status == 0]
+    later_polls = [poll for poll in polls if accident.time < poll.time < end]
+    if accident.is_logged:
+        name = accident.resources[0].name
+        return any(poll.seen["states"][name].startswith("Online") for poll in later_polls)
+    for poll in later_polls:
+        states = {poll.seen["states"][resource.name] for resource in accident.resources}
+        if "groups" in parts:
+            states = {poll.seen["groups"][group.name]} - {"PartialOnline"}
+        if "Failed" in states:
+            return True
+        if "owners" in parts and poll.seen["owners"][group.name] != accident.owner:
+            limit = cluster.settings.pending_timeout + 2 * cluster.settings.skew
+            return not any(0 < poll.time - move.end < limit for move in moves)
+        if states - {"Online"} and "owners" not in parts:
+            return True
+    part = "groups" if "groups" in parts else "states"
+    return any({*poll.seen[part].values()} & {"OnlinePending", "Pending"} for poll in later_polls)
 
 
 def _possible_values(writes, saved):

@@ -8,6 +8,7 @@ from typing import Final
 from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
+    InferenceRecord,
     LogFile,
     ReadingReport,
     RestsOn,
@@ -24,6 +25,9 @@ MAX_ASSUMPTIONS: Final = 10
 
 MAX_WARNINGS: Final = 10
 """The same, for defects of the log."""
+
+MAX_INFERRED: Final = 3
+"""The same, for inferred failures, failovers and refusals."""
 
 
 def locate(path: str, files: Sequence[LogFile], line: int) -> str:
@@ -112,7 +116,7 @@ def _tested_nothing(basis: RestsOn) -> bool:
 
 
 def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
-    """Yield (heading, text) pairs for the files, each assumption and its remedy, and errors."""
+    """Yield (heading, text) pairs for the files, assumptions, inferences and errors."""
     for file in trace.files[1:]:
         span = f"lines {file.first_line} to {file.first_line + file.lines - 1}"
         yield "log", f"{file.path} is {span if file.lines else 'empty'}"
@@ -121,7 +125,18 @@ def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
         yield "to decide", f"record {advice}"
     if (more := len(trace.assumptions) - MAX_ASSUMPTIONS) > 0:
         yield "assumed", f"{more} more; use --format json to list all"
+    for found in trace.inferred[:MAX_INFERRED]:
+        yield "inferred", f"{_lines_around(found, trace.files)}: {found.text}"
+    if (more := len(trace.inferred) - MAX_INFERRED) > 0:
+        yield "inferred", f"{more} more; use --format json to list all"
     yield from (("error", message) for message in trace.errors)
+
+
+def _lines_around(found: InferenceRecord, files: Sequence[LogFile]) -> str:
+    after, before = describe_line(found.after, files), describe_line(found.before, files)
+    if found.after == found.before:
+        return before
+    return f"before {before}" if found.after == 1 else f"between {after} and {before}"
 
 
 def describe_coverage(basis: RestsOn | None) -> Iterator[tuple[str, str]]:

@@ -90,6 +90,7 @@ def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
         errors=checked.errors,
         files=checked.files,
         warnings=checked.warnings,
+        inferred=checked.inferred,
     )
     if len(judgement.reports) == 1:
         fields = msgspec.structs.asdict(_reading_report(judgement.deciding_report, checked.files))

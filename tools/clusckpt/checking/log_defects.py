@@ -21,6 +21,7 @@ from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 _YEAR: Final = 365 * 86400
 _YEAR_2001: Final = 1e9
 _MAX_SECONDS: Final = 1e11
+_LIKELY_MILLISECONDS: Final = 10_000
 _STARTING: Final = frozenset({"OnlinePending", "Pending", "Initializing"})
 
 _FAILURES: Final[tuple[type[events.AnyEvent], ...]] = (
@@ -36,6 +37,12 @@ def log_defects(trace: TraceFile, violation: Violation | None) -> Iterator[LogWa
     if next(iter(trace.lines), None) is None:
         text = "the trace has no events; check that the logs are written, and pass them too"
         yield LogWarning("no events", 1, text)
+    if (seconds := header.pending_timeout or 0) >= _LIKELY_MILLISECONDS:
+        text = (
+            f'"pending_timeout" is in seconds, so {seconds:g} means {seconds / 3600:.1f} hours, in '
+            "which a lost write can pass; Windows gives PendingTimeout in milliseconds"
+        )
+        yield LogWarning("times", 1, text)
     if not (violation or header.skew or isinstance(trace.lines, Sequence)):
         return
     lines = [line for line in trace.lines if line.at is not None or _is_run_event(line)]

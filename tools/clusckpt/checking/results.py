@@ -13,7 +13,7 @@ from clusckpt.oracle.explanation import VerdictBasis
 from clusckpt.oracle.following import FollowerFactory, OrdinaryFollower, follower_for
 from clusckpt.oracle.verdict import Slice
 from clusckpt_model.rules import Rulebook
-from clusckpt_spec.formats.check import AssumptionRecord, LogFile, LogWarning
+from clusckpt_spec.formats.check import AssumptionRecord, InferenceRecord, LogFile, LogWarning
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
@@ -51,6 +51,7 @@ class CheckedTrace:
         errors: the parts of the report that are missing because of an internal error.
         files: the files of the trace, if there are several.
         warnings: the defects of the log.
+        inferred: the failures, failovers and refusals of a pass that no line states.
     """
 
     path: str
@@ -69,6 +70,7 @@ class CheckedTrace:
     errors: tuple[str, ...] = ()
     files: tuple[LogFile, ...] = ()
     warnings: tuple[LogWarning, ...] = ()
+    inferred: tuple[InferenceRecord, ...] = ()
 
     @property
     def again(self) -> str:

@@ -7,6 +7,7 @@ from typing import Final
 
 from clusckpt.checking import additions
 from clusckpt.checking.decision import decision_for, with_missed_choices
+from clusckpt.checking.log_advice import state_advice, undecided_advice
 from clusckpt.checking.log_defects import has_failure, log_defects
 from clusckpt.checking.lost_writes import loss_advice
 from clusckpt.checking.options import CheckOptions
@@ -17,7 +18,7 @@ from clusckpt.checking.unobserved import WriteCoverage
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle import JudgementKind
+from clusckpt.oracle import JudgementKind, VerdictKind
 from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
 from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_after_stop, longer_time
 from clusckpt.oracle.explanation import header_hint, verdict_basis
@@ -99,6 +100,7 @@ class _Additions:
             findings=done.deciding,
             files=trace.files,
             warnings=trace.warnings,
+            inferred=done.inferred,
         )
         with self._part("look for defects of the log"):
             violation = done.judgement.deciding_report.violation or done.deciding.ordinary.violation
@@ -138,8 +140,11 @@ class _Additions:
         with self._part("look for a recreated key"):
             if additions.loses_recreated_key(trace, checked):
                 advice.append(RECREATED_KEY_ADVICE)
+        if report.kind is VerdictKind.UNDECIDED:
+            advice += undecided_advice(trace)
         if report.violation:
             advice += time_out_advice(trace, report.violation)
+            advice += state_advice(trace, report.violation)
             with self._part("try a crash after the last stop"):
                 advice += crash_after_stop(self._done.deciding.search, report)
             with self._part("try a longer time-out"):

@@ -46,7 +46,7 @@ def fields_of(info: msgspec.inspect.Type) -> list[str]:
     return tag + [field.encode_name for field in info.fields]
 
 
-def expectation(info: msgspec.inspect.Type) -> str:
+def expectation(info: msgspec.inspect.Type) -> str:  # noqa: PLR0911 - one for each type
     """Describe in words which values a type accepts.
 
     >>> expectation(msgspec.inspect.type_info(str | None))
@@ -61,6 +61,8 @@ def expectation(info: msgspec.inspect.Type) -> str:
             return f"text that matches {pattern}"
         case msgspec.inspect.IntType(ge=int() as minimum, le=int() as maximum):
             return f"an integer from {minimum} to {maximum}"
+        case msgspec.inspect.FloatType(gt=int() | float() as limit):
+            return f"a number above {limit:g}"
         case msgspec.inspect.StructType():
             needed = [name for name in fields_of(info) if name not in _optional_fields(info)]
             return f"an object with the fields {listed(needed)}" if needed else "an object"

@@ -170,7 +170,7 @@ class _Reader:
 
     def read(self, log: Log, skipped: int) -> None:
         path, offset, number = log.path, self._offset, skipped
-        parser = CachingLineParser(path, self._names)
+        parser = CachingLineParser(path, self._names, is_log=self.header.conform is None)
         try:
             for number, text in islice(log, skipped, None):
                 if not self.lines and _LARGE_TIME.search(text):

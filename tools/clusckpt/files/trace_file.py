@@ -65,8 +65,12 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
         if first is None:
             raise empty_file_error(path)
         header = parse_header(first[1], str(path), first[0])
-        parser = CachingLineParser(str(path), ClusterNames.of(header.cluster))
+        parser = _parser_for(header, str(path))
         yield OpenTrace(header, _parsed(parser, numbered, str(path)), parser.calls)
+
+
+def _parser_for(header: Header, path: str) -> CachingLineParser:
+    return CachingLineParser(path, ClusterNames.of(header.cluster), is_log=header.conform is None)
 
 
 def _parsed(
@@ -220,7 +224,7 @@ def parse_trace(text: str, path: str) -> Trace:
         raise empty_file_error(path)
     (number, first), *rest = numbered
     header = parse_header(first, path, number)
-    parser = CachingLineParser(path, ClusterNames.of(header.cluster))
+    parser = _parser_for(header, path)
     return Trace(header, tuple(_parsed(parser, rest, path)))
 
 

@@ -41,7 +41,7 @@ from clusckpt.files.trace_checks import (
 )
 from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_model.registry import content_fits_everywhere, value_of
-from clusckpt_spec.api.status import Status
+from clusckpt_spec.api.status import OUTSIDE_ERRORS, Status
 from clusckpt_spec.formats.events import (
     AnyEvent,
     NodeCrash,
@@ -83,6 +83,8 @@ JSON_ARRAY: Final = re.compile(r"\s*+\[\s*+(?:\{|$)")
 """Matches the first line of a trace that was saved as one array, with or without indentation."""
 
 POWERSHELL_ADVICE: Final = "in PowerShell, use ConvertTo-Json -Depth 10 -Compress"
+
+_WIN32_FAILURE: Final = 0x8007
 
 NO_MOMENT = Moment()
 """The time of a line that has neither `at` nor `clock`."""
@@ -204,6 +206,19 @@ def status_number(returned: int | str) -> int:
     return Status.UNSPECIFIED_FAILURE.value if number == MOST_STATUS else number
 
 
+def with_win32_status(line: TraceLine) -> TraceLine:
+    """Return a line whose status is a Win32 code, if it was the HRESULT that wraps that code.
+
+    >>> with_win32_status(TraceLine(2, NodeCrash("N1"), 0x8007139F)).returned
+    5023
+    """
+    if not isinstance(line.returned, int):
+        return line
+    facility, code = divmod(status_number(line.returned), 0x10000)
+    is_wrapped = facility == _WIN32_FAILURE and code != 0
+    return msgspec.structs.replace(line, returned=code) if is_wrapped else line
+
+
 def has_status(line: TraceLine, status: Status) -> bool:
     """Return whether a line has a status, by number or by name. `returned` may be "unknown"."""
     return line.returned in {status.value, status.name}
@@ -247,6 +262,8 @@ def _parse_status(returned: object, source: FileLine) -> int | str | None:
         return None
     if isinstance(returned, str) and returned in Status.__members__:
         return returned
+    if isinstance(returned, str) and returned in OUTSIDE_ERRORS:
+        return OUTSIDE_ERRORS[returned]
     if isinstance(returned, str) and returned.lower() == UNKNOWN:
         return UNKNOWN
     if type(returned) is int and LEAST_STATUS <= returned <= MOST_STATUS:
@@ -257,7 +274,7 @@ def _parse_status(returned: object, source: FileLine) -> int | str | None:
         "the field"
     )
     if isinstance(returned, str):
-        advice = did_you_mean(returned, Status.__members__, advice)
+        advice = did_you_mean(returned, [*Status.__members__, *OUTSIDE_ERRORS], advice)
     raise source.refusal(("returned",), Fault(invalid(returned), allowed, advice))
 
 
@@ -313,14 +330,15 @@ def _has_repeated_field(text: str, decoded: object) -> bool:
 class CachingLineParser:
     """A parser for one trace that validates lines only once if they differ only in value data."""
 
-    def __init__(self, path: str, names: ClusterNames) -> None:
+    def __init__(self, path: str, names: ClusterNames, *, is_log: bool = True) -> None:
         """Start with the first line after the header.
 
         Args:
             path: The file, for error messages.
             names: The names in the header's cluster. Resources that events create are added.
+            is_log: False for a trace that a test saved. Its statuses stay as they were returned.
         """
-        self._path, self._names = path, names
+        self._path, self._names, self._is_log = path, names, is_log
         self._known: dict[str, TraceLine] = {}
         self._allowed: set[bytes] = set()
         self._writes: dict[object, TraceLine] = {}
@@ -372,6 +390,8 @@ class CachingLineParser:
 
     def _checked(self, text: str, number: int) -> TraceLine:
         line = parse_line(text, self._path, number, self._names)
+        if self._is_log:  # The key of the new line differs, so the fast path never takes the old.
+            line = with_win32_status(line)
         self.calls.add(type(line.event))
         if len(self._allowed) >= MAX_CACHED_LINES:
             self._allowed.clear()

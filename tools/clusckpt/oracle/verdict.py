@@ -12,6 +12,7 @@ from clusckpt_model.rules import Part
 from clusckpt_model.rules.clause import Where
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats.check import InferenceRecord
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import ObservedKey, Trace, TraceLine
 from clusckpt_spec.register import RuleID
@@ -158,7 +159,8 @@ class Report:
     undecided verdict, `decisive` describes the further observation that would decide it. `assumed`
     lists the unlogged events that were needed to explain the trace. `order` has the line numbers,
     in the accepted order, of each stretch in which that is not the file order. For a history,
-    `run` has the steps in that order, of which the first `accepted` precede any violation.
+    `run` has the steps in that order, of which the first `accepted` precede any violation, and
+    `inferred` has the failures and failovers of a passing run that no line states.
     """
 
     reading: str
@@ -170,6 +172,7 @@ class Report:
     order: tuple[tuple[int, ...], ...] = ()
     run: Sequence[TraceLine] | None = field(default=None, compare=False, repr=False)
     accepted: int = field(default=0, compare=False, repr=False)
+    inferred: tuple[InferenceRecord, ...] = field(default=(), compare=False, repr=False)
 
     def of_run(self, steps: Sequence[TraceLine]) -> "Report":
         """Restate a report on the steps of a history in terms of the lines that they come from."""

@@ -5,6 +5,7 @@ the full search. If both reject the trace, it tries the `open_choices`. If only 
 accepts it, `causes` names the assumption that the verdict needs, and `advice` what to log.
 `engines` chooses between `likely_order`, in which a follower takes the lines in one order, and
 `histories`, which combines the search of the guards with the model.
+`error_search` tries other meanings for the errors of requests.
 `live` follows a running system, and hands a rejection to `decide`. `own_choices` keeps the open
 choices of such a system consistent over many traces.
 """
@@ -16,7 +17,8 @@ from clusckpt.oracle.decision.live import LiveCheck, Reconsider
 from clusckpt.oracle.decision.open_choices import Unspecified, count_checkpoints, failure_of
 from clusckpt.oracle.decision.own_choices import OwnChoices
 from clusckpt.oracle.decision.passes import Findings, full_report
-from clusckpt.oracle.decision.whole_trace import BudgetedLines, Decision, decide
+from clusckpt.oracle.decision.result import Decision
+from clusckpt.oracle.decision.whole_trace import BudgetedLines, decide
 
 __all__ = [
     "LOG_MISSING_EVENTS",

@@ -35,7 +35,7 @@ def engine_for(trace: PreparedTrace, *, is_ordinary: bool, times_matter: bool = 
     if not (is_concurrent or times_matter):
         return Engine.FOLLOWERS
     log = log_of(trace, history_of(trace), is_ordinary=is_ordinary)
-    if not (is_standard(trace.rules) and is_covered(log, is_ordinary=is_ordinary)):
+    if not (is_standard(trace.rules) and is_covered(log)):
         return Engine.MODEL
     return Engine.GUARDS if is_defined(log) else Engine.GUARDS_AND_MODEL
 

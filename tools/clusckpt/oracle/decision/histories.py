@@ -28,6 +28,7 @@ from clusckpt.oracle.ordering.broken_guards import (
     overlap_in,
     with_broken_guard,
 )
+from clusckpt.oracle.ordering.inferences import inferences
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
 from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
@@ -159,6 +160,8 @@ class GuardSearch:
         """
         result = self.result(create) or self._in_some_order(create)
         report = report_of(result)
+        if report.kind is VerdictKind.CONFORMS and self.has_run:
+            report = replace(report, inferred=tuple(inferences(self._problem, self._found.run)))
         if attempt is None or not self._found.is_decided:
             return report
         own = attempt.report
@@ -222,7 +225,12 @@ class GuardSearch:
         last = [stuck.taken] if stuck and stuck.taken.moment else []
         run = [*self._found.run, *last]
         steps = RunSteps(
-            self._problem, history, run, is_planned=is_planned, is_rejected=bool(last)
+            self._problem,
+            history,
+            run,
+            is_planned=is_planned,
+            is_rejected=bool(last),
+            has_checked_data=self._engine is not Engine.MODEL,
         ).steps
         # An entry of the event log can come later than its start. The guards have matched the two.
         if entries := self._problem.logged_failures:

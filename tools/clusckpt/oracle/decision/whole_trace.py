@@ -1,18 +1,17 @@
 """Decide the verdict on one trace: by the ordinary run if it can, and else by the full search."""
 
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from functools import partial
-from operator import attrgetter
 from typing import Final
 
 from clusckpt.files.trace_line import is_extended
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.common.budget import BASE_LINES, Budget, Progress, default_budget, work_budget
 from clusckpt.oracle.common.policy import Policy, is_from_system
-from clusckpt.oracle.decision import causes
-from clusckpt.oracle.decision.judgement import Judgement, JudgementKind, reports_by_reading
+from clusckpt.oracle.decision.error_search import ErrorSearch
+from clusckpt.oracle.decision.judgement import Judgement, reports_by_reading
 from clusckpt.oracle.decision.likely_order import CountedLines
 from clusckpt.oracle.decision.open_choices import try_open_choices
 from clusckpt.oracle.decision.passes import (
@@ -22,16 +21,20 @@ from clusckpt.oracle.decision.passes import (
     shared_quick_pass,
     take_passes,
 )
+from clusckpt.oracle.decision.result import Decision
 from clusckpt.oracle.preparation.capture_delay import with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
-from clusckpt.oracle.preparation.refused_requests import WithoutRefusedRequests
+from clusckpt.oracle.preparation.request_errors import (
+    WithRequestErrors,
+    inferred_from_errors,
+    meanings_of,
+)
 from clusckpt.oracle.preparation.resource_failures import (
     WithImpliedFailures,
     assumed_failures,
 )
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AmbiguityID
-from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
@@ -79,55 +82,11 @@ class BudgetedLines:
         self.spent += budget.spent
 
 
-@dataclass(frozen=True, slots=True)
-class Decision:
-    """The verdict on a trace.
-
-    Attributes:
-        lines: the lines that it is about, with the events that their observations and times imply.
-        judgement: the report under each reading.
-        findings: what the passes found under each deciding reading.
-        assumptions: what a pass needs beyond the ordinary run. `decide` lists assumed failures,
-            and `checking.decision` describes the rest.
-    """
-
-    lines: Iterable[TraceLine]
-    judgement: Judgement
-    findings: Mapping[str, Findings]
-    assumptions: tuple[AssumptionRecord, ...] = ()
-
-    @property
-    def has_passed(self) -> bool:
-        """Whether some deciding reading explains the trace."""
-        return self.judgement.kind in {JudgementKind.CONFORMS, JudgementKind.ALLOWED_ONLY_UNDER}
-
-    @property
-    def deciding(self) -> Findings:
-        """The findings under the reading of the deciding report."""
-        return self.findings[self.judgement.deciding_report.reading]
-
-    def needed(self) -> tuple[AssumptionRecord, ...]:
-        """Return the assumptions; if only another search passes the trace, the general one."""
-        if self.has_passed:
-            return self.assumptions
-        return (causes.unnamed(self.deciding.trace, self.deciding.ordinary),)
-
-    @property
-    def progress(self) -> tuple[int, int]:
-        """A key that is greater for a decision that explains more of a trace."""
-        report = self.judgement.deciding_report
-        violation = report.violation
-        return (2, 0) if self.has_passed else (1, 0) if violation is None else (0, report.explained)
-
-
 def decide(header: Header, lines: BudgetedLines, policy: Policy) -> Decision:
     """Return the verdict."""
     header = policy.header(header)
-    search, effective = _Decider(header, lines, policy), WithoutRefusedRequests(lines)
-    done = search.with_failures(effective if policy.allows_outside_causes else lines)
-    if effective.has_refusals and not done.has_passed:
-        # Such a status can also be the error of a start whose restore has failed.
-        done = max(done, search.with_failures(lines), key=attrgetter("progress"))
+    search = _Decider(header, lines, policy)
+    done = search.with_errors() if policy.allows_outside_causes else search.with_failures(lines)
     if not done.has_passed:
         with lines.budget(OPEN_CHOICES_SHARE):
             judgement = decide_rejected(done.deciding.trace, policy, done.judgement)
@@ -165,6 +124,24 @@ class _Decider:
     header: Header
     source: BudgetedLines
     policy: Policy
+
+    def with_errors(self) -> Decision:
+        """Check the lines with the likeliest meaning for each error of a request, then with others.
+
+        A plain trace is first checked as it is read, which takes each error as a refusal.
+        """
+        source, rules = self.source, self.policy.rulebooks[0]
+        meanings = meanings_of(self.header, list(source), rules) if source.is_extended else {}
+        first = WithRequestErrors(source, {number: own[0] for number, own in meanings.items()})
+        done = self._with_meanings(first)
+        if not first.errors or done.has_passed_outright:
+            return done
+        meanings = meanings or meanings_of(self.header, list(source), rules)
+        return ErrorSearch(self._with_meanings, first, meanings, done).best()
+
+    def _with_meanings(self, lines: WithRequestErrors) -> Decision:
+        done = self.with_failures(lines)
+        return replace(done, errors=tuple(inferred_from_errors(self.header, lines)))
 
     def with_failures(self, lines: Iterable[TraceLine]) -> Decision:
         """Check the lines. A resource failure is assumed only if they need it."""

@@ -55,7 +55,7 @@ from clusckpt_model.logs.actions import Action, Condition, Guard, State, Test, V
 from clusckpt_model.logs.definition import Definition
 from clusckpt_model.logs.moments import NEVER, Moment, Place, precedes
 from clusckpt_model.names import Folded
-from clusckpt_spec.formats.events import Died, Observe
+from clusckpt_spec.formats.events import Observe
 from clusckpt_spec.formats.trace import TraceLine
 
 _MOVE_UNITS: Final = 8
@@ -388,7 +388,7 @@ class _Search:
     def _next_move(self, reason: "_Reason") -> _Move | None:
         """Return the next move that could falsify one of the reason's facts, or None.
 
-        Lines other than writes and hidden steps come first, then writes, and unlogged deaths last.
+        Lines other than writes and hidden steps come first, then writes, and inferred steps last.
         """
         while not reason.moves:
             if reason.new_facts:
@@ -400,7 +400,7 @@ class _Search:
             elif reason.facts_for_writes:
                 self._consider_lines(reason, reason.facts_for_writes.pop(), self._data_writers)
             else:
-                return reason.deaths.popleft() if reason.deaths else None
+                return reason.inferred.popleft() if reason.inferred else None
         return reason.moves.popleft()
 
     def _hidden_moves(self, numbers: Sequence[int], reason: "_Reason") -> Iterator[_Move]:
@@ -544,7 +544,7 @@ class _Reason:
         self.state, self.first = state, first
         self.facts, self.remaining, self.taken = dict[Test, None](), {first}, set[int]()
         self.observed, self.tried = set[tuple[int, Var]](), set[int]()
-        self.deaths = deque[_Move]()  # They come last, so that a report has none without need.
+        self.inferred = deque[_Move]()  # They come last, so that a report has none without need.
         self.relevant, self.guards = set[Var](), set[str]()
         self.moves, self.new_facts, self.facts_for_writes = (
             deque[_Move](),
@@ -563,8 +563,7 @@ class _Reason:
         for move in moves:
             spend(3)
             if (facts := facts_before(move[1], self.state, fact)) is None:
-                is_death = move[0] is None and isinstance(move[1].event, Died)
-                (self.deaths if is_death else self.moves).append(move)
+                (self.inferred if move[1].is_inferred else self.moves).append(move)
             else:
                 self.add(facts)
 

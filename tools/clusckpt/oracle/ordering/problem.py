@@ -1,7 +1,8 @@
 """Build the search problem of a history: the actions of `Definition`, and those that it omits.
 
-The additions are the events of `rare_events`, restores that fail, the `early_restores` of some
-readings, and the runs that are not ordinary, in which the cluster may be arbitrarily slow.
+The additions are the events of `rare_events` and `service_steps`, restores that fail, the
+`early_restores` of some readings, and the runs that are not ordinary, in which the cluster may be
+arbitrarily slow.
 
 The additions only approximate the reference model, so two functions state what a search proves. If
 a log `is_covered`, its actions allow every run of the model, and the lack of a run proves a
@@ -18,6 +19,7 @@ from typing import Final, get_args
 
 from clusckpt.oracle.ordering.early_restores import EarlyRestores
 from clusckpt.oracle.ordering.rare_events import RARE_EVENTS, block, blocked_path, cluster_changes
+from clusckpt.oracle.ordering.service_steps import failbacks, logged_step
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt_model.logs import requests
@@ -32,14 +34,13 @@ from clusckpt_model.logs.cluster import (
     Log,
     Resource,
     Write,
-    down,
     status_of,
 )
 from clusckpt_model.logs.definition import Definition, shows_copy
 from clusckpt_model.logs.lifetimes import ended
 from clusckpt_model.logs.moments import Moment, Part, Place
 from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
-from clusckpt_model.names import Folded, fold, overlap
+from clusckpt_model.names import fold, overlap
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import control_code
@@ -57,7 +58,7 @@ DEFINED_EVENTS: Final = frozenset(
 """The events whose every result the definition checks."""
 
 KNOWN_EVENTS: Final = DEFINED_EVENTS | RARE_EVENTS
-"""The events that have actions. With any other, the lack of a run proves no violation."""
+"""The events that have actions, besides the internal steps of the service."""
 
 _CHOICES_WITHOUT_ACTIONS: Final = (
     "captures_while_failed",
@@ -170,6 +171,9 @@ class Problem(Definition):
             # In a group with a log, such a request would only excuse a write before the next start.
             is_excuse = group.is_logging and type(event) is events.OnlineClusterResource
             ways = [Action(), *(() if is_excuse else requests.accepted(log, moment, group))]
+            is_stop = type(event) is events.OfflineClusterResource
+            if is_stop and status == Status.ERROR_RESOURCE_FAILED:
+                del ways[0]  # That status is never a refusal.
             yield from ways[::-1] if status == Status.ERROR_RESOURCE_FAILED else ways
         elif status is None and event.traits.origin == "request":
             may_fail = self.may_be_full or not (is_request or isinstance(event, events.RunEvent))
@@ -188,8 +192,8 @@ class Problem(Definition):
         elif (ways := cluster_changes(self.log, moment)) is not None:
             yield from (form for way in ways for form in self._with_early_restores(way))
         else:
-            yield from (Action(event).includes(step) for step in self.hidden if step.event == event)
-            yield Action()
+            steps = logged_step(self.log, moment, self.hidden, may_fail=bool(self._blocks))
+            yield from steps
 
     def polled(self, moment: Moment, seen: Observation) -> Action:
         """Add the checkpoint lists, the logged failures of restores, and slow failovers."""
@@ -276,9 +280,9 @@ class Problem(Definition):
                 action = Action(events.DllTerminate(resource.name))
                 action.needs("stop", [_may_hang(resource).is_set, *is_stuck])
                 yield action.includes(ended(resource, OFFLINE))
-        for name, group in log.groups.items():
+        for group in log.groups.values():
             if not group.is_logging and (group.shown_on or self._exceptions.unseen_restarts):
-                yield from _failbacks(group, log.start.groups[name].preferred)
+                yield from failbacks(log, group)
 
     def _logged_before(self, event: events.Event) -> Action:
         """Require that a failed restore is logged before the next start of its resource begins."""
@@ -319,13 +323,6 @@ class Problem(Definition):
         yield result.needs("restore", *causes).needs("restore", is_owed)
 
 
-def _failbacks(group: Group, preferred: tuple[Folded, ...]) -> Iterator[Action]:
-    for rank, node in enumerate(preferred):
-        is_better = [node in group.hosts, group.owner.is_not(*preferred[: rank + 1])]
-        action = Action().needs("move", [*is_better, down(node).is_unset, group.target.is_unset])
-        yield action.sets(group.target, node)
-
-
 def _may_hang(resource: Resource) -> Var:
     return Var("may hang", resource.name)
 
@@ -343,11 +340,9 @@ def _is_about(entry: LoggedEvent, checkpoint: Checkpoint) -> bool:
     )
 
 
-def is_covered(log: Log, *, is_ordinary: bool) -> bool:
+def is_covered(log: Log) -> bool:
     """Return whether the actions allow all that the model does, so that no run is a violation."""
     has_other_lists = any(log.reading[name] != WINDOWS_OBSERVED[name] for name in _CHOICES_OF_LISTS)
-    # Where the cluster may take any step unseen, a line that logs one can only rule runs out.
-    has_every_step = not (is_ordinary or any(group.is_logging for group in log.groups.values()))
 
     def has_actions(event: events.Event) -> bool:
         if isinstance(event, events.ClusterResourceControl):
@@ -359,7 +354,7 @@ def is_covered(log: Log, *, is_ordinary: bool) -> bool:
             return not (has_other_lists and any(shows_copy(m.line) for m in log.other_lines))
         if type(event) in KNOWN_EVENTS:
             return getattr(event, "exportable", True)
-        return has_every_step and event.traits.origin == "service"
+        return event.traits.origin == "service"
 
     return not (
         log.rules.leaves_keys_out

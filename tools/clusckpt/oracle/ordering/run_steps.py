@@ -5,8 +5,9 @@ all that in one call, which also makes a shorter report. So work that no other l
 one call. Otherwise the call *opens* its group, which the model then leaves unfinished until a later
 step *closes* it.
 
-In a group whose application logs `Started` and `Stopped`, each start, stop, move and death of the
-run becomes a call. In any other group, the operator's requests stay as they are. For example:
+A group is translated *stepwise* if its application logs `Started` and `Stopped`, or if the run
+infers a failure or a failover in it: each start, stop, move and death of the run becomes a call. In
+any other group, the operator's requests stay as they are. For example:
 
 | Line | Actions of the run | Steps of the model |
 |---|---|---|
@@ -102,8 +103,13 @@ class RunSteps:
         *,
         is_planned: bool,
         is_rejected: bool,
+        has_checked_data: bool = True,
     ) -> None:
-        """If `is_rejected`, the last action is that of a line which the run cannot take."""
+        """If `is_rejected`, the last action is that of a line which the run cannot take.
+
+        Without `has_checked_data`, the run only proposes an order, and the model checks all lines.
+        """
+        self._has_checked_data = has_checked_data
         self._definition, self._log = definition, definition.log
         self._history, self._run = history, run
         self._is_planned, self._rejected = is_planned, len(run) - 1 if is_rejected else len(run)
@@ -112,6 +118,9 @@ class RunSteps:
         # Until this position, one call does the work of a resource or a group.
         self._at_once: dict[Resource | Group, int] = {}
         self._arrived, self._observed, self._now = set[Group](), set[int](), None
+        inferred = (taken.action.event for taken in run if taken.action.is_inferred)
+        self._stepwise = {group for group in self._log.groups.values() if group.is_logging}
+        self._stepwise.update(filter(None, map(self._log.group_of, inferred)))
         self._landed = {id(action.subject) for moment, action, *_ in run if moment is None}
         for position, (moment, action, _, _) in enumerate(run):
             if moment is None:
@@ -137,7 +146,7 @@ class RunSteps:
         """Add a call that no line logs, as a part of its group's next start or of the next line."""
         group, later = self._log.group_of(event), self._later_lines(position)
         moment = next(later, None) or next(m for m, *_ in reversed(self._run) if m)
-        if group and group.is_logging and self._run[position].moment is None:
+        if group and group in self._stepwise and self._run[position].moment is None:
             is_start = (
                 isinstance(moment.line.event, events.Started)
                 and self._log.group_of(moment.line.event) is group
@@ -151,11 +160,11 @@ class RunSteps:
         return (m for n in range(position, len(self._run)) if (m := self._run[n].moment))
 
     def _hidden(self, position: int) -> None:
-        _, action, before, after = self._run[position]
+        _, action, _, after = self._run[position]
         event, log = action.event, self._log
         resource, group = log.resource_of(event), log.group_of(event)
         if isinstance(action.subject, Moment):  # a call that never returned
-            if not (group and group.is_logging and type(event) in REQUESTS):
+            if not (group and group in self._stepwise and type(event) in REQUESTS):
                 self._add(action.subject, observed=None, at=None)
         elif isinstance(event, _Transfer):
             is_part = any(
@@ -167,23 +176,25 @@ class RunSteps:
                 self._implied(position, _OBSERVE, planned=event, at=None)
         elif isinstance(event, events.NodeJoin):
             self._implied(position, event)
-        elif group and group.is_logging and isinstance(event, events.FailoverClusterGroup):
-            # The model would restart a failed resource after the move.
-            for member in group.members:
-                if member.state.value(before) == FAILED:
-                    self._implied(position, events.Died(member.name))
-            self._implied(position, events.MoveClusterGroup(group.name, event.node))
-            self._arrived.add(group)
-        elif resource and (resource.group.is_logging or isinstance(event, events.Died)):
+        elif group and group in self._stepwise and isinstance(event, events.FailoverClusterGroup):
+            self._transfer(position, group, event.node)
+        elif resource and resource.group in self._stepwise:
             self._change(position, resource, event)
         self._close_finished(position, after)
+
+    def _transfer(self, position: int, group: Group, node: str) -> None:
+        """Add the move of a group that is translated stepwise."""
+        # The model would restart a failed resource after the move.
+        for member in group.members:
+            if member.state.value(self._run[position].before) == FAILED:
+                self._implied(position, events.Died(member.name))
+        self._implied(position, events.MoveClusterGroup(group.name, node))
+        self._arrived.add(group)
 
     def _change(self, position: int, resource: Resource, event: events.Event) -> None:
         """Add the call for a hidden change of a resource's state."""
         name = resource.name
-        if not resource.group.is_logging:  # Only its failure is not the work of a request.
-            self._implied(position, events.FailClusterResource(name))
-        elif isinstance(event, events.BringOnline) and self._is_seen(position, resource):
+        if isinstance(event, events.BringOnline) and self._is_seen(position, resource):
             self._arrive(position, resource.group)
             step = self._implied(
                 position, events.OnlineClusterResource(name), opens=fold(resource.group.name)
@@ -271,7 +282,7 @@ class RunSteps:
         event, seen = (moment.line.event, moment.line.observed) if moment else (action.event, None)
         paths = [key_path(key) for tree in seen.registry.values() for key in tree] if seen else []
         if isinstance(event, Write):
-            if fold(event.node) == group.owner.value(state) or not group.is_logging:
+            if fold(event.node) == group.owner.value(state) or group not in self._stepwise:
                 paths.append(self._definition.accesses.path_of(event))
         elif moment is None:
             other = log.resource_of(event)
@@ -281,7 +292,7 @@ class RunSteps:
             return False
         elif log.group_of(event) in {None, group} and not isinstance(event, events.Observe):
             is_accepted = type(event) in REQUESTS and status_of(moment.line) in ACCEPTED
-            return not (is_accepted and (group.is_logging or moment.part is Part.RETURN))
+            return not (is_accepted and (group in self._stepwise or moment.part is Part.RETURN))
         is_poll = seen and any(
             (seen.states, seen.owners, seen.groups, seen.stored, seen.containers)
         )
@@ -296,6 +307,9 @@ class RunSteps:
         line, group = moment.line, action.subject
         if moment.part is Part.EFFECT and isinstance(line.event, events.RunEvent):
             self._run_event(position, moment, line.event)
+        elif moment.part is Part.EFFECT and self._is_like_hidden_step(position, line.event):
+            self._hidden(position)
+            self._mark(moment)
         elif moment.part is Part.EFFECT:
             self._effect(position, moment)
         elif moment.part is Part.OBSERVATION and id(line) not in self._observed:
@@ -306,6 +320,18 @@ class RunSteps:
         self._close_finished(position, after)
         if line.at is not None and moment.part is Part.EFFECT:
             self._now = line.at
+
+    def _is_like_hidden_step(self, position: int, event: events.Event) -> bool:
+        """Return whether a logged step of the service is translated as the hidden step would be.
+
+        In a stepwise translation, a call includes that step. And where calls overlap, the
+        model would need the very order in which a logged capture has something to copy.
+        """
+        group = self._log.group_of(event)
+        if group is None or event.traits.origin != "service" or position == self._rejected:
+            return False
+        is_transfer = isinstance(event, _Transfer) and self._history.has_choices
+        return self._has_checked_data and (group in self._stepwise or is_transfer)
 
     def _mark(self, moment: Moment, **changes: object) -> Step:
         """Add a step of a line in which nothing happens."""
@@ -323,7 +349,7 @@ class RunSteps:
         changes = self._changed_call(position, moment, slow)
         is_poll, seen = isinstance(event, events.Observe), self._history.step(moment, 0).observed
         look = position if is_poll else self._next_part(position, moment, Part.OBSERVATION)
-        takes_time = slow or (group and group.is_logging) or "event" in changes
+        takes_time = slow or (group and group in self._stepwise) or "event" in changes
         # A planned capture can come between a write and what its line sees.
         takes_time = takes_time or (self._is_planned and event.traits.is_write)
         if look is None or (takes_time and not is_poll):
@@ -336,14 +362,16 @@ class RunSteps:
             self._open[slow[0]] = step
         if isinstance(event, events.RestoreClusterDatabase):  # It brings back persistent states.
             self._keep_offline(position, (*RUNNING, OFFLINE, FAILED, DELETED))
-            for other in (candidate for candidate in slow if candidate.is_logging):
+            for other in (candidate for candidate in slow if candidate in self._stepwise):
                 self._implied(position, _OBSERVE, **self._closing(other))
 
     def _keep_offline(self, position: int, earlier_states: Sequence[str]) -> None:
         """Keep the model from restarting an application, which only a `Started` line may do."""
         _, _, before, after = self._run[position]
         for resource in (
-            resource for resource in self._log.resources.values() if resource.group.is_logging
+            resource
+            for resource in self._log.resources.values()
+            if resource.group in self._stepwise
         ):
             if (
                 resource.state.value(after) == OFFLINE
@@ -363,7 +391,9 @@ class RunSteps:
             return {}
         has_failed = reports_failure(self._log, moment)
         is_accepted = has_failed or status_of(line) in ACCEPTED
-        if group.is_logging and is_accepted:  # The hidden steps that carry it out are the calls.
+        if (
+            group in self._stepwise and is_accepted
+        ):  # The hidden steps that carry it out are the calls.
             return {"event": _OBSERVE, "returned": None}
         is_pending = is_accepted and self._next_part(position, moment, Part.RETURN) is None
         changes = self._opening(slow[0]) if slow else {}
@@ -377,7 +407,7 @@ class RunSteps:
         if event.traits.is_write:
             return
         for group in (group for group in self._log.groups.values() if group.members):
-            if group.is_logging:
+            if group in self._stepwise:
                 yield from [group] if isinstance(event, events.RestoreClusterDatabase) else ()
             elif group.busy_with.value(after) != group.busy_with.value(before):
                 is_slow = group in self._open or self._is_work_seen(position, group)
@@ -444,7 +474,7 @@ class RunSteps:
             if resource.group in self._open and (resource.providers or resource.dependents):
                 return False
             return resource.state.value(state) == label and not (
-                resource.group.is_logging and label == FAILED
+                resource.group in self._stepwise and label == FAILED
             )
 
         groups = {
@@ -453,7 +483,7 @@ class RunSteps:
             if all(is_true(r, label) for r in log.groups[fold(name)].members)
             or (
                 label != PENDING
-                and not log.groups[fold(name)].is_logging
+                and log.groups[fold(name)] not in self._stepwise
                 and is_current(log.groups[fold(name)])
             )
         }

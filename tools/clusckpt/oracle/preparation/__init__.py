@@ -3,7 +3,7 @@
 Start with `prepare`. A trace whose calls take time, overlap or have an unknown outcome also gets a
 `History`. Any other is rewritten as plain events of the model: `whole_keys` replaces `exact`, and
 `refused_writes` the writes that failed. `capture_delay` and `resource_failures` add the events
-that times and observations imply.
+that times and observations imply. `request_errors` gives the error of a request a meaning.
 """
 
 from clusckpt.oracle.preparation.accepted_run import accepted_lines, exact_header

@@ -7,7 +7,7 @@ state `Failed`.
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
-from itertools import islice
+from itertools import chain, islice, pairwise
 
 import msgspec
 
@@ -22,6 +22,7 @@ from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.events import (
     FailClusterResource,
     MoveClusterGroup,
+    Observe,
     OnlineClusterResource,
 )
 from clusckpt_spec.formats.trace import TraceLine
@@ -42,19 +43,34 @@ class WithImpliedFailures:
 
     def __iter__(self) -> Iterator[TraceLine]:
         """Yield each line, followed by the failure events that its observation implies."""
-        for line in self.lines:
-            failed = _observed_failures(line)
+        for line, poll in _with_next_poll(self.lines):
+            with_poll = msgspec.structs.replace(line, observed=poll.observed) if poll else line
+            failed = _observed_failures(with_poll)
             if not failed:
                 yield line
                 continue
             for name in failed:
                 self.failures.setdefault(name, line.number)
             # The failure is inserted after the call, so it cannot explain the call's status there.
-            returned = None if _reports_failure(line) else line.returned
+            returned = None if _reports_failure(with_poll) else line.returned
             yield msgspec.structs.replace(line, returned=returned, observed=None)
             *others, last = failed
             yield from (_failure_line(line, name) for name in others)
             yield msgspec.structs.replace(_failure_line(line, last), observed=line.observed)
+
+
+def _with_next_poll(lines: Iterable[TraceLine]) -> Iterator[tuple[TraceLine, TraceLine | None]]:
+    """Yield each line. A call that failed and observes no state comes with the poll after it."""
+    for line, following in pairwise(chain(lines, [None])):
+        if line is None:
+            return
+        is_poll = following and isinstance(following.event, Observe) and _has_states(following)
+        needs_poll = is_poll and call_failed(line) and not _has_states(line) and line.done is None
+        yield line, following if needs_poll else None
+
+
+def _has_states(line: TraceLine) -> bool:
+    return bool(line.observed and line.observed.states)
 
 
 def recounted(report: Report, lines: Iterable[TraceLine]) -> Report:

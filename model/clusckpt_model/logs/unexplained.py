@@ -1,0 +1,472 @@
+"""Find, before any search, the polls that the logged requests and failures do not explain.
+
+Only such a poll can show a failure or a failover that no line states. Otherwise each true poll
+would excuse one more lost write. In the notation of docs/reference/events.md:
+
+| Earlier lines | Poll | What it shows |
+|---|---|---|
+| poll A Online | poll A Failed | a failure |
+| FailClusterResource A | poll A Failed | nothing new; at most a retry has failed |
+| poll G N1 | poll G N2 | a failover, which may have cut the resources off |
+| poll G N1, move G N2 | poll G N2 | that move, with its save |
+| poll A Online | poll A OnlinePending | a failure and a restart |
+| poll A Online | poll A OfflinePending | a stop that nobody requested, with its save |
+
+The last four rows are for a group without `Started` lines. In another group, those lines say more.
+"""
+
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Final, Literal, NamedTuple
+
+from clusckpt_model.logs.cluster import (
+    FAILED,
+    OFFLINE,
+    ONLINE,
+    PARTLY_ONLINE,
+    PENDING,
+    STARTING,
+    STOPPING,
+    Group,
+    Log,
+    Poll,
+    Resource,
+    status_of,
+)
+from clusckpt_model.logs.evidence import is_seen_elsewhere, may_be_starting
+from clusckpt_model.logs.moments import Moment, first_not_before, precedes
+from clusckpt_model.names import Folded
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN
+
+ORDERLY: Final = "an unlogged stop or move, with a save"
+ABRUPT: Final = "an unlogged failure or crash, without a save"
+
+Inference = Literal["failure", "stop", "failover", "cut off"]
+"""The kinds of inferred step. The last two are those of a group."""
+
+_CARRIED_OUT: Final = frozenset({None, Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING})
+
+
+@dataclass(slots=True)
+class News:
+    """What one poll shows of one group, in view of the earlier lines.
+
+    Attributes:
+        change: `ORDERLY` or `ABRUPT` if no line explains the poll. `ABRUPT` allows both.
+        restarted, stopped: the members whose start or stop is that change.
+        is_elsewhere: the group may have another owner than before.
+        may_follow_change: the poll has no owner, and the next one that has shows a change.
+        stays: until the next poll, no line needs the group to move because a member has failed.
+        still_failed: the members that an earlier line shows as failed too, each with that line.
+        contradicts_move: the owner is not the target of a move that has just succeeded.
+    """
+
+    change: str | None = None
+    restarted: set[Resource] = field(default_factory=set)
+    stopped: set[Resource] = field(default_factory=set)
+    is_elsewhere: bool = False
+    may_follow_change: bool = False
+    stays: bool = False
+    still_failed: dict[Resource, Moment] = field(default_factory=dict)
+    contradicts_move: bool = False
+
+
+class _UnnoticedCrash(NamedTuple):
+    """A node that may have crashed from `earliest` on, although polls still showed its group."""
+
+    node: Folded | None
+    earliest: float
+    shown_by: Moment
+
+
+class Unexplained:
+    """The news of each poll in a log."""
+
+    def __init__(self, log: Log) -> None:
+        """Read the lines of each group in order. Only a timed log has any news."""
+        self._log = log
+        self._groups: dict[Group, _GroupHistory] = {}
+        steps = _in_order(log) if log.is_timed and log.has_polls else []
+        for moment, is_poll in steps:
+            named = None if is_poll else log.group_of(moment.line.event)
+            for group in [named] if named else log.groups.values():
+                if group not in self._groups:
+                    self._groups[group] = _GroupHistory(log, group)
+                if is_poll:
+                    self._groups[group].add_poll(moment)
+                else:
+                    self._groups[group].add_event(moment)
+        for history in self._groups.values():
+            history.index_polls()
+
+    def news(self, moment: Moment, group: Group) -> News:
+        """Return what a line shows of a group."""
+        history = self._groups.get(group)
+        return history.news.get(moment, News()) if history else News()
+
+    def evidence(self, kind: Inference, subject: Resource | Group) -> Sequence[Moment]:
+        """Return the polls that can show one kind of inferred step, in one possible order."""
+        group = subject.group if isinstance(subject, Resource) else subject
+        history = self._groups.get(group)
+        return history.evidence.get((kind, subject), ()) if history else ()
+
+    def showing_poll(
+        self, moment: Moment, kind: Inference, subject: Resource | Group
+    ) -> Moment | None:
+        """Return the poll, if any, that could show a step which happens just after a moment."""
+        polls = self.evidence(kind, subject)
+        index = first_not_before(polls, moment)
+        if index == len(polls):
+            return None
+        if isinstance(subject, Resource):
+            contrary = self._log.lines(ONLINE, subject)
+        else:
+            contrary = self._groups[subject].without_change
+        position = first_not_before(contrary, moment)
+        for poll in contrary[position : position + 1]:
+            if precedes(moment, poll) and precedes(poll, polls[index]):
+                return None
+        return polls[index]
+
+    def stays_failed(self, moment: Moment, resource: Resource) -> bool:
+        """Return whether a line lies between two that show a resource as failed on one owner."""
+        poll = self._log.next(moment, FAILED, resource)
+        if poll is None or not precedes(moment, poll):
+            return False
+        failure = self.news(poll, resource.group).still_failed.get(resource)
+        return failure is not None and precedes(failure, moment)
+
+    def may_crash_before(self, write: Moment, group: Group, deadline: float) -> bool:
+        """Return whether the node of a write may have crashed unlogged before its capture was due.
+
+        For example, with `30 set N1 5`, `140 poll G N1` and `170 poll G N2`, the capture is due at
+        second 90. N1 may have crashed at second 80, because that takes a minute to notice.
+        """
+        history = self._groups.get(group)
+        crashes = history.crashes if history else []
+        index = bisect_left(crashes, write.early, key=lambda crash: crash.shown_by.late)
+        return any(
+            crash.node in {None, write.node} and crash.earliest <= deadline
+            for crash in crashes[index : index + 1]
+        )
+
+
+def _in_order(log: Log) -> list[tuple[Moment, bool]]:
+    """Return the events and the polls. An event comes before every poll that it may precede."""
+    steps = []
+    for moment in log.other_lines:
+        seen = moment.line.observed
+        if moment.line.event.traits.can_change("states", "owners", "nodes"):
+            steps.append((moment.early, False, moment))
+        if seen and (seen.states or seen.owners or seen.groups):
+            steps.append((moment.late, True, moment))
+    steps.sort(key=lambda step: step[:2])
+    return [(moment, is_poll) for _, is_poll, moment in steps]
+
+
+class _GroupHistory:
+    """What the lines so far lead one to expect of a group."""
+
+    def __init__(self, log: Log, group: Group) -> None:
+        self._log, self._group = log, group
+        self.news: dict[Moment, News] = defaultdict(News)
+        self.crashes: list[_UnnoticedCrash] = []
+        self.evidence: dict[tuple[Inference, Resource | Group], list[Moment]] = defaultdict(list)
+        self.without_change: list[Moment] = []
+        self._polls: list[tuple[Moment, Poll]] = []
+        # The owner by the last poll or move, or None if a line allows any.
+        self._owner: Folded | None = log.first_owner(group)
+        self._polled_owner = log.first_owner(group)
+        self._crashed: set[Folded] = set()
+        self._is_down = False  # a member has failed and none is online, so it may fail over
+        self._moves: list[Moment] = []  # those that the next poll of the owner may show
+        self._successful_move: Moment | None = None
+        self._owner_poll: Moment | None = None
+        self._state_poll: Moment | None = None
+        self._polls_without_owner: list[Moment] = []
+        self._failures: dict[Resource, Moment] = {}
+        # For each member, the lines that may have given it work since it was last seen Online.
+        self._causes: dict[Resource, list[Moment]] = {member: [] for member in group.members}
+        self._may_have_returned = False  # a line since the last poll of the owner can move it
+        self._labels: dict[Resource, str] = {}  # what the last poll of each member has shown
+        self._seen_online: set[Resource] = set()
+        self._is_stopping = False  # polls show a stop that nobody requested
+        self._is_moving = False  # the last poll has shown a member that is stopping
+
+    def add_event(self, moment: Moment) -> None:
+        """Learn from a request, a failure, a crash or a step of the service."""
+        event, status = moment.line.event, status_of(moment.line)
+        resource = self._log.resource_of(event)
+        self._may_have_returned |= resource is None
+        for member in self._affected(event, resource):
+            self._causes[member].append(moment)
+        if isinstance(event, events.FailClusterResource | events.Died) and resource:
+            self._failures[resource] = moment
+            self._is_down, self._successful_move = True, None
+        elif isinstance(event, events.NodeCrash):
+            self._crashed.add(moment.node)
+            self._failures.clear()
+            self._successful_move = None
+        elif isinstance(event, events.MoveClusterGroup):
+            self._add_move(moment)
+        elif type(event) is events.OnlineClusterResource and resource:
+            self._add_start(moment, resource)
+        elif event.traits.starts != "none":
+            self._failures.clear()
+            if event.traits.can_change("owners", "quorum", "resources"):
+                self._owner = None
+        if status == Status.ERROR_SUCCESS and type(event) is events.OfflineClusterResource:
+            self._failures.clear()
+
+    def _affected(self, event: events.Event, resource: Resource | None) -> Sequence[Resource]:
+        """Return the members that an event can give work. A start leaves an online one alone."""
+        if resource and type(event) is events.OnlineClusterResource:
+            started = resource, *resource.providers
+            return [r for r in started if self._causes[r] or r not in self._seen_online]
+        if resource and type(event) is events.OfflineClusterResource:
+            return resource, *resource.dependents
+        return self._group.members
+
+    def index_polls(self) -> None:
+        """Fill `evidence` and `without_change`, once all lines were added."""
+        group = self._group
+        for moment, poll in self._polls:
+            news = self.news.get(moment, News())
+            for member in group.members:
+                if poll.label_of(member) == FAILED or member in news.restarted:
+                    self.evidence["failure", member].append(moment)
+                if member in news.stopped:
+                    self.evidence["stop", member].append(moment)
+            # With the same owner, a start or a stop shows no move, but it can be a part of one.
+            if news.change and (news.is_elsewhere or news.stopped):
+                self.evidence["failover", group].append(moment)
+                if news.change == ABRUPT:
+                    self.evidence["cut off", group].append(moment)
+            elif not news.may_follow_change:
+                self.without_change.append(moment)
+
+    def _add_move(self, move: Moment) -> None:
+        status = status_of(move.line)
+        if status != Status.ERROR_INVALID_STATE:
+            self._moves.append(move)
+        if status in _CARRIED_OUT:
+            self._owner = move.node or None
+        if status in _CARRIED_OUT or status == UNKNOWN:
+            self._failures.clear()
+            self._successful_move = move if status == Status.ERROR_SUCCESS else None
+
+    def _add_start(self, request: Moment, resource: Resource) -> None:
+        if status_of(request.line) not in {*_CARRIED_OUT, UNKNOWN}:
+            return  # After an error, the resource has not come online.
+        self._is_down = False
+        for started in (resource, *resource.providers):
+            self._failures.pop(started, None)
+            if status_of(request.line) == Status.ERROR_SUCCESS:
+                earlier = self._causes[started]
+                self._causes[started] = [line for line in earlier if not precedes(line, request)]
+
+    def add_poll(self, moment: Moment) -> None:
+        """Compare a poll with what is expected, and then expect what it shows."""
+        poll = Poll.of(moment.line.observed, self._group)
+        if not any(poll):
+            return
+        self._polls.append((moment, poll))
+        if poll.shows(FAILED):
+            self._successful_move = None
+        if poll.owner and poll.owner != self._polled_owner:
+            self._failures.clear()
+        if poll.label or poll.states:
+            self._compare_states(moment, poll)
+        if self._has_stayed(poll):
+            for earlier in filter(None, (self._owner_poll, *self._polls_without_owner)):
+                self.news[earlier].stays = True
+        if poll.owner:
+            self._compare_owner(moment, poll.owner)
+        else:
+            self._polls_without_owner.append(moment)
+        if self.news[moment].is_elsewhere and self._polls[1:] and not poll.shows(FAILED):
+            self.news[self._polls[-2][0]].stays = True  # The inferred failover covers that way.
+        if poll.label or poll.states:
+            self._expect_states(moment, poll)
+
+    def _has_stayed(self, poll: Poll) -> bool:
+        """Return whether a poll shows no sign of a move since the last poll of the owner."""
+        if poll.owner != self._polled_owner or self._may_have_returned:
+            return False
+        offline = (member for member, label in poll.states.items() if label == OFFLINE)
+        has_stopped = any(self._labels.get(member) != OFFLINE for member in offline)
+        return not (has_stopped or poll.shows(STOPPING, PENDING) or self._is_seen_elsewhere)
+
+    @cached_property
+    def _is_seen_elsewhere(self) -> bool:
+        return is_seen_elsewhere(self._log, self._group)
+
+    def _add_change(self, moment: Moment, change: str) -> bool:
+        """Record a change, and return whether one can be inferred in this group."""
+        if self._group.is_logging or not self._log.allows_failures:
+            return False
+        self.news[moment].change = change
+        return True
+
+    def _add_crash(self, node: Folded | None, last_poll: Moment | None, moment: Moment) -> None:
+        if last_poll:
+            earliest = last_poll.begin - self._log.detection_time - self._log.skew
+            self.crashes.append(_UnnoticedCrash(node, earliest, moment))
+
+    def _compare_owner(self, moment: Moment, owner: Folded) -> None:
+        self._moves = [move for move in self._moves if self._may_show(move, moment)]
+        is_requested = any(move.node in {"", owner} for move in self._moves)
+        is_on_its_way = owner == self._polled_owner and any(
+            status_of(move.line) != Status.ERROR_SUCCESS or not precedes(move, moment)
+            for move in self._moves
+            if self._is_moving or self._log.is_near(move, moment)
+        )
+        is_free = self._owner is None or self._owner in self._crashed or self._is_down
+        if move := self._contradicted_move(moment, owner):
+            # Without `done`, an application can log its stop after the line of the move.
+            self.news[moment].contradicts_move = move.line.done is not None
+        elif not (owner == self._owner or is_requested or is_on_its_way or is_free):
+            self._add_failover(moment)
+        if owner not in self._crashed:
+            self._crashed.clear()
+        if owner != self._polled_owner:
+            self._moves = [move for move in self._moves if move.node not in {"", owner}]
+        self._owner = self._owner if is_on_its_way else owner
+        self._polled_owner, self._owner_poll = owner, moment
+        self._polls_without_owner.clear()
+        self._may_have_returned = False
+
+    def _may_show(self, move: Moment, poll: Moment) -> bool:
+        """Return whether a poll can be the first to show the result of a move."""
+        last_poll = self._owner_poll
+        if move.is_open or last_poll is None or not precedes(move, last_poll):
+            return True
+        is_slow = status_of(move.line) == Status.ERROR_IO_PENDING
+        return is_slow and (self._is_moving or self._log.is_near(move, poll))
+
+    def _add_failover(self, poll: Moment) -> None:
+        change = ORDERLY if self._is_stopping else ABRUPT
+        if self._add_change(poll, change):
+            news = self.news[poll]  # The failover explains the states of the members too.
+            news.is_elsewhere, news.restarted, news.stopped = True, set(), set()
+            for earlier in self._polls_without_owner:
+                self.news[earlier].may_follow_change = True
+            if change == ABRUPT:
+                self._add_crash(self._owner, self._owner_poll, poll)
+            for causes in self._causes.values():
+                causes.append(poll)
+
+    def _contradicted_move(self, moment: Moment, owner: Folded) -> Moment | None:
+        """Return a move that has just returned 0, if nothing explains that its target has lost."""
+        log, move = self._log, self._successful_move
+        if move is None or move.node in {"", owner}:
+            return None
+        if not (precedes(move, moment) and log.is_near(move, moment)):
+            return None
+        for member in self._group.members:
+            if log.is_near(move, log.next(moment, FAILED, member)):
+                return None
+            start = log.next(move, events.Started, member)
+            if start and may_be_starting(log, moment, member, start):
+                return None
+        return move
+
+    def _compare_states(self, moment: Moment, poll: Poll) -> None:
+        restarted, stopped = set[Resource](), set[Resource]()
+        for member in self._group.members:
+            label = poll.label_of(member)
+            failure = self._failures.get(member)
+            if member not in poll.states:  # The label of the group can be about any member.
+                failure = failure or next(iter(self._failures.values()), None)
+            if label == FAILED and failure:
+                self.news[moment].still_failed[member] = failure
+            elif label in {None, ONLINE, FAILED} or self._has_cause(moment, member, label):
+                continue
+            elif label == STARTING:
+                restarted.add(member)
+            elif label == PENDING:
+                restarted.add(member)
+                stopped.add(member)
+            elif self._is_new_stop(moment, member, label):
+                stopped.add(member)
+        is_abrupt = bool(restarted) and not self._is_stopping
+        if (restarted or stopped) and self._add_change(moment, ABRUPT if is_abrupt else ORDERLY):
+            news = self.news[moment]
+            news.restarted, news.stopped = (restarted, stopped) if is_abrupt else (set(), stopped)
+            news.is_elsewhere = poll.owner is None
+            self._is_stopping = not is_abrupt
+            if is_abrupt and news.is_elsewhere:
+                self._add_crash(None, self._state_poll, moment)
+
+    def _has_cause(self, poll: Moment, member: Resource, label: str | None) -> bool:
+        """Return whether a line may be why a member is in a state other than Online."""
+        causes = self._causes[member]
+        if not (causes or member in self._seen_online):
+            return True  # Nothing has started it.
+        return any(self._may_lead_to(cause, poll, member, label) for cause in reversed(causes))
+
+    def _may_lead_to(
+        self, cause: Moment, poll: Moment, member: Resource, label: str | None
+    ) -> bool:
+        kind = type(cause.line.event)
+        is_over = status_of(cause.line) == Status.ERROR_SUCCESS and precedes(cause, poll)
+        if kind is events.OnlineClusterResource:
+            return label != STOPPING and not is_over
+        if kind is events.MoveClusterGroup and is_over and label == STOPPING:
+            # Unless it was seen online since, this is the stop of that move, which should be over.
+            last = self._state_poll if self._labels.get(member) == ONLINE else None
+            return last is None or precedes(last, cause)
+        return True
+
+    def _is_new_stop(self, poll: Moment, member: Resource, label: str | None) -> bool:
+        """Return whether a poll shows a stop that is a part of a restart, or is still going on.
+
+        A resource that stays offline without a request is a violation.
+        """
+        log = self._log
+        if label != STOPPING and self._labels.get(member) == label:
+            return False
+        offline = log.next(poll, OFFLINE, member) if label == STOPPING else poll
+        if offline is None:
+            return True
+        again = log.next(offline, OFFLINE, member)
+        request = log.next(poll, events.OnlineClusterResource, self._group)
+        running = (log.next(offline, state, member) for state in (STARTING, ONLINE, FAILED))
+        return any(
+            again is None or precedes(line, again) or log.is_near(offline, line)
+            for line in filter(None, running)
+            if request is None or precedes(line, request)
+        )
+
+    def _expect_states(self, moment: Moment, poll: Poll) -> None:
+        is_at_rest = not poll.shows(STARTING, STOPPING, PENDING)
+        labels = {member: poll.label_of(member) for member in self._group.members}
+        news = self.news[moment]
+        is_new_failure = any(
+            label == FAILED and member not in news.still_failed for member, label in labels.items()
+        )
+        for member, label in labels.items():
+            causes = self._causes[member]
+            if label == ONLINE and is_at_rest and not is_new_failure:
+                self._seen_online.add(member)
+                causes[:] = [c for c in causes if c is not moment and not precedes(c, moment)]
+            elif is_new_failure or (news.change == ABRUPT and label != ONLINE):
+                causes.append(moment)
+            if label == FAILED:
+                self._failures[member] = moment
+            elif label:
+                self._failures.pop(member, None)
+        self._labels |= {member: label for member, label in labels.items() if label}
+        is_running = poll.shows(ONLINE, PARTLY_ONLINE)
+        is_certain = bool(poll.states) or len(labels) == 1  # A label may be about any member.
+        if is_running or poll.shows(FAILED):
+            self._is_down = is_certain and not is_running
+        if is_at_rest and not poll.shows(OFFLINE, PARTLY_ONLINE):
+            self._is_stopping = False
+        self._is_moving = poll.shows(STOPPING, PENDING)
+        self._state_poll = moment

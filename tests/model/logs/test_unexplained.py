@@ -1,0 +1,170 @@
+"""A poll shows a failure or a failover only if the logged lines do not explain it."""
+
+from pathlib import Path
+
+import pytest
+
+from clusckpt.files.trace_file import load_trace
+from clusckpt_model.logs.definition import Definition, find_run
+from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+
+POLLS = Path(__file__).parents[2] / "data" / "polls"
+NEEDS_CHECK = ("vendor-", "untimed-", "stop-of-failed", "error", "refused", "locked", "paused")
+"""Only `check` gives a meaning to internal steps, to refusals and to lines without times."""
+LOGS = [
+    path
+    for path in sorted([*POLLS.glob("cases/*"), *POLLS.glob("keep/*.jsonl")])
+    if not any(word in path.name for word in NEEDS_CHECK)
+]
+
+
+def conforms(lines, *, allows_failures=True, **header):
+    log = Definition.of(tiny_log(*lines, **header), allows_failures=allows_failures)
+    return find_run(log) is not None
+
+
+def poll(at, state, owner="N1"):
+    part = "groups" if state in {"Pending", "PartialOnline"} else "states"
+    seen = {part: {"G" if part == "groups" else "A": state}, "owners": {"G": owner}}
+    return {"at": at, "done": at, "call": "Observe", "observed": seen}
+
+
+@pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
+def test_stored_log(path):
+    assert (find_run(Definition.of(load_trace(path))) is not None) == path.stem.endswith(".ok")
+
+
+ONLINE, START = ["1 online A 0", poll(20, "Online")], "1 Started A N1"
+
+# The first lines, then last lines that are allowed, and last lines that are not.
+INFERRED = {
+    "a crash takes a minute to notice": (
+        [*ONLINE, "30 set N1 5"],
+        [poll(140, "Online"), poll(170, "Online", "N2"), "171 read N2 1"],
+        [poll(160, "Online"), poll(190, "Online", "N2"), "191 read N2 1"],
+    ),
+    "a poll of the owner alone needs the restore": (
+        [*ONLINE, "90 poll G N2"],
+        ["99 read N2 1"],
+        ["99 read N2 2"],
+    ),
+    "states and owners on separate lines": (
+        [*ONLINE, "80 set N2 5", "90 poll A Online", "91 poll G N2"],
+        ["92 move G N1 0", "93 read N1 5"],
+        ["92 move G N1 0", "93 read N1 2"],
+    ),
+    "polls of the owner are signs of life": (
+        [*ONLINE, "30 set N1 5"],
+        ["900 poll G N2", "901 read N2 1"],
+        ["800 poll G N1", "900 poll G N2", "901 read N2 1"],
+    ),
+    "a failover after a request excuses no save": (
+        [*ONLINE, "30 set N1 5", "31 offline A 0", poll(90, "Offline", "N2"), "91 online A 0"],
+        ["92 read N2 5"],
+        ["92 read N2 1"],
+    ),
+    "a change while failed does not survive a failover": (
+        [*ONLINE, poll(50, "Failed"), "60 set N1 5", poll(90, "Online", "N2")],
+        ["91 read N2 1"],
+        ["91 read N2 5"],
+    ),
+    "a logged crash explains the loss": (
+        [*ONLINE, "30 set N1 5", "900 NodeCrash N1", poll(930, "Failed", "N2"), "940 online A 0"],
+        ["941 read N2 5"],
+        ["941 read N2 1"],
+    ),
+    "a failure and one retry before the first poll": (
+        [*ONLINE, "30 set N1 5", "40 read N1 1"],
+        [poll(50, "Failed")],
+        [poll(45, "Online"), poll(50, "Failed")],
+    ),
+    "a retry between polls without an owner": (
+        [*ONLINE, "30 FailClusterResource A", "31 poll A Failed", "40 set N1 5", "50 read N1 1"],
+        ["60 poll A Failed"],
+        ["60 poll A Failed", "61 read N1 5"],
+    ),
+    "a retry on another node": (
+        [*ONLINE, poll(50, "Failed"), poll(90, "Failed")],
+        ["91 read N2 1"],
+        ["91 read N2 7"],
+    ),
+    "a stop that nobody requested saves": (
+        [*ONLINE, "21 set N1 5", poll(22, "Online"), poll(30, "OfflinePending")],
+        [poll(40, "Offline", "N2"), poll(50, "Online", "N2"), "51 read N2 5"],
+        [poll(40, "Offline", "N2"), poll(50, "Online", "N2"), "51 read N2 1"],
+    ),
+    "such a stop is a part of a restart": (
+        [*ONLINE, poll(30, "OfflinePending"), poll(40, "Offline")],
+        [poll(50, "Offline"), poll(60, "Online")],
+        [poll(50, "Offline"), "55 online A 0", poll(60, "Online")],
+    ),
+    "a failback long after a move": (
+        [*ONLINE, "30 move G N2 0"],
+        [poll(400, "Online")],
+        [poll(200, "Online")],
+    ),
+    "a failure soon after a move": (
+        [*ONLINE, "30 move G N2 0", poll(40, "OnlinePending")],
+        [poll(50, "Failed")],
+        [poll(50, "Online")],
+    ),
+    "a dependent waits while the group fails over": (
+        ["1 online D 0", "5 poll A Failed", "6 poll D Offline"],
+        [poll(9, "OnlinePending", "N2")],
+        [poll(9, "Online", "N2"), "10 read N2 2"],
+    ),
+    "a polled start without Started captures nothing": (
+        [START, poll(50, "Failed"), poll(60, "Online"), "61 set N1 5", poll(70, "Failed")],
+        ["80 Started A N1 1"],
+        ["80 Started A N1 5"],
+    ),
+    "nor does a requested one": (
+        ["1 online A", poll(2, "OnlinePending"), "3 set N1 5", poll(9, "Failed")],
+        ["20 Started A N1 1"],
+        ["20 Started A N1 5"],
+    ),
+    "a start that never logs Started is the old lifetime": (
+        [START, "100 Started A N2", poll(110, "Online")],
+        [poll(200, "Online")],
+        [poll(200, "Online"), poll(500, "Online")],
+    ),
+    "a new owner does not show that the old process has ended": (
+        [START],
+        [poll(50, "Offline"), "60 Started A N2", "70 set N1 5"],
+        [poll(50, "Offline", "N2"), "60 Started A N2", "70 set N1 5"],
+    ),
+}
+
+
+@pytest.mark.parametrize(("lines", "allowed", "forbidden"), INFERRED.values(), ids=INFERRED)
+def test_what_a_poll_lets_one_infer(lines, allowed, forbidden):
+    assert conforms([*lines, *allowed])
+    assert not conforms([*lines, *forbidden])
+
+
+def test_no_failover_is_inferred_without_outside_causes():
+    assert not conforms([*ONLINE, poll(90, "Online", "N2")], allows_failures=False)
+
+
+@pytest.mark.parametrize("label", ["PartialOnline", "Pending", "Failed"])
+def test_a_sibling_does_not_hide_the_writes_of_an_application_that_is_seen_online_again(label):
+    application = {"name": "A", "group": "G", "registry_checkpoints": [{"key": KEY}]}
+    cluster = {"resources": [{"name": "Side", "group": "G"}, application]}
+    polls = "5 poll G Online", f"30 poll G {label}", "60 poll G Online"
+    lines = [START, *polls, "100 set N1 5", "900 NodeCrash N1"]
+
+    assert conforms([*lines, "930 Started A N2 5"], cluster=cluster)
+    assert not conforms([*lines, "930 Started A N2 1"], cluster=cluster)
+
+
+def test_a_poll_that_overlaps_a_logged_failure_shows_no_earlier_death():
+    lines = [START, "2 set N1 5", "900 FailClusterResource A"]
+    overlapping = poll(899, "Failed") | {"done": 901}
+
+    assert not conforms([*lines, overlapping, "910 Started A N2 1"])
+
+
+def test_a_log_may_begin_during_a_run():
+    lines = [poll(1, "Online"), "2 set N1 5", poll(200, "Failed"), "210 Started A N2 5"]
+
+    assert conforms(lines)

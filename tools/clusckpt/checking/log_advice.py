@@ -1,0 +1,83 @@
+"""Advice for a log that a header or a first line describes wrongly, and for an undecided one."""
+
+import json
+from collections.abc import Iterator
+from typing import Final
+
+from clusckpt.files.trace_file import TraceFile
+from clusckpt.oracle import Violation
+from clusckpt.oracle.common import is_from_system
+from clusckpt_model.logs.cluster import OFFLINE, ONLINE, PARTLY_ONLINE, STOPPING
+from clusckpt_model.names import fold
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Observation
+
+_HAS_STARTED: Final = frozenset({ONLINE, STOPPING, PARTLY_ONLINE})
+
+_APPLICATION_ALONE: Final = (
+    "to decide, check the application's own lines alone, without the polls, the requests and the "
+    "steps of the service"
+)
+_WITHOUT_STEPS: Final = (
+    "to decide, check the log without the steps of the service, and with a poll of the state and "
+    "the owner in place of each DllOnline and DllOffline"
+)
+
+
+def state_advice(trace: TraceFile, violation: Violation) -> list[str]:
+    """Return advice if the violating line polls states that the header cannot lead to."""
+    if is_from_system(trace.header):
+        return []
+    requested = set[str]()
+    for line in trace.lines:
+        if isinstance(line.event, events.OnlineClusterResource):
+            requested.add(fold(line.event.resource))
+        if line.number == violation.line:
+            seen = line.observed or Observation()
+            return [*_online_at_first(trace, seen, requested), *_either_dependency(trace, seen)]
+    return []
+
+
+def _online_at_first(trace: TraceFile, seen: Observation, requested: set[str]) -> Iterator[str]:
+    """Yield advice if resources are running, although no line has started any of their group."""
+    resources = trace.header.cluster.resources
+    started = {fold(entry.group) for entry in resources if fold(entry.name) in requested}
+    labels = {fold(name): label for name, label in (seen.states | seen.groups).items()}
+    running = [
+        entry.name
+        for entry in resources
+        if fold(entry.group) not in started
+        if labels.get(fold(entry.name), labels.get(fold(entry.group))) in _HAS_STARTED
+    ]
+    if running:
+        call = {"call": "OnlineClusterResource", "resource": running[0], "returned": 0}
+        others = ", and one like it for each other running resource" * (len(running) > 1)
+        yield (
+            f"a trace begins with every resource offline; if {running[0]} was already online, add "
+            f"the line {json.dumps(call, ensure_ascii=False)} after the header{others}"
+        )
+
+
+def _either_dependency(trace: TraceFile, seen: Observation) -> Iterator[str]:
+    """Yield advice if a resource has an offline dependency beside an online one."""
+    states = {fold(name): state for name, state in seen.states.items()}
+    for entry in trace.header.cluster.resources:
+        providers = {states.get(fold(name)): name for name in entry.dependencies}
+        if OFFLINE in providers and ONLINE in providers and states.get(fold(entry.name)) != OFFLINE:
+            yield (
+                f"{entry.name} needs all the dependencies that the header gives it; if it needs "
+                f"only {providers[ONLINE]} or {providers[OFFLINE]}, as with an address in each "
+                "subnet, leave both out of its dependencies, and their states out of the polls"
+            )
+
+
+def undecided_advice(trace: TraceFile) -> list[str]:
+    """Return advice on which lines to leave out, so that an undecided log is decided."""
+    has_steps = has_polls = False
+    for line in trace.lines:
+        seen = line.observed
+        has_steps |= line.event.traits.origin == "service"
+        has_polls |= bool(seen and (seen.states or seen.owners or seen.groups))
+    if trace.has(events.Started) and (has_polls or has_steps):
+        return [_APPLICATION_ALONE]
+    return [_WITHOUT_STEPS] if has_steps else []

@@ -1,0 +1,123 @@
+"""List the failures and failovers in a run of the guards that no line of the log states."""
+
+from collections.abc import Iterator, Sequence
+
+from clusckpt.oracle.ordering.linearizability import Taken
+from clusckpt_model.logs.cluster import FAILED, ONLINE, STARTING, Group, Poll, Resource, Write
+from clusckpt_model.logs.definition import Definition
+from clusckpt_model.logs.moments import Moment, Part
+from clusckpt_model.names import fold
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.check import InferenceRecord
+
+
+def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRecord]:
+    """Return what a run infers, in its order.
+
+    Most failures are a hidden step. But a poll can also show one that moves no data, such as that
+    of a disk or of a stop that has saved, and the guards take no step for those.
+    """
+    log = definition.log
+    if not (log.allows_failures and log.has_polls) and not any(
+        taken.action.is_inferred for taken in run
+    ):
+        return []
+    found: list[InferenceRecord] = []
+    last_lines: dict[Group, int] = {}
+    shown: set[tuple[int, Group]] = set()
+    for position, taken in enumerate(run):
+        moment = taken.moment
+        event = moment.line.event if moment else taken.action.event
+        if moment is None and taken.action.is_inferred and (group := log.group_of(event)):
+            resource, line = log.resource_of(event), _showing_line(definition, run, position)
+            if what := _what_happened(definition, taken, group, resource):
+                found.append(_record(what, group, resource, last_lines.get(group, 1), line))
+                shown.add((line, group))
+        elif moment and moment.part in {Part.EFFECT, Part.OBSERVATION}:
+            number = moment.line.number
+            is_poll = moment.part is Part.OBSERVATION or isinstance(event, events.Observe)
+            for group in _groups_of(definition, moment):
+                if is_poll and (number, group) not in shown and log.allows_failures:
+                    shown.add((number, group))
+                    found += _polled_failures(definition, moment, group, last_lines.get(group, 1))
+                last_lines[group] = number
+    return found
+
+
+def _groups_of(definition: Definition, moment: Moment) -> list[Group]:
+    """Return the groups that a line names, polls or writes a key of."""
+    log, line = definition.log, moment.line
+    groups = [log.group_of(line.event)]
+    if isinstance(line.event, Write):
+        covering = log.covering(definition.accesses.path_of(line.event))
+        groups += (checkpoint.resource.group for checkpoint in covering)
+    if line.observed:
+        groups += (group for group in log.groups.values() if any(Poll.of(line.observed, group)))
+    return [*dict.fromkeys(filter(None, groups))]
+
+
+def _showing_line(definition: Definition, run: Sequence[Taken], position: int) -> int:
+    """Return the number of the line that needs the inferred step at a position."""
+    log, event = definition.log, run[position].action.event
+    resource, group = log.resource_of(event), log.group_of(event)
+    marks = [resource.unseen, resource.unnoticed_on] if resource else []
+    marks += [group.unseen] if group else []
+    number = 1
+    for later in range(position + 1, len(run)):
+        if moment := run[later].moment:
+            number = moment.line.number
+            is_shown = all(mark.value(run[later].after) is None for mark in marks)
+            if is_shown and group in (
+                log.group_of(moment.line.event),
+                *_polled(definition, moment),
+            ):
+                break
+    return number
+
+
+def _polled(definition: Definition, moment: Moment) -> Iterator[Group]:
+    seen = moment.line.observed
+    return (group for group in definition.log.groups.values() if any(Poll.of(seen, group)))
+
+
+def _what_happened(
+    definition: Definition, taken: Taken, group: Group, resource: Resource | None
+) -> str:
+    """Describe an inferred step, or return "" if it is only a part of another."""
+    event, nodes = taken.action.event, definition.log.start.nodes
+    owner = nodes[group.owner.value(taken.before)].name
+    if isinstance(event, events.MoveClusterGroup):
+        return f"{group.name} failed over from {owner} to {event.node}"
+    if resource is None or (group.unseen.value(taken.before) and group.target.value(taken.before)):
+        return ""
+    if isinstance(event, events.OfflineClusterResource):
+        return f"{resource.name} stopped on {owner} without a request"
+    if not resource.is_logging and resource.unnoticed_on.value(taken.after):
+        return ""  # It has died with the application of its group.
+    state = resource.state.value(taken.before)
+    if state == STARTING or resource.started_by.value(taken.before):
+        return f"a start of {resource.name} failed on {owner}"
+    return f"{resource.name} failed {'' if state == ONLINE else 'to stop '}on {owner}"
+
+
+def _polled_failures(
+    definition: Definition, moment: Moment, group: Group, last_line: int
+) -> Iterator[InferenceRecord]:
+    poll, number = Poll.of(moment.line.observed, group), moment.line.number
+    known = definition.unexplained.news(moment, group).still_failed
+    members = [member for member, label in poll.states.items() if label == FAILED]
+    for member in members:
+        if member not in known:
+            yield _record(f"{member.name} failed", group, member, last_line, number)
+    if poll.label == FAILED and not (members or known):
+        yield _record(f"a resource of {group.name} failed", group, None, last_line, number)
+
+
+def _record(
+    what: str, group: Group, resource: Resource | None, after: int, before: int
+) -> InferenceRecord:
+    is_failover = resource is None and what.startswith(f"{group.name} failed over")
+    names = [resource.name] if resource else sorted((r.name for r in group.members), key=fold)
+    return InferenceRecord(
+        "failover" if is_failover else "failure", tuple(names), after, before, what
+    )
