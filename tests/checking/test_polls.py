@@ -189,6 +189,31 @@ def test_a_start_with_a_transport_error_takes_effect_within_the_pending_time(sho
     assert checked(tiny_log("1 online A 1722", *polls)).verdict == verdict
 
 
+def polled(at, state, owner):
+    return {
+        "at": at,
+        "call": "Observe",
+        "observed": {"states": {"A": state}, "owners": {"G": owner}},
+    }
+
+
+@pytest.mark.parametrize(("value", "verdict"), [(5, "conforms"), (1, "violates")])
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ["100 move G N2 5018", polled(110, "Failed", "N2")],
+        ["100 move G N2 1722", polled(110, "Online", "N1")],
+        ["100 move G N2 unknown"],
+        ["900 FailClusterResource A", polled(901, "Failed", "N2")],
+    ],
+    ids=["error and failed start", "transport error", "no status", "logged failure"],
+)
+def test_a_line_that_explains_the_new_owner_leaves_no_room_for_a_failure(lines, value, verdict):
+    end = polled(905 if "Fail" in lines[0] else 130, "Online", "N2"), f"910 read N2 {value}"
+
+    assert checked(tiny_log("1 online A 0", "95 set N1 5", *lines, *end)).verdict == verdict
+
+
 def test_only_a_log_unwraps_an_hresult():
     def status(returned, **header):
         line = {"call": "OnlineClusterResource", "resource": "A", "returned": returned}

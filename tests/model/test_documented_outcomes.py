@@ -220,8 +220,9 @@ SITUATIONS = {
     "OfflineClusterResource": {
         "": [[online(), offline(observed=states(R="Offline"))]],
         "it was already offline": [[offline()]],
-        "it had failed (its persistent state still becomes Offline)": [
-            [online(), fail(), offline(observed=states(R="Failed"))],
+        "it had failed and stays so": [[online(), fail(), offline(observed=states(R="Failed"))]],
+        "it had failed and is offline now": [
+            [online(), fail(), offline(observed=states(R="Offline"))],
         ],
         "it is pending": [while_pending(offline())],
         "a dependent is coming online": [[online(), *while_pending(offline(), "D")]],

@@ -235,7 +235,7 @@ LARGE = [header(8, 2), header(8, 2, chained=True), header(8, 8), header(8, 8, ch
 
 @pytest.mark.parametrize(
     "start",
-    sampled(LARGE, LARGE[-1]),
+    sampled(LARGE, LARGE[0], LARGE[-1]),  # Only the first runs out of budget in a second pass.
     ids=["2 roots", "2 chained", "8 roots", "8 chained"],
 )
 def test_polling_a_large_group(start):

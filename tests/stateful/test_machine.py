@@ -6,12 +6,14 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from hypothesis.errors import FailedHealthCheck, Unsatisfiable
 from hypothesis.stateful import initialize, invariant, rule, run_state_machine_as_test
 from msgspec.structs import replace
 
 import clusckpt
 from clusckpt import stateful
 from clusckpt.stateful import CheckpointMachine, RuleBroken
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import RegDeleteTree, RegSetValueEx
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
@@ -194,3 +196,10 @@ def test_strategies_fit_the_model(cluster, tree, data):
 def test_conform_function_returns_the_expected_verdict(system, verdict):
     """It takes the same classes and commands."""
     assert clusckpt.conform(system, budget=8).verdict == verdict
+
+
+def test_an_undecided_example_is_neither_a_failure_nor_a_pass(monkeypatch):
+    monkeypatch.setattr(CheckedRun, "has_ended", property(lambda run: bool(run.sent)))
+
+    with pytest.raises((FailedHealthCheck, Unsatisfiable)):
+        run_state_machine_as_test(machine_for(Replicator), settings=bounded(2, 3))

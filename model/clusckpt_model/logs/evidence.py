@@ -165,6 +165,9 @@ def _last_sign_of_stop(log: Log, moment: Moment, resource: Resource) -> Moment:
     """
     start = log.next(moment, events.Started, resource)
     ends = [_after(log, moment, state, resource) for state in (OFFLINE, FAILED)]
+    own_request = _after(log, moment, events.OnlineClusterResource, resource)
+    if own_request and status_of(own_request.line) in _CARRIED_OUT:
+        ends.append(own_request)
     request = _after(log, moment, events.OnlineClusterResource, resource.group)
     last = moment
     for poll in _lines_after(log, moment, STOPPING, resource):

@@ -70,7 +70,9 @@ def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     is_stop = isinstance(moment.line.event, events.OfflineClusterResource)
     is_carried_out = is_stop and status == Status.ERROR_RESOURCE_FAILED
     if (status is None or status not in ACCEPTED) and not is_carried_out:
-        yield refused(log, moment, group)
+        refusal = refused(log, moment, group)
+        # Only an error can show that an inferred restart was in the way.
+        yield refusal.includes(nothing_unseen(group)) if status is None else refusal
 
 
 def accepted(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
@@ -234,7 +236,8 @@ def failed(log: Log, moment: Moment, resource: Resource, *, may_recover: bool) -
     if outlives_failure(log, moment, resource):
         yield terminated(resource).needs("request", resource.state.is_(ONLINE))
     if status_of(moment.line) is None:
-        yield Action().needs("request", resource.state.is_not(*RUNNING))
+        has_ended = Action().needs("request", resource.state.is_not(*RUNNING))
+        yield has_ended.includes(nothing_unseen(resource.group))
 
 
 def reports_failure(log: Log, moment: Moment) -> bool:

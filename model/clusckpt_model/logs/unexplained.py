@@ -59,7 +59,7 @@ class News:
     Attributes:
         change: `ORDERLY` or `ABRUPT` if no line explains the poll. `ABRUPT` allows both.
         restarted, stopped: the members whose start or stop is that change.
-        is_elsewhere: the group may have another owner than before.
+        may_move: that change may be a failover.
         may_follow_change: the poll has no owner, and the next one that has shows a change.
         stays: until the next poll, no line needs the group to move because a member has failed.
         still_failed: the members that an earlier line shows as failed too, each with that line.
@@ -69,7 +69,7 @@ class News:
     change: str | None = None
     restarted: set[Resource] = field(default_factory=set)
     stopped: set[Resource] = field(default_factory=set)
-    is_elsewhere: bool = False
+    may_move: bool = False
     may_follow_change: bool = False
     stays: bool = False
     still_failed: dict[Resource, Moment] = field(default_factory=dict)
@@ -242,8 +242,7 @@ class _GroupHistory:
                     self.evidence["failure", member].append(moment)
                 if member in news.stopped:
                     self.evidence["stop", member].append(moment)
-            # With the same owner, a start or a stop shows no move, but it can be a part of one.
-            if news.change and (news.is_elsewhere or news.stopped):
+            if news.may_move:
                 self.evidence["failover", group].append(moment)
                 if news.change == ABRUPT:
                     self.evidence["cut off", group].append(moment)
@@ -289,7 +288,7 @@ class _GroupHistory:
             self._compare_owner(moment, poll.owner)
         else:
             self._polls_without_owner.append(moment)
-        if self.news[moment].is_elsewhere and self._polls[1:] and not poll.shows(FAILED):
+        if self.news[moment].may_move and self._polls[1:] and not poll.shows(FAILED):
             self.news[self._polls[-2][0]].stays = True  # The inferred failover covers that way.
         if poll.label or poll.states:
             self._expect_states(moment, poll)
@@ -350,14 +349,12 @@ class _GroupHistory:
         return is_slow and (self._is_moving or self._log.is_near(move, poll))
 
     def _add_failover(self, poll: Moment) -> None:
-        change = ORDERLY if self._is_stopping else ABRUPT
-        if self._add_change(poll, change):
+        if not self._is_stopping and self._add_change(poll, ABRUPT):
             news = self.news[poll]  # The failover explains the states of the members too.
-            news.is_elsewhere, news.restarted, news.stopped = True, set(), set()
+            news.may_move, news.restarted, news.stopped = True, set(), set()
             for earlier in self._polls_without_owner:
                 self.news[earlier].may_follow_change = True
-            if change == ABRUPT:
-                self._add_crash(self._owner, self._owner_poll, poll)
+            self._add_crash(self._owner, self._owner_poll, poll)
             for causes in self._causes.values():
                 causes.append(poll)
 
@@ -398,9 +395,9 @@ class _GroupHistory:
         if (restarted or stopped) and self._add_change(moment, ABRUPT if is_abrupt else ORDERLY):
             news = self.news[moment]
             news.restarted, news.stopped = (restarted, stopped) if is_abrupt else (set(), stopped)
-            news.is_elsewhere = poll.owner is None
-            self._is_stopping = not is_abrupt
-            if is_abrupt and news.is_elsewhere:
+            # A stop can be the beginning of a move. The later polls of that move are no news.
+            news.may_move = (bool(stopped) or poll.owner is None) and not self._is_stopping
+            if is_abrupt and poll.owner is None:
                 self._add_crash(None, self._state_poll, moment)
 
     def _has_cause(self, poll: Moment, member: Resource, label: str | None) -> bool:
@@ -466,7 +463,8 @@ class _GroupHistory:
         is_certain = bool(poll.states) or len(labels) == 1  # A label may be about any member.
         if is_running or poll.shows(FAILED):
             self._is_down = is_certain and not is_running
-        if is_at_rest and not poll.shows(OFFLINE, PARTLY_ONLINE):
-            self._is_stopping = False
+        stopped = (member for member, label in labels.items() if label == OFFLINE)
+        is_over = is_at_rest and all(self._has_cause(moment, r, OFFLINE) for r in stopped)
+        self._is_stopping = news.change == ORDERLY or (self._is_stopping and not is_over)
         self._is_moving = poll.shows(STOPPING, PENDING)
         self._state_poll = moment

@@ -93,6 +93,11 @@ INFERRED = {
         [poll(40, "Offline", "N2"), poll(50, "Online", "N2"), "51 read N2 5"],
         [poll(40, "Offline", "N2"), poll(50, "Online", "N2"), "51 read N2 1"],
     ),
+    "the polls of one unlogged move show no second one": (
+        [*ONLINE, "30 poll A OfflinePending", "40 set N2 5", "50 poll A OnlinePending"],
+        ["60 poll A Online", "61 read N1 1"],
+        [poll(60, "Online"), "61 read N1 5"],
+    ),
     "such a stop is a part of a restart": (
         [*ONLINE, poll(30, "OfflinePending"), poll(40, "Offline")],
         [poll(50, "Offline"), poll(60, "Online")],
@@ -162,6 +167,19 @@ def test_a_poll_that_overlaps_a_logged_failure_shows_no_earlier_death():
     overlapping = poll(899, "Failed") | {"done": 901}
 
     assert not conforms([*lines, overlapping, "910 Started A N2 1"])
+
+
+def test_the_stop_of_a_later_start_does_not_extend_an_earlier_stop():
+    later = [
+        "7000 online A 0",
+        poll(7010, "Online"),
+        "7020 offline A",
+        poll(7030, "OfflinePending"),
+    ]
+    lines = [START, "100 Stopped A N1", "3600 set N1 5", *later]
+
+    assert conforms([*lines, "7200 Started A N1 1"])
+    assert not conforms([*lines, "7200 Started A N1 5"])
 
 
 def test_a_log_may_begin_during_a_run():

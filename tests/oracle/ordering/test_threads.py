@@ -27,8 +27,9 @@ from tests.support.selection import sizes
 @pytest.mark.parametrize("seeds", sizes(8, 16))
 def test_verdict_is_that_of_the_direct_checker(fault, seeds):
     # With seed 86 and a cached tree, the orders of two groups contradict each other.
+    # With seed 13 and no captures, the writes that never returned change what is reported.
     violations = 0
-    for seed in [*range(seeds if fault else 2 * seeds), 86]:
+    for seed in [*range(seeds if fault else 2 * seeds), 13, 86]:
         recording = simulate(seed, random_workload(seed, fault))
         wanted = "conforms" if conforms(recording.header, recording.lines()) else "violates"
         violations += wanted == "violates"

@@ -242,3 +242,19 @@ def test_the_choices_are_tried_once_for_a_trace_that_shrinking_repeats():
         trials.append(trial.call_count)
 
     assert trials[0] == trials[2] > trials[1] == 0
+
+
+def test_a_rejected_trace_is_tried_once_under_each_choice():
+    """Shrinking repeats a trace. Another trace must not get the stored report."""
+    rules = replace(rulebook(WINDOWS_OBSERVED), capture=lambda transition, *_: transition)
+    session = session_on(ModelSystem(rules))
+
+    def trials_for(value):
+        with patch.object(own_choices, "trial", wraps=own_choices.trial) as trial:
+            assert verdict(session, ONLINE, write(APP, value), WAIT, MOVE).kind == "violates"
+        return trial.call_count
+
+    first, again, other = trials_for(1), trials_for(1), trials_for(2)
+
+    assert first > 0
+    assert (again, other > 0) == (0, True)

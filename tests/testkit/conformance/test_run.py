@@ -170,6 +170,19 @@ def test_saved_failing_program_runs_first(tmp_path: Path) -> None:
     assert any(tmp_path.rglob("*"))
 
 
+def test_saved_programs_count_towards_the_budget(tmp_path: Path) -> None:
+    rules = frozenset({RuleID.DELETE_STATES})
+    result_of(
+        with_bug("delete an online resource"), Plan((MSCS_PAGE,), Budget(60), 1, rules, tmp_path)
+    )
+    saved = (tmp_path / f"{RuleID.DELETE_STATES}.json").read_bytes()
+    (tmp_path / f"{RuleID.FAILOVER}.json").write_bytes(saved)
+
+    result = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(1), 1, rules, tmp_path))
+
+    assert result.programs == 1
+
+
 def test_keep_going_finds_other_rules() -> None:
     """A run that continues reports each rule once, and finds more rules than one that stops."""
     rules = frozenset({RuleID.CAPTURE_ONLINE, RuleID.DELETE_STATES})

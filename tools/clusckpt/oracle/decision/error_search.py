@@ -36,7 +36,9 @@ class ErrorSearch:
     def best(self) -> Decision:
         """Try the likeliest meanings, the statuses as they are, and then one change at a time."""
         self._try({number: own[0] for number, own in self._meanings.items()})
-        self._try(dict.fromkeys(self._meanings, AS_LOGGED))
+        self._try(
+            {n: AS_LOGGED if AS_LOGGED in own else own[0] for n, own in self._meanings.items()}
+        )
         while any(map(self._try, self._changes())):
             pass
         return self._done

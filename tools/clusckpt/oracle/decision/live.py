@@ -10,7 +10,8 @@ from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.common.policy import Policy
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
-from clusckpt.oracle.decision.whole_trace import BudgetedLines, Decision, decide, decide_rejected
+from clusckpt.oracle.decision.result import Decision
+from clusckpt.oracle.decision.whole_trace import BudgetedLines, decide, decide_rejected
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare

@@ -50,7 +50,7 @@ library sends a call again, and reports only the last error ([MS-CMRP]).
 
 
 class Meaning(NamedTuple):
-    """One meaning of an error. An `uncertain` request takes effect by the time `until`, or not."""
+    """One meaning of an error. In a timed log, the request can take effect up to `until`."""
 
     kind: Literal["refused", "as logged", "carried out", "uncertain"]
     until: float | None = None
@@ -96,10 +96,11 @@ def _rewritten(line: TraceLine, meaning: Meaning) -> Iterator[TraceLine]:
             yield observation
         case "as logged":
             yield line
-        case "carried out":
+        case "carried out" if meaning.until is None:
             yield replace(line, returned=Status.ERROR_IO_PENDING.value)
-        case "uncertain":
-            yield replace(line, returned=UNKNOWN, done=meaning.until, observed=None)
+        case _:
+            returned = UNKNOWN if meaning.kind == "uncertain" else None
+            yield replace(line, returned=returned, done=meaning.until, observed=None)
             if line.observed:
                 yield observation
 
@@ -116,7 +117,8 @@ def inferred_from_errors(header: Header, lines: WithRequestErrors) -> Iterator[I
             text = f"{request} was refused with status {line.returned}, and changed nothing"
             yield InferenceRecord("refused request", resources, number, number, text)
         elif kind != "as logged":
-            text = f"{request} may have taken effect, although it returned {line.returned}"
+            result = "may have taken effect" if kind == "uncertain" else "took effect"
+            text = f"{request} {result}, although it returned {line.returned}"
             yield InferenceRecord("uncertain request", resources, number, number, text)
 
 
@@ -132,8 +134,13 @@ def meanings_of(
         group = log.group_of(request.line.event)
         if group and is_request_error(request.line):
             own = _outside_meanings(log, request, group)
-            has_failed = is_polled_as_failed(log, request)
-            meanings[request.line.number] = [AS_LOGGED, *own] if has_failed else [*own, AS_LOGGED]
+            if own[0].kind == "carried out" and own[0].until is not None:
+                pass  # A failure and a failover must not take the place of that move, and its save.
+            elif is_polled_as_failed(log, request):
+                own.insert(0, AS_LOGGED)
+            else:
+                own.append(AS_LOGGED)
+            meanings[request.line.number] = own
     return meanings
 
 
@@ -149,7 +156,8 @@ def _outside_meanings(log: Log, request: Moment, group: Group) -> list[Meaning]:
     if not (log.is_timed and request.line.at is not None):
         return [_CARRIED_OUT, REFUSED] if result else [REFUSED, _CARRIED_OUT]
     if result:
-        return [Meaning("uncertain", max(request.end, result.end + log.skew))]
+        until = max(request.end, result.end + log.skew)
+        return [Meaning("carried out" if is_move else "uncertain", until)]
     nearby = (log.next(request, kind, group) for kind in REQUESTS)
     later = [other for other in nearby if other and precedes(request, other)]
     if (later and without_result) or any(_repeats_move(log, request, other) for other in later):
