@@ -57,9 +57,9 @@ def test_internal_steps_of_a_correct_run_conform(seed):
     assert verdict(run.text("vendor"), strict=True) == "conforms"
 
 
-@pytest.mark.parametrize("seed", [*range(len(EVENTFUL_FAULTS)), 21, 32, 43])
+@pytest.mark.parametrize("seed", [*range(len(EVENTFUL_FAULTS)), 98, 109, 186])
 def test_true_polls_hide_no_fault_that_the_application_shows(seed):
-    """The last four runs have a second instance, which polls of the first one used to excuse."""
+    """The last three runs have a second instance, which polls of the first one must not excuse."""
     run = drawn("faulty", seed, "application")
 
     assert verdict(run.text("application"), strict=True) == "violates"

@@ -222,7 +222,13 @@ SITUATIONS = {
         "it was already offline": [[offline()]],
         "it had failed and stays so": [[online(), fail(), offline(observed=states(R="Failed"))]],
         "it had failed and is offline now": [
-            [online(), fail(), offline(observed=states(R="Offline"))],
+            # The first request rules out a restart.
+            [
+                online(),
+                fail(),
+                offline(returned=5038, observed=states(R="Failed")),
+                offline(observed=states(R="Offline")),
+            ],
         ],
         "it is pending": [while_pending(offline())],
         "a dependent is coming online": [[online(), *while_pending(offline(), "D")]],
