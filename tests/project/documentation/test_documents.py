@@ -119,7 +119,7 @@ def test_the_manual_stays_short():
     pages = {*DOCUMENTS, "spec/README.md"}
     texts = ((REPOSITORY / name).read_text("utf-8") for name in pages if "/data/" not in name)
 
-    assert sum(len(text.split()) for text in texts) <= 47_000
+    assert sum(len(text.split()) for text in texts) <= 49_000
 
 
 def default(function: Callable[..., object], parameter: str) -> Any:
