@@ -234,3 +234,16 @@ def test_stopping_a_failed_resource_returns_0_only_if_it_ends_offline(state, ver
     lines = (call | {"resource": "A", "returned": 0} for call in calls)
 
     assert checked(tiny_log(*lines, **header)).verdict == verdict
+
+
+def test_a_full_quorum_does_not_keep_a_failover_from_being_inferred():
+    quorum = [
+        {"at": at, "done": at, "call": "QuorumChange", "quorum": state}
+        for at, state in [(30, "full"), (40, "online")]
+    ]
+    log = tiny_log("1 online A 0", "20 poll G N1", *quorum, "90 poll G N2")
+
+    trace = checked(log)
+
+    assert trace.verdict == "conforms"
+    assert [found.kind for found in trace.inferred] == ["failover"]

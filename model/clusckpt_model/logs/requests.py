@@ -278,6 +278,10 @@ def shows_recovery(log: Log, moment: Moment, group: Group) -> bool:
 
     Between two polls of Failed, a retry may have restored the keys.
     """
+    for kind in (events.BringOnline, events.FailoverClusterGroup):
+        step = log.next(moment, kind, group)
+        if step and not precedes(moment, step):
+            return True  # It is too close to the failure for the clocks to order them.
     failed_polls = 0
     for later in later_lines(log, moment, group):
         poll, event = Poll.of(later.line.observed, group), later.line.event

@@ -201,6 +201,8 @@ class _GroupHistory:
     def add_event(self, moment: Moment) -> None:
         """Learn from a request, a failure, a crash or a step of the service."""
         event, status = moment.line.event, status_of(moment.line)
+        if isinstance(event, events.QuorumChange) and event.quorum != "lost":
+            return  # Only the loss of the quorum stops anything.
         resource = self._log.resource_of(event)
         self._may_have_returned |= resource is None
         for member in self._affected(event, resource):
@@ -431,6 +433,9 @@ class _GroupHistory:
         offline = log.next(poll, OFFLINE, member) if label == STOPPING else poll
         if offline is None:
             return True
+        restarts = (log.next(poll, state, member) for state in (STARTING, ONLINE, FAILED))
+        if any(precedes(line, offline) for line in filter(None, restarts)):
+            return True  # That poll of Offline is about a later stop.
         again = log.next(offline, OFFLINE, member)
         request = log.next(poll, events.OnlineClusterResource, self._group)
         running = (log.next(offline, state, member) for state in (STARTING, ONLINE, FAILED))

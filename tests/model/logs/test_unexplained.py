@@ -103,6 +103,11 @@ INFERRED = {
         [poll(50, "Offline"), poll(60, "Online")],
         [poll(50, "Offline"), "55 online A 0", poll(60, "Online")],
     ),
+    "a later requested stop is another one": (
+        [*ONLINE, "21 set N1 5", poll(30, "OfflinePending"), poll(40, "Online", "N2")],
+        ["41 read N2 5", "50 offline A 0", poll(60, "Offline", "N2")],
+        ["41 read N2 5", poll(60, "Offline", "N2")],
+    ),
     "a failback long after a move": (
         [*ONLINE, "30 move G N2 0"],
         [poll(400, "Online")],

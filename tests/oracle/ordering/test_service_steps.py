@@ -59,3 +59,13 @@ def test_steps_beside_the_lines_of_an_application(value, verdict):
     log = tiny_log(*start, step(2, "DllOnline"), "3 set N1 5", *stop, *move, skew=0.1)
 
     assert only(log, strict=True).verdict == verdict
+
+
+@pytest.mark.parametrize(("value", "verdict"), [(5, "conforms"), (2, "violates")])
+def test_a_failover_within_the_skew_of_a_death(value, verdict):
+    failover = [step(11, "FailoverClusterGroup", node="N2"), step(11.2, "BringOnline")]
+    failover.append(step(11.4, "DllOnline"))
+    failover = [line | {"clock": "N2"} for line in failover]
+    lines = [*START[:2], CAPTURE, "10 Died A", *failover, f"20 read N2 {value}"]
+
+    assert only(tiny_log(*lines, skew=2), strict=True).verdict == verdict

@@ -182,8 +182,8 @@ class Operator:
         yield from self.last_write(resource)
         cluster.kill(resource.process)
         cluster.note_accident(resource.group, [resource])
-        if self.rng.random() < 0.4:
-            cluster.log("accidents", "Died", resource=resource.name)
+        source = "accidents" if self.rng.random() < 0.4 else "steps"  # The service always knows.
+        cluster.log(source, "Died", resource=resource.name)
         cluster.begin_work(
             resource.group, cluster.recover(resource, cluster.seconds((0, 5), (0, 55)))
         )

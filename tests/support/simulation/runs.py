@@ -54,7 +54,7 @@ VIEWS = {
 """The lines that a log has besides the application's, and those that the manual always asks for.
 
 The last three lack `Started` and `Stopped`. An operator knows of an accident only from the next
-poll. A vendor logs the internal steps of the service, but only for runs without failures.
+poll. A vendor logs the internal steps of the service, but only for runs without failed requests.
 """
 
 OPERATOR_VIEWS = ("operator", "operator who does not wait")

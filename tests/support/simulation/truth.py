@@ -172,8 +172,11 @@ def _is_shown(cluster, accident, polls):
             return not any(0 < poll.time - move.end < limit for move in moves)
         if states - {"Online"} and "owners" not in parts:
             return True
-    part = "groups" if "groups" in parts else "states"
-    return any({*poll.seen[part].values()} & {"OnlinePending", "Pending"} for poll in later_polls)
+    if "groups" in parts:
+        return any(poll.seen["groups"][group.name] == "Pending" for poll in later_polls)
+    members = [name for name, member in cluster.resources.items() if member.group is group]
+    labels = (poll.seen["states"][name] for poll in later_polls for name in members)
+    return "OnlinePending" in labels
 
 
 def _possible_values(writes, saved):
