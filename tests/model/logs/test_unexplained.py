@@ -5,7 +5,13 @@ from pathlib import Path
 import pytest
 
 from clusckpt.files.trace_file import load_trace
-from clusckpt_model.logs.definition import Definition, find_run
+from clusckpt_model.logs.cluster import Log
+from clusckpt_model.logs.definition import Definition, find_run, shows_copy
+from clusckpt_model.logs.evidence import is_seen_elsewhere
+from clusckpt_model.logs.moments import moments_of
+from clusckpt_model.logs.requests import is_polled_as_failed, shows_recovery
+from clusckpt_model.logs.unexplained import Unexplained
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
 POLLS = Path(__file__).parents[2] / "data" / "polls"
@@ -191,3 +197,89 @@ def test_a_log_may_begin_during_a_run():
     lines = [poll(1, "Online"), "2 set N1 5", poll(200, "Failed"), "210 Started A N2 5"]
 
     assert conforms(lines)
+
+
+def test_pending_soon_before_the_next_start_does_not_extend_an_earlier_stop():
+    lines = [START, "100 Stopped A N1", "3600 set N1 5", poll(7190, "Pending")]
+
+    assert conforms([*lines, "7200 Started A N1 1"])
+    assert not conforms([*lines, "7200 Started A N1 5"])
+
+
+def test_pending_long_before_the_next_start_may_still_be_the_stop():
+    lines = [START, "100 Stopped A N1", "300 set N1 5", poll(400, "Pending")]
+
+    assert conforms([*lines, "7200 Started A N1 5"])
+
+
+def test_a_long_move_may_hang_before_its_stop():
+    lines = [*ONLINE, "30 move G N2 0"]
+
+    assert not conforms([*lines, poll(40, "OfflinePending", "N2"), poll(50, "Online", "N2")])
+    assert conforms([*lines, poll(40, "Online", "N2"), poll(900, "OfflinePending", "N2")])
+
+
+def test_the_first_poll_can_show_a_failover():
+    lines = ["1 online A 0", poll(900, "Online", "N2")]
+
+    assert conforms([*lines, "901 read N2 1"])
+    assert not conforms([*lines, "901 read N2 2"])
+
+
+def test_a_node_that_joins_explains_no_new_owner():
+    lines = [*ONLINE, "30 NodeCrash N2", "40 NodeJoin N2", poll(90, "Online", "N2")]
+
+    assert conforms(lines)
+    assert not conforms(lines, allows_failures=False)
+
+
+def test_a_resource_without_a_checkpoint_can_fail():
+    cluster = {"resources": [{"name": "A", "group": "G"}]}
+
+    assert conforms([*ONLINE, poll(50, "Failed")], cluster=cluster)
+    assert not conforms([*ONLINE, poll(50, "Failed")], cluster=cluster, allows_failures=False)
+
+
+def log_of(*lines, **header):
+    trace = tiny_log(*lines, **header)
+    moments = moments_of(trace.header, trace.lines)
+    return Log(trace.header, moments, WINDOWS_OBSERVED_RULES, 60, allows_failures=True)
+
+
+def test_an_unpolled_restore_can_show_in_a_shared_key_or_a_container():
+    containers = {"at": 30, "call": "Observe", "observed": {"containers": {"N2": {"1\\\\B": None}}}}
+    middles = [], ["30 online B 0"], [containers]
+    logs = [log_of(*ONLINE, *middle, poll(40, "Online")) for middle in middles]
+
+    assert [is_seen_elsewhere(log, log.groups["G"]) for log in logs] == [False, True, True]
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_explained"),
+    [
+        (["1 online A 31", poll(5, "OnlinePending"), poll(9, "Failed")], True),
+        (["1 online A 31", poll(5, "Offline"), poll(9, "Failed")], False),
+        (["1 online A 31", poll(5, "OnlinePending"), poll(900, "Failed")], False),
+        (["1 NodeCrash N1", poll(5, "Failed")], False),
+    ],
+)
+def test_only_its_own_result_explains_the_error_of_a_request(lines, is_explained):
+    log = log_of(*lines)
+
+    assert is_polled_as_failed(log, log.other_lines[0]) is is_explained
+
+
+def test_steps_of_the_service_say_what_a_log_can_show():
+    failover = {"at": 11, "call": "FailoverClusterGroup", "group": "G", "node": "N2", "clock": "N2"}
+    snapshot = {"at": 12, "call": "TakeSnapshot", "resource": "A", "checkpoint": KEY}
+    log = log_of("10 Died A", failover, snapshot, skew=2)
+
+    assert shows_recovery(log, log.other_lines[0], log.groups["G"])
+    assert [shows_copy(moment.line) for moment in log.other_lines] == [False, False, True]
+
+
+def test_a_full_quorum_is_no_cause_of_a_move():
+    full = {"at": 30, "call": "QuorumChange", "quorum": "full"}
+    log = log_of(*ONLINE, full, poll(90, "Online", "N2"))
+
+    assert Unexplained(log).news(log.other_lines[-1], log.groups["G"]).may_move

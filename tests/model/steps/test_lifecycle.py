@@ -6,6 +6,7 @@ from clusckpt_model.names import fold
 from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find, key_path, value_of
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_model.steps import internal_events, step
+from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Resource
@@ -25,7 +26,7 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
     RestoreCheckpoint,
 )
-from tests.support.drive import ADD, Driver, with_root
+from tests.support.drive import ADD, Driver, rules_with, with_root
 
 KEY = "Software\\Acme"
 
@@ -56,7 +57,16 @@ def test_offline_status_depends_on_resource_state(cluster: Driver) -> None:
     cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
     assert cluster.statuses(event) == {Status.ERROR_INVALID_STATE}
     cluster.do(FailClusterResource("A"))
-    assert cluster.statuses(event) == {Status.ERROR_RESOURCE_FAILED}
+    assert cluster.statuses(event) == {Status.ERROR_RESOURCE_FAILED, Status.ERROR_SUCCESS}
+
+
+@pytest.mark.rule("CKPT-OFFLINE-STATES")
+def test_a_reading_can_require_an_error_for_stopping_a_failed_resource() -> None:
+    cluster = with_root(rules_with({AmbiguityID.A46: "resource-failed"}))
+    cluster.do(OnlineClusterResource("A"), Status.ERROR_IO_PENDING)
+    cluster.do(FailClusterResource("A"))
+
+    assert cluster.statuses(OfflineClusterResource("A")) == {Status.ERROR_RESOURCE_FAILED}
 
 
 @pytest.mark.rule("CKPT-DELETE-STATES", "CKPT-DELETED-WITH-RESOURCE")
