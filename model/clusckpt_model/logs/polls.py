@@ -88,7 +88,11 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
     action.clears(group.moved_unseen).clears(group.left, when=group.left.is_not(owner))
     for member in group.members:
         has_left = [member.started_on.is_not(owner), member.unnoticed_on.is_not(owner)]
-        action.includes(noticed(member), when=has_left)
+        action.clears(member.unnoticed_on, when=has_left)
+        # If an earlier lifetime has ended on this owner without a line, the poll may show that it
+        # never did. Then it does not show the end of the later one either.
+        is_other_node = member.died_on(owner).is_(None, SHOWN_FOR_GROUP)
+        action.includes(noticed(member), when=[*has_left, is_other_node])
     return action
 
 

@@ -20,6 +20,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from itertools import chain
 from typing import Final, Literal, NamedTuple
 
 from clusckpt_model.logs.cluster import (
@@ -50,6 +51,7 @@ Inference = Literal["failure", "stop", "failover", "cut off"]
 """The kinds of inferred step. The last two are those of a group."""
 
 _CARRIED_OUT: Final = frozenset({None, Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING})
+_MAY_GO_ON: Final = frozenset({None, Status.ERROR_IO_PENDING})
 
 
 @dataclass(slots=True)
@@ -192,6 +194,7 @@ class _GroupHistory:
         self._failures: dict[Resource, Moment] = {}
         # For each member, the lines that may have given it work since it was last seen Online.
         self._causes: dict[Resource, list[Moment]] = {member: [] for member in group.members}
+        self._requests: list[Moment] = []  # starts and stops that no poll has shown to be over
         self._may_have_returned = False  # a line since the last poll of the owner can move it
         self._labels: dict[Resource, str] = {}  # what the last poll of each member has shown
         self._seen_online: set[Resource] = set()
@@ -207,6 +210,8 @@ class _GroupHistory:
         self._may_have_returned |= resource is None
         for member in self._affected(event, resource):
             self._causes[member].append(moment)
+        if isinstance(event, events.OnlineClusterResource | events.OfflineClusterResource):
+            self._requests.append(moment)
         if isinstance(event, events.FailClusterResource | events.Died) and resource:
             self._failures[resource] = moment
             self._is_down, self._successful_move = True, None
@@ -388,6 +393,8 @@ class _GroupHistory:
                 continue
             elif label == STARTING:
                 restarted.add(member)
+            elif label == PENDING and self._is_working_on_request(moment):
+                continue  # The label of the group is about the member of that request.
             elif label == PENDING:
                 restarted.add(member)
                 stopped.add(member)
@@ -401,6 +408,13 @@ class _GroupHistory:
             news.may_move = (bool(stopped) or poll.owner is None) and not self._is_stopping
             if is_abrupt and poll.owner is None:
                 self._add_crash(None, self._state_poll, moment)
+
+    def _is_working_on_request(self, poll: Moment) -> bool:
+        """Return whether a start or a stop may still be in progress at a poll."""
+        return any(
+            status_of(request.line) in _MAY_GO_ON or not precedes(request, poll)
+            for request in self._requests
+        )
 
     def _has_cause(self, poll: Moment, member: Resource, label: str | None) -> bool:
         """Return whether a line may be why a member is in a state other than Online."""
@@ -430,7 +444,7 @@ class _GroupHistory:
         log = self._log
         if label != STOPPING and self._labels.get(member) == label:
             return False
-        offline = log.next(poll, OFFLINE, member) if label == STOPPING else poll
+        offline = self._offline_at_rest(poll, member, label)
         if offline is None:
             return True
         restarts = (log.next(poll, state, member) for state in (STARTING, ONLINE, FAILED))
@@ -445,10 +459,21 @@ class _GroupHistory:
             if request is None or precedes(line, request)
         )
 
+    def _offline_at_rest(self, poll: Moment, member: Resource, label: str | None) -> Moment | None:
+        """Return the first poll, from one on, with a member offline and no other one pending."""
+        polls = self._log.lines(OFFLINE, member)
+        later = (polls[index] for index in range(first_not_before(polls, poll), len(polls)))
+        for offline in later if label == STOPPING else chain([poll], later):
+            if not Poll.of(offline.line.observed, self._group).shows(STARTING, STOPPING):
+                return offline
+        return None
+
     def _expect_states(self, moment: Moment, poll: Poll) -> None:
         is_at_rest = not poll.shows(STARTING, STOPPING, PENDING)
         labels = {member: poll.label_of(member) for member in self._group.members}
         news = self.news[moment]
+        if is_at_rest:
+            self._requests = [line for line in self._requests if not precedes(line, moment)]
         is_new_failure = any(
             label == FAILED and member not in news.still_failed for member, label in labels.items()
         )

@@ -144,6 +144,11 @@ INFERRED = {
         [poll(200, "Online")],
         [poll(200, "Online"), poll(500, "Online")],
     ),
+    "a poll of the first owner does not show that a second instance has ended": (
+        [START, "100 Started A N2", "110 poll G N1"],
+        ["120 poll A Offline", "130 set N2 5"],
+        ["130 set N1 5"],
+    ),
     "a new owner does not show that the old process has ended": (
         [START],
         [poll(50, "Offline"), "60 Started A N2", "70 set N1 5"],
@@ -238,6 +243,31 @@ def test_a_resource_without_a_checkpoint_can_fail():
 
     assert conforms([*ONLINE, poll(50, "Failed")], cluster=cluster)
     assert not conforms([*ONLINE, poll(50, "Failed")], cluster=cluster, allows_failures=False)
+
+
+def test_a_member_stays_offline_while_its_provider_stops():
+    def states(at, provider, dependent):
+        seen = {"states": {"A": provider, "D": dependent}}
+        return {"at": at, "done": at, "call": "Observe", "observed": seen}
+
+    lines = ["1 online D 0", states(5, "Online", "Online"), states(10, "Online", "OfflinePending")]
+    lines += (states(at, "OfflinePending", "Offline") for at in (100, 200, 300))
+
+    assert conforms(lines)
+    assert not conforms([*lines, *(states(at, "Offline", "Offline") for at in (400, 700))])
+
+
+@pytest.mark.parametrize("request_end", [{"done": 103, "returned": 0}, {"returned": 997}])
+def test_pending_during_a_stop_shows_no_failure_of_another_member(request_end):
+    application = {"name": "A", "group": "G", "registry_checkpoints": [{"key": KEY}]}
+    application["dependencies"] = ["Disk"]
+    cluster = {"resources": [{"name": "Disk", "group": "G"}, application]}
+    stop = {"at": 101, "call": "OfflineClusterResource", "resource": "A", **request_end}
+    lines = ["1 online Disk 0", "2 online A 0", "20 poll G Online", "90 set N1 5", stop]
+    lines += [poll(102, "Pending"), poll(110, "PartialOnline"), "120 online A 0"]
+
+    assert conforms([*lines, "130 read N1 5"], cluster=cluster)
+    assert not conforms([*lines, "130 read N1 1"], cluster=cluster)
 
 
 def log_of(*lines, **header):
