@@ -203,15 +203,13 @@ class _GroupHistory:
 
     def add_event(self, moment: Moment) -> None:
         """Learn from a request, a failure, a crash or a step of the service."""
-        event, status = moment.line.event, status_of(moment.line)
+        event = moment.line.event
         if isinstance(event, events.QuorumChange) and event.quorum != "lost":
             return  # Only the loss of the quorum stops anything.
         resource = self._log.resource_of(event)
         self._may_have_returned |= resource is None
         for member in self._affected(event, resource):
             self._causes[member].append(moment)
-        if isinstance(event, events.OnlineClusterResource | events.OfflineClusterResource):
-            self._requests.append(moment)
         if isinstance(event, events.FailClusterResource | events.Died) and resource:
             self._failures[resource] = moment
             self._is_down, self._successful_move = True, None
@@ -223,12 +221,12 @@ class _GroupHistory:
             self._add_move(moment)
         elif type(event) is events.OnlineClusterResource and resource:
             self._add_start(moment, resource)
+        elif type(event) is events.OfflineClusterResource:
+            self._add_stop(moment)
         elif event.traits.starts != "none":
             self._failures.clear()
             if event.traits.can_change("owners", "quorum", "resources"):
                 self._owner = None
-        if status == Status.ERROR_SUCCESS and type(event) is events.OfflineClusterResource:
-            self._failures.clear()
 
     def _affected(self, event: events.Event, resource: Resource | None) -> Sequence[Resource]:
         """Return the members that an event can give work. A start leaves an online one alone."""
@@ -266,7 +264,13 @@ class _GroupHistory:
             self._failures.clear()
             self._successful_move = move if status == Status.ERROR_SUCCESS else None
 
+    def _add_stop(self, request: Moment) -> None:
+        self._requests.append(request)
+        if status_of(request.line) == Status.ERROR_SUCCESS:
+            self._failures.clear()
+
     def _add_start(self, request: Moment, resource: Resource) -> None:
+        self._requests.append(request)
         if status_of(request.line) not in {*_CARRIED_OUT, UNKNOWN}:
             return  # After an error, the resource has not come online.
         self._is_down = False
@@ -393,8 +397,6 @@ class _GroupHistory:
                 continue
             elif label == STARTING:
                 restarted.add(member)
-            elif label == PENDING and self._is_working_on_request(moment):
-                continue  # The label of the group is about the member of that request.
             elif label == PENDING:
                 restarted.add(member)
                 stopped.add(member)
@@ -418,6 +420,8 @@ class _GroupHistory:
 
     def _has_cause(self, poll: Moment, member: Resource, label: str | None) -> bool:
         """Return whether a line may be why a member is in a state other than Online."""
+        if label == PENDING and self._is_working_on_request(poll):
+            return True  # The label of the group is about the member of that request.
         causes = self._causes[member]
         if not (causes or member in self._seen_online):
             return True  # Nothing has started it.

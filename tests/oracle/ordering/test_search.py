@@ -161,7 +161,7 @@ def merged_logs(run, view, seed):
 @pytest.mark.parametrize("view", ["requests", "requests and polls", "operator"])
 def test_correct_cluster_conforms_however_the_logs_are_merged(view):
     # Most other runs have an accident that the operator's polls do not show.
-    for seed in (3, 5, 6, 7, 8) if view == "operator" else range(5):
+    for seed in (3, 6, 7, 8, 9) if view == "operator" else range(5):
         texts = merged_logs(Run(seed), view, seed)
 
         assert [verdict(text, strict=True) for text in texts] == ["conforms"] * 2, seed
