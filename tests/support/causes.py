@@ -1,10 +1,11 @@
-"""Count the failure reports that name the planted cause.
+"""Count the failure reports that list the planted cause.
 
+python -m tests.support.causes planted FIRST_SEED COUNT
 python -m tests.support.causes simulator FIRST_SEED COUNT
 python -m tests.support.causes journal_replicator SEED
 
-What counts as the cause of each fault is model-labelled. A report names it in its *rules* if it has
-the ID of the rule that the fault breaks, and in its *sentence* if that has the words for the fault.
+What counts as the cause of each fault is model-labelled. Only `planted` has a record with
+which the first sentence of a report is compared.
 """
 # ruff: noqa: T201
 
@@ -13,45 +14,46 @@ import sys
 from collections import Counter
 from functools import partial
 from importlib import import_module
+from typing import NamedTuple
 
 import clusckpt
 from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.decision import BudgetedLines
+from clusckpt.pages.causes import CanRecord, CauseText, describe_cause
+from tests.support.planted_causes import CAUSES, PlantedRun
 from tests.support.simulation.__main__ import views_of
 from tests.support.simulation.runs import faulty_run
 
-_RESTORE, _OFFLINE = "RESTORE-BEFORE-ONLINE|CRYPTO", "OFFLINE-OVERWRITTEN"
-_CAPTURE, _SAVE = "CAPTURE-|CRYPTO", "SAVE-AT-OFFLINE|CRYPTO"
-_NOT_RESTORED = "no restore|restore was skipped|late restore|not restore"
-_NOT_CAPTURED = "no capture|not captured|copy lacks the change"
-_NOT_SAVED = "did not save"
+_NOT_RESTORED = "restore was skipped|restore came after|restore was missing|not overwrite"
+_NOT_CAPTURED = "no capture|neither captured|not captured|capture missed"
+_NOT_SAVED = "did not save|nor saved"
 
 SIMULATED = {
-    "no restore": (f"{_RESTORE}|{_OFFLINE}", _NOT_RESTORED),
-    "late restore": (f"{_RESTORE}|{_OFFLINE}", _NOT_RESTORED),
-    "merging restore": (f"{_RESTORE}|{_OFFLINE}", "merged"),
-    "stale copy": (_RESTORE, "not restore the latest"),
-    "no save": (_SAVE, _NOT_SAVED),
-    "no capture": (_CAPTURE, _NOT_CAPTURED),
-    "slow capture": (_CAPTURE, _NOT_CAPTURED),
-    "torn capture": (f"{_CAPTURE}|{_SAVE}", f"{_NOT_CAPTURED}|{_NOT_SAVED}"),
-    "offline change kept": (_OFFLINE, "was offline"),
-    "two nodes": ("MOVE-GROUP", "two nodes"),
+    "no restore": f"{_NOT_RESTORED}|not restore the latest",
+    "late restore": f"{_NOT_RESTORED}|not restore the latest",
+    "merging restore": "merged",
+    "stale copy": "not restore the latest|overwritten",
+    "no save": _NOT_SAVED,
+    "no capture": _NOT_CAPTURED,
+    "slow capture": _NOT_CAPTURED,
+    "torn capture": f"{_NOT_CAPTURED}|{_NOT_SAVED}|damaged",
+    "offline change kept": "OFFLINE-OVERWRITTEN",
+    "two nodes": "two nodes",
 }
-"""For each fault of the simulator: a pattern for its rule, and one for its sentence."""
+"""For each fault of the timed simulator, a pattern for the possible causes that describe it."""
 
-_IN_STORE = f"{_NOT_CAPTURED}|{_NOT_SAVED}|capture stored|copy was missing|old copy|has replaced"
+_IN_STORE = f"{_NOT_CAPTURED}|{_NOT_SAVED}|stored copy was|old copy|has replaced"
 _IN_RESTORE = "restore"
 PARTS = {
-    "store": (f"{_CAPTURE}|{_SAVE}", _IN_STORE),
-    "restore": (f"{_RESTORE}|{_OFFLINE}", _IN_RESTORE),
-    "format": (f"{_RESTORE}|{_CAPTURE}|{_SAVE}", f"{_IN_STORE}|{_IN_RESTORE}"),
-    "save": (_SAVE, _NOT_SAVED),
-    "stray capture": (f"{_OFFLINE}|{_CAPTURE}", "was offline|not online|has replaced"),
-    "outside": ("LOCAL-REGISTRY", "outside every checkpoint"),
-    "state": ("FAILOVER|-STATES", "state of"),
+    "store": _IN_STORE,
+    "restore": _IN_RESTORE,
+    "format": f"{_IN_STORE}|{_IN_RESTORE}",
+    "save": _NOT_SAVED,
+    "stray capture": "captured although|has replaced|overwritten",
+    "outside": "LOCAL-REGISTRY",
+    "state": "state of",
 }
 """The same, for the faulty part of a replicator. Both directions share the `format`."""
 
@@ -70,50 +72,88 @@ _BUGS_BY_PART = {
 """Every other bug is in the capture or the store."""
 
 
+class Outcome(NamedTuple):
+    """The report on one fault. `is_true` is None if there is no record to compare it with."""
+
+    fault: str
+    text: str
+    pattern: str
+    is_true: bool | None = None
+
+    @property
+    def causes(self):
+        """The possible causes."""
+        return CauseText.of(self.text).causes
+
+    @property
+    def lists_cause(self):
+        """Whether a possible cause describes the fault, or else the only sentence does."""
+        return bool(re.search(self.pattern, "\n".join(self.causes) or self.text))
+
+
+def _first_violation(text):
+    """Return what `check --strict` finds, without the work for a slice."""
+    trace = parse_trace(text, "log")
+    options = CheckOptions(other_readings=False, strict=True)
+    done = decision_for(trace.header, BudgetedLines(trace.lines), options)
+    return done.judgement.deciding_report.violation
+
+
+def _text_of(violation):
+    return describe_cause(violation, lambda line: f"line {line.number}", CanRecord.NOTHING)
+
+
 def simulated_report(seed):
-    """Return the fault of a faulty run, and the rules and the sentence of its report."""
-    run, (view,) = faulty_run(seed), views_of(seed, 0)
-    trace, options = (
-        parse_trace(run.text(view), "log"),
-        CheckOptions(other_readings=False, strict=True),
-    )
-    done = decision_for(
-        trace.header, BudgetedLines(trace.lines), options
-    )  # `check` without a slice
-    found = done.judgement.deciding_report.violation
-    rules = found and f"{found.rule} {found.or_else.rule if found.or_else else ''}"
-    cause = getattr(found, "cause", None)  # Earlier releases have none.
-    sentence = cause.sentence(lambda x: str(getattr(x, "number", x))) if cause else ""
-    return run.settings.fault, rules, sentence
+    """Return the outcome of a faulty run of the timed simulator, or None without a violation."""
+    run = faulty_run(seed)
+    (view,) = views_of(seed, 0)
+    found = _first_violation(run.text(view))
+    return found and Outcome(run.settings.fault, _text_of(found), SIMULATED[run.settings.fault])
+
+
+def planted_report(seed):
+    """Return the same for a run with a planted fault, which the seed also chooses."""
+    fault = [*CAUSES][seed % len(CAUSES)]
+    run = PlantedRun(seed, fault)
+    found = _first_violation(run.text())
+    if found is None:
+        return None
+    text = _text_of(found)
+    _, node, root = found.mismatch.place
+    is_true = run.confirms(CauseText.of(text).seen, found.line, node, root)
+    return Outcome(fault, text, CAUSES[fault], is_true)
 
 
 def replicator_report(module, bug, seed):
     """Return the same for a bug of a replicator."""
     report = clusckpt.conform(partial(module.Replicator, bug=bug), seed=seed)
-    found = next(iter(report.findings), None)
     part = next((part for part, bugs in _BUGS_BY_PART.items() if bug in bugs.split()), "store")
-    return part, found and f"{found.rule} {found.or_else}", getattr(found, "cause", "")
-
-
-def names_cause(fault, rules, sentence):
-    """Return whether the rules name the cause, and whether the sentence does."""
-    rule, words = (SIMULATED | PARTS)[fault]
-    return bool(re.search(rule, f"{rules} {sentence}")), bool(re.search(words, sentence))
+    return Outcome(bug, report.findings[0].cause, PARTS[part]) if report.findings else None
 
 
 def main(source, first, count="1"):
-    """Print each report and the totals."""
-    seeds, totals = range(int(first), int(first) + int(count)), Counter()
-    if source == "simulator":
-        reports = ((seed, *simulated_report(seed)) for seed in seeds)
+    """Print each report that misses the cause or says something false, and the totals."""
+    seeds = range(int(first), int(first) + int(count))
+    if source in {"simulator", "planted"}:
+        report_on = simulated_report if source == "simulator" else planted_report
+        outcomes = ((seed, report_on(seed)) for seed in seeds)
     else:
         module = import_module(f"tests.support.stateful.{source}")
-        reports = ((b, *replicator_report(module, b, n)) for n in seeds for b in module.BUGS)
-    for name, fault, rules, sentence in reports:
-        in_rules, in_sentence = names_cause(fault, rules or "", sentence)
-        totals.update(reports=bool(rules), rules=in_rules, sentence=in_sentence)
-        print(name, fault, in_rules, in_sentence, rules, sentence, sep=" | ", flush=True)
-    print(dict(totals))
+        outcomes = ((n, replicator_report(module, bug, n)) for n in seeds for bug in module.BUGS)
+    totals, longest = Counter(), 0
+    for seed, outcome in outcomes:
+        if outcome is None:
+            totals["without a violation"] += 1
+            continue
+        totals["reports"] += 1
+        totals["list the cause"] += outcome.lists_cause
+        totals["contradict the record"] += outcome.is_true is False
+        totals["causes"] += len(outcome.causes)
+        longest = max(longest, len(CauseText.of(outcome.text).seen.split()))
+        if not outcome.lists_cause or outcome.is_true is False:
+            print(seed, outcome.fault, outcome.is_true, outcome.text, flush=True)
+    mean = totals.pop("causes") / totals["reports"]
+    print(dict(totals), f"{mean:.2f} causes on average; the longest sentence has {longest} words")
 
 
 if __name__ == "__main__":

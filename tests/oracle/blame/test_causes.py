@@ -1,20 +1,28 @@
-"""One sentence says what happened, and the rule fits it."""
+"""One sentence says what was seen, the possible causes follow, and the rule fits them."""
 
+import json
 import re
+from html import unescape
 from pathlib import Path
+from statistics import mean
+from xml.etree import ElementTree as ET
 
 import pytest
 from hypothesis import seed
 
 import clusckpt
+from clusckpt.checking.line_names import with_line_names
 from clusckpt.files.trace_file import parse_trace
+from clusckpt.oracle.blame.wording import ROWS, TreeKind
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
+from clusckpt_spec.formats.check import LogFile
 from clusckpt_spec.register import RuleID, rule
-from tests.support.causes import names_cause, simulated_report
+from tests.support.causes import planted_report, simulated_report
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, trace_file
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
+from tests.support.planted_causes import CAUSES
 from tests.support.stateful.faulty_copiers import Merges, RestoresNothing
 
 DATA = Path(__file__).parents[2] / "data" / "causes"
@@ -39,8 +47,8 @@ def rules_of(violation):
     ("name", "rules", "words"),
     [
         ("recorded/bad-no-restore", (RESTORE, CAPTURE), "N2 still has its own old tree"),
-        ("recorded/bad-no-save", (RESTORE, SAVE), "so the last write before the stop was lost"),
-        ("merge-report.jsonl", (RESTORE, CAPTURE), "either the restore merged the two"),
+        ("recorded/bad-no-save", (RESTORE, SAVE), "so one write was lost"),
+        ("merge-report.jsonl", (RESTORE, CAPTURE), "the restore merged the copy into"),
         ("leak.jsonl", (RuleID.LOCAL_REGISTRY, None), "a key outside every checkpoint"),
         ("unfinished-write.jsonl", (RESTORE, CAPTURE), "one value arrived changed"),
     ],
@@ -56,7 +64,7 @@ def test_a_timed_report_gives_times_and_keeps_the_lines_of_the_cause():
     trace = clusckpt.check(files("recorded/bad-no-save")).traces[0]
     lines = [line.line for line in trace.slice.lines if not line.is_implied]
 
-    assert "the stop at line 29 (N1-A.jsonl.gz:28, 10:28:21.631 UTC)" in trace.violations[0].cause
+    assert "the stop at N1-A.jsonl.gz:28 (10:28:21.631 UTC)" in trace.violations[0].cause
     assert {28, 29, 64} <= {*lines}
     assert len(lines) == len({*lines})
 
@@ -71,7 +79,10 @@ def test_text_and_html_say_each_thing_once_in_the_same_words():
     text, html = (report_on("merge-report.jsonl", "--format", form) for form in ("text", "html"))
     (violation,) = clusckpt.check(files("merge-report.jsonl")).traces[0].violations
 
-    assert text.count(violation.cause) == html.count(violation.cause) == 1
+    *sentences, advice = violation.cause.split("\n")
+    assert [(text.count(words), html.count(words)) for words in sentences] == [(1, 1)] * 3
+    assert advice in text
+    assert advice in unescape(html)
     assert text.partition(" slice ")[0].count(violation.got) == 1
     assert all(f" {word} " in text and f">{word}</dt>" in html for word in ("got", "allowed"))
 
@@ -125,12 +136,12 @@ START = {"N1": {KEY: {"a": 1}}, "N2": {KEY: {"z": 9}}}
 @pytest.mark.parametrize(
     ("values", "rules", "words"),
     [
-        ({"z": 9}, (RESTORE, None), "N2 still has its own old tree: no restore"),
-        ({"a": 2, "b": 3, "z": 9}, (RESTORE, None), "the restore merged the two."),
-        ({"a": 1}, (CAPTURE, RESTORE), "from before line 3, so the last 2 writes before the stop"),
-        ({"a": 1}, (CAPTURE, RESTORE), f"the stop at line 5 ({SAVE}) did not save it"),
+        ({"z": 9}, (RESTORE, None), "its own old tree.\nthe restore was skipped"),
+        ({"a": 2, "b": 3, "z": 9}, (RESTORE, None), "the restore merged the copy into"),
+        ({"a": 1}, (CAPTURE, RESTORE), "from before line 3, so 2 writes were lost."),
+        ({"a": 1}, (CAPTURE, RESTORE), f"nor saved at the stop ({CAPTURE}, {SAVE})"),
         ({"a": 2}, (SAVE, RESTORE), "the stop at line 5 did not save the new tree"),
-        ({"a": 1, "b": 3}, (CAPTURE, RESTORE), "the copy lacks the change of line 3"),
+        ({"a": 1, "b": 3}, (CAPTURE, RESTORE), "N2 lacks the change of line 3"),
         ({"a": 7, "b": 3}, (CAPTURE, RESTORE), "one value arrived changed"),
         ({"a": 2, "b": 3, "c": 4}, (CAPTURE, RESTORE), "one value appeared"),
         ({"b": 3}, (CAPTURE, RESTORE), "one value did not arrive"),
@@ -163,7 +174,9 @@ def test_a_right_stored_copy_leaves_only_the_restore(tmp_path):
     (violation,) = clusckpt.check(path).traces[0].violations
 
     assert rules_of(violation) == (RESTORE, None)
-    assert violation.cause.endswith("was lost: the start did not restore the latest copy.")
+    assert violation.cause.split("\n")[1:] == [
+        f"the start did not restore the latest copy ({RESTORE})"
+    ]
 
 
 @pytest.mark.parametrize("state", ["Offline", "OnlinePending", "OfflinePending", "Failed"])
@@ -196,7 +209,8 @@ def test_two_nodes_at_once_are_named_although_a_poll_is_rejected_first(tmp_path)
     )
     (violation,) = clusckpt.check(path).traces[0].violations
 
-    assert violation.cause.startswith("R ran on two nodes at once: it started on N2 at line 16")
+    assert "R stops on N1, although it started on N2 at line 16" in violation.cause
+    assert "on two nodes at once" in violation.cause
 
 
 @pytest.fixture
@@ -247,5 +261,95 @@ def test_every_route_gives_the_cause(oracle):
 
 
 @pytest.mark.parametrize("number", range(900_000, 900_020))
-def test_the_report_on_a_simulated_fault_names_it(number):
-    assert names_cause(*simulated_report(number)) == (True, True)
+def test_the_report_on_a_simulated_fault_lists_it(number):
+    assert simulated_report(number).lists_cause
+
+
+@pytest.mark.parametrize("first", [1400, 2800])
+def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first):
+    outcomes = [*filter(None, map(planted_report, range(first, first + 9 * len(CAUSES))))]
+
+    assert {outcome.fault for outcome in outcomes} == CAUSES.keys()
+    assert [outcome for outcome in outcomes if not (outcome.lists_cause and outcome.is_true)] == []
+    assert max(len(outcome.text.split("\n")[0].split()) for outcome in outcomes) <= 25
+    assert max(len(outcome.causes) for outcome in outcomes) == 3
+    assert mean(len(outcome.causes) for outcome in outcomes) < 2.3
+
+
+@pytest.mark.parametrize("kind", TreeKind)
+def test_each_kind_of_tree_has_a_row(kind):
+    assert ROWS[kind].seen
+
+
+def test_only_missing_values_are_not_called_a_mix(tmp_path):
+    lines = [online(), write("b", 2), write("c", 3), shows(MOVE, "N2", {"a": 1, "c": 3})]
+
+    (violation,) = clusckpt.check(trace_file(tmp_path, *lines, registry=START)).traces[0].violations
+
+    assert violation.cause.startswith("At line 5, N2 lacks the change of line 3,")
+
+
+def test_a_write_that_may_be_another_instances_has_both_causes():
+    text = report_on("write-of-the-other-instance.jsonl", "--strict")
+
+    assert text.startswith(f"violates {CAPTURE} ")
+    assert_facts(text, "data of A is written on N2", "A still ran on N2", "B wrote it", "pending")
+    assert rule(CAPTURE).sentence not in text
+
+
+@pytest.mark.parametrize(
+    ("name", "change"), [("crash", "NodeCrash"), ("provider", "OfflineClusterResource")]
+)
+def test_the_last_change_can_be_a_crash_or_a_request_to_a_dependency(name, change):
+    text = report_on(f"last-change-{name}.bad.jsonl", "--strict")
+
+    assert f"the last change before was {change} at line 3." in text
+
+
+def test_one_trace_gives_one_report_in_every_notation(tmp_path):
+    by_name = (DATA / "add-by-name.bad.jsonl").read_text()
+    header, *lines = map(json.loads, by_name.splitlines())
+    root = lines[0].pop("input")
+    lines[0] |= {"input_bytes": f"{root}\0".encode("utf-16-le").hex(), "returned": "ERROR_SUCCESS"}
+    as_bytes = "\n".join(map(json.dumps, [header, *lines]))
+    path, reports = tmp_path / "trace.jsonl", set()
+
+    for text in (by_name, (DATA / "add-by-number.bad.jsonl").read_text(), as_bytes):
+        path.write_text(text)
+        reports.add(run("check", "--strict", path).stdout)
+
+    (report,) = reports
+    assert "N2 still has its own old tree." in report
+
+
+@pytest.mark.parametrize("form", ["text", "html", "junit"])
+def test_a_line_of_several_files_has_only_its_file_and_its_number_there(form):
+    text = report_on("recorded/bad-no-save", "--format", form)
+
+    assert "N2-A.jsonl.gz:1 is allowed if N1 crashed after Stopped (N1-A.jsonl.gz:28)" in text
+    assert not re.findall(r"\blines? \d+", text)
+
+
+def test_files_with_one_name_keep_their_folders_and_quoted_data_stays():
+    logs = LogFile("N1/app.log", 1, 3), LogFile("N2/app.log", 4, 9)
+    message = "after line 5, Software\\Prod line 2 has 'at line 2'"
+
+    assert with_line_names(message, logs) == message.replace("line 5", "N2/app.log:2")
+
+
+def test_the_banner_of_a_page_names_both_rules():
+    html = report_on("merge-report.jsonl", "--format", "html")
+
+    assert re.search(f"Violates {RESTORE} at line \\d+, or {CAPTURE}<", html)
+
+
+def test_a_name_can_neither_forge_a_cause_nor_reorder_a_junit_message(tmp_path):
+    name = "a\u202e\x85\nthe disk is broken"
+    path = trace_file(tmp_path, online(), write("a", 2), shows(MOVE, "N2", {"a": 7}))
+    path.write_text(path.read_text().replace('"N2"', json.dumps(f"N2{name}")))
+
+    (violation,) = clusckpt.check(path).traces[0].violations
+    suite = ET.fromstring(run("check", path, "--format", "junit").stdout)  # noqa: S314 - our own
+
+    assert not any(line.startswith("the disk") for line in violation.cause.splitlines())
+    assert suite.find(".//failure").get("message").isprintable()

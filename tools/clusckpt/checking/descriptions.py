@@ -5,6 +5,7 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
+from clusckpt.checking.line_names import describe_line, locate
 from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
@@ -28,19 +29,6 @@ MAX_WARNINGS: Final = 10
 
 MAX_INFERRED: Final = 3
 """The same, for inferred failures, failovers and refusals."""
-
-
-def locate(path: str, files: Sequence[LogFile], line: int) -> str:
-    """Return the file and line, as `N1.jsonl:3`, for a line number of the report."""
-    for file in reversed(files):
-        if file.first_line <= line:
-            return f"{file.path}:{line - file.first_line + 1}"
-    return f"{path}:{line}"
-
-
-def describe_line(line: int, files: Sequence[LogFile]) -> str:
-    """Return a line number, with its file and line if there are several files."""
-    return f"line {line} ({locate('', files, line)})" if files else f"line {line}"
 
 
 def describe_warnings(trace: TraceReport) -> Iterator[str]:
@@ -116,10 +104,8 @@ def _tested_nothing(basis: RestsOn) -> bool:
 
 
 def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
-    """Yield (heading, text) pairs for the files, assumptions, inferences and errors."""
-    for file in trace.files[1:]:
-        span = f"lines {file.first_line} to {file.first_line + file.lines - 1}"
-        yield "log", f"{file.path} is {span if file.lines else 'empty'}"
+    """Yield (heading, text) pairs for empty files, assumptions, inferences and errors."""
+    yield from (("log", f"{file.path} is empty") for file in trace.files[1:] if not file.lines)
     for advice, same in groupby(trace.assumptions[:MAX_ASSUMPTIONS], attrgetter("decisive")):
         yield from (("assumed", assumption.text) for assumption in same)
         yield "to decide", f"record {advice}"
@@ -139,7 +125,9 @@ def _lines_around(found: InferenceRecord, files: Sequence[LogFile]) -> str:
     return f"before {before}" if found.after == 1 else f"between {after} and {before}"
 
 
-def describe_coverage(basis: RestsOn | None) -> Iterator[tuple[str, str]]:
+def describe_coverage(
+    basis: RestsOn | None, files: Sequence[LogFile] = ()
+) -> Iterator[tuple[str, str]]:
     """Yield (heading, text) pairs for the rules that a trace tested and what it did not observe.
 
     >>> from clusckpt_spec.formats.check import TreeNotRead
@@ -155,7 +143,8 @@ def describe_coverage(basis: RestsOn | None) -> Iterator[tuple[str, str]]:
     tested = f"{', '.join(basis.rules) or 'none'}{part}"
     yield "rules tested", nothing if _tested_nothing(basis) else tested
     places = [
-        f"{tree.root} on {tree.node}, which the cluster service wrote at line {tree.line}"
+        f"{tree.root} on {tree.node}, which the cluster service wrote at "
+        + describe_line(tree.line, files)
         for tree in basis.not_looked_at[:MAX_UNOBSERVED]
     ]
     more = len(basis.not_looked_at) - MAX_UNOBSERVED

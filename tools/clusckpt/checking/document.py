@@ -1,20 +1,20 @@
 """Convert the results of checking traces to `clusckpt-check/1`."""
 
 from collections.abc import Sequence
-from pathlib import PurePath
 from typing import Final
 
 import msgspec
 from msgspec import UNSET
 
 from clusckpt.checking.additions import SLICEABLE
-from clusckpt.checking.descriptions import locate
+from clusckpt.checking.line_names import describe_line
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
 from clusckpt.oracle.explanation import VerdictBasis
 from clusckpt.oracle.verdict import Slice
-from clusckpt.pages.descriptions import describe_cause, describe_slice, with_time
+from clusckpt.pages.causes import describe_cause
+from clusckpt.pages.descriptions import describe_slice, with_time
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats import check as doc
 from clusckpt_spec.formats.trace import TraceLine
@@ -124,8 +124,7 @@ def _reading_report(report: Report, files: Sequence[doc.LogFile]) -> doc.Reading
 
 def _violation(violation: Violation, files: Sequence[doc.LogFile]) -> doc.ViolationRecord:
     def name_line(line: TraceLine) -> str:
-        place = PurePath(locate("", files, line.number)).name if files else ""
-        return with_time(f"line {line.number}", line, place)
+        return with_time(describe_line(line.number, files), line)
 
     broken, other = rule(violation.rule), violation.or_else
     return doc.ViolationRecord(

@@ -6,11 +6,13 @@ from itertools import islice
 from typing import Final
 
 from clusckpt.checking import descriptions
+from clusckpt.checking.line_names import for_readers
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.oracle.common import Step, default_budget, is_planned, work_budget
 from clusckpt.oracle.decision import count_checkpoints
 from clusckpt.oracle.following import follower_for
 from clusckpt.oracle.preparation import accepted_lines
+from clusckpt.pages.causes import CauseText
 from clusckpt.pages.descriptions import describe_other_rule
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
@@ -80,7 +82,7 @@ def _is_drawn(run: Iterable[TraceLine]) -> Callable[[TraceLine], bool]:
 
 def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
     """Return the HTML report. `drawings` has one entry for each trace of the report."""
-    pairs = enumerate(zip(report.traces, drawings, strict=True), start=1)
+    pairs = enumerate(zip(map(for_readers, report.traces), drawings, strict=True), start=1)
     return render_template(
         "page.html.j2",
         styles=[*PAGE_STYLES, STYLE],
@@ -90,6 +92,7 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         symbols=SYMBOLS,
         rule=rule,
         describe_other_rule=describe_other_rule,
+        cause_text=CauseText.of,
         words=descriptions,
     )
 

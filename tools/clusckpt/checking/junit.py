@@ -9,13 +9,12 @@ from clusckpt.checking.descriptions import (
     describe_assumptions,
     describe_counterexample,
     describe_coverage,
-    describe_line,
     describe_warnings,
-    locate,
     qualification,
     reading_reports,
 )
 from clusckpt.checking.inputs import unreadable_error
+from clusckpt.checking.line_names import describe_line, for_readers, locate
 from clusckpt.files.messages import escaped
 from clusckpt.pages.descriptions import describe_violation
 from clusckpt.pages.junit import add, suite_text
@@ -31,7 +30,7 @@ def junit(report: CheckReport) -> str:
     if report.together is not None:
         names = ", ".join(report.together.consistent_with) or "none of the readings"
         add(add(suite, "properties"), "property", name="together consistent with", value=names)
-    for trace in report.traces:
+    for trace in map(for_readers, report.traces):
         _add_result(_add_case(suite, trace.trace), trace)
     for entry in report.unreadable:
         message = unreadable_error(entry).message
@@ -79,7 +78,11 @@ def _output(trace: TraceReport) -> Iterator[str]:
         yield f"{trace.verdict}{but}"
     yield from (f"{heading}: {text}" for heading, text in describe_assumptions(trace))
     for report in reading_reports(trace):
-        where = "".join(f" {first.rule} at line {first.line}" for first in report.violations[:1])
+        where = ""
+        if report.violations:
+            first = report.violations[0]
+            where = f" {first.rule} at {describe_line(first.line, trace.files)}"
         yield f"{report.reading}: {report.verdict}{where}"
-    yield from (f"{heading}: {text}" for heading, text in describe_coverage(trace.rests_on))
+    for heading, text in describe_coverage(trace.rests_on, trace.files):
+        yield f"{heading}: {text}"
     yield from trace.advice

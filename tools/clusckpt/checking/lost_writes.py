@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from clusckpt.checking.descriptions import locate
+from clusckpt.checking.line_names import locate
 from clusckpt.files.messages import counted, escaped
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle.blame import SeenTrees, data_at, node_slots, versions_after

@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.checking.descriptions import locate
+from clusckpt.checking.line_names import locate
 from clusckpt.files.messages import counted, escaped
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle.following import FollowerFactory, Position, ProductFollower, follow_watched

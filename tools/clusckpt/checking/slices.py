@@ -5,7 +5,7 @@ from os.path import normcase
 from pathlib import Path
 
 from clusckpt.checking.additions import SLICEABLE
-from clusckpt.checking.descriptions import locate
+from clusckpt.checking.line_names import locate
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output

@@ -1,5 +1,6 @@
 """Render a `CheckReport` as terminal text."""
 
+from collections.abc import Sequence
 from typing import Final
 
 from rich.console import Console
@@ -13,20 +14,22 @@ from clusckpt.checking.descriptions import (
     describe_counterexample,
     describe_coverage,
     describe_warnings,
-    locate,
     other_readings_note,
     qualification,
     question_of,
     reading_reports,
 )
 from clusckpt.checking.inputs import unreadable_error
+from clusckpt.checking.line_names import describe_line, for_readers, locate
 from clusckpt.files.messages import escaped, shell_command
+from clusckpt.pages.causes import CauseText
 from clusckpt.pages.console import printed, wrapped
 from clusckpt.pages.descriptions import describe_other_rule
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
     CheckReport,
     EvidenceRecord,
+    LogFile,
     ReadingReport,
     TogetherReport,
     TraceReport,
@@ -53,9 +56,10 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
     The diagnosis of a lost setting is printed only with `diagnose`.
     """
     by_several = any(len(trace.deciding) > 1 for trace in report.traces)
-    for trace in report.traces:
+    for trace in map(for_readers, report.traces):
         show_verdict(console, trace)
-        for heading, text in (*describe_assumptions(trace), *describe_coverage(trace.rests_on)):
+        coverage = describe_coverage(trace.rests_on, trace.files)
+        for heading, text in (*describe_assumptions(trace), *coverage):
             _print(console, f"  {heading:<13}  {text}")
         for text in trace.advice:
             _print(console, f"  {text}")
@@ -92,12 +96,12 @@ def _print_together(console: Console, report: CheckReport, together: TogetherRep
     names = _literal(", ".join(together.consistent_with) or "none of the readings")
     console.print(f"all {len(report.traces)} traces together are consistent with {names}")
     reports = {
-        (trace.trace, entry.reading): entry
-        for trace in report.traces
+        (trace.trace, entry.reading): (entry, trace.files)
+        for trace in map(for_readers, report.traces)
         for entry in reading_reports(trace)
     }
     for against in together.against:
-        rejection = _rejection_line(reports[against.trace, against.reading])
+        rejection = _rejection_line(*reports[against.trace, against.reading])
         console.print(_literal(f"{rejection}, {against.trace}"))
 
 
@@ -160,7 +164,8 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
     for index, violation in enumerate(report.violations):
         where = f"{locate(trace.trace, trace.files, violation.line)} ({report.reading})"
         console.print(f"[red]violates {violation.rule}[/red] {_literal(where)}")
-        _print(console, *([f"  {violation.cause}"] if violation.cause else []))
+        if seen := CauseText.of(violation.cause).seen:
+            _print(console, f"  {seen}")
         if index == 0:  # A defect of the log could explain the violation.
             _print_warnings(console, trace)
         _print_violation(console, violation)
@@ -185,16 +190,16 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
 
 def _print_violation(console: Console, violation: ViolationRecord) -> None:
     broken = rule(violation.rule)
-    if not violation.cause.endswith(f": {violation.got}."):
+    cause = CauseText.of(violation.cause)
+    if not cause.seen.endswith(f": {violation.got}."):
         _print(console, f"  got      {violation.event}: {violation.got}")
     for number, allowed in enumerate(violation.allowed):
         _print(console, f"  {'allowed' if number == 0 else 'or     '}  {allowed}")
-    _print(
-        console,
-        f"  because  {broken.title}: {broken.citation}",
-        f"           {violation.source}",
-    )
-    if violation.or_else is not None:
+    _print(console, *cause.lines("  "))
+    if cause.fits(broken.id):
+        _print(console, f"  because  {broken.title}: {broken.citation}")
+        _print(console, f"           {violation.source}")
+    if violation.or_else and not cause.causes:
         _print(console, f"  or rule  {describe_other_rule(violation.or_else)}")
     console.print(f"  rule     clusckpt rules {broken.id}")
 
@@ -204,15 +209,17 @@ def _print_readings(console: Console, trace: TraceReport) -> None:
     console.print(f"  consistent with  {_literal(names)}")
     for report in reading_reports(trace):
         if report.verdict != "conforms":
-            console.print(_literal(_rejection_line(report)))
+            console.print(_literal(_rejection_line(report, trace.files)))
 
 
-def _rejection_line(report: ReadingReport) -> str:
+def _rejection_line(report: ReadingReport, files: Sequence[LogFile]) -> str:
     """Return a line that gives the reason why a reading rejects a trace or is undecided."""
     if not report.violations:
         return f"  undecided under  {report.reading}: {report.decisive}"
     first = report.violations[0]
-    return f"  rejected by      {report.reading}: {first.rule} at line {first.line}"
+    return (
+        f"  rejected by      {report.reading}: {first.rule} at {describe_line(first.line, files)}"
+    )
 
 
 def _print_evidence(console: Console, evidence: EvidenceRecord) -> None:

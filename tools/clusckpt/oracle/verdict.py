@@ -1,9 +1,9 @@
 """Verdicts, reports and violations, and the functions that describe a rejected line."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
-from typing import Final
+from typing import Final, NamedTuple
 
 from clusckpt.oracle.common.steps import Step, reordered_stretches
 from clusckpt_model.names import Folded
@@ -66,26 +66,38 @@ class OtherRule:
         return f"{self.rule}; to distinguish the two, record {self.decisive}"
 
 
+class PossibleCause(NamedTuple):
+    """A fault that would explain what was seen, and its rules. It has none if it is no fault."""
+
+    template: str
+    rules: tuple[RuleID, ...]
+    needs_wrong_copy: bool = False
+
+
+class Decisive(NamedTuple):
+    """What to record to tell the possible causes apart. `is_copy` if a stored copy is enough."""
+
+    template: str
+    is_copy: bool = False
+
+
 @dataclass(frozen=True, slots=True)
 class Cause:
-    """One sentence that says what happened, with the rules that fit it, the likeliest first.
+    """One sentence that says what was seen, and the `possible` causes, the likeliest first.
 
-    The sentence is a template for `str.format`, because each report refers to a line in its own
-    way. The lines among the `fields` are those that a minimal trace must keep.
+    All words are templates for `str.format`, because each report refers to a line in its own way.
+    The lines among the `fields` are those that a minimal trace must keep.
     """
 
     template: str
     fields: Mapping[str, str | TraceLine]
-    rules: tuple[RuleID, ...] = ()
+    possible: tuple[PossibleCause, ...] = ()
+    decisive: Decisive | None = None
 
     @property
     def lines(self) -> list[TraceLine]:
         """The lines that the cause needs."""
         return [value for value in self.fields.values() if isinstance(value, TraceLine)]
-
-    def sentence(self, describe: Callable[[str | TraceLine], str]) -> str:
-        """Return the sentence. `describe` returns the text for a name or a line."""
-        return self.template.format_map({name: describe(x) for name, x in self.fields.items()})
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,7 +16,9 @@ PLAIN_WIDTH = 100
 """The width of a report when the output is not a terminal."""
 
 _LABEL = re.compile(r" *(?:\d+(?:-\d+)?\. |[a-z]{1,12}(?: [a-z]{1,12})?  +)?")
-_VERBATIM = re.compile(r" *(?:got|allowed|or|rerun|check|stderr)  |.*: clusckpt ")
+_VERBATIM = re.compile(
+    r" *(?:got|allowed|or|rerun|check|stderr)  |.*: clusckpt |.*\((?:CKPT-|our convention).*\)$"
+)
 _SINGLE_SPACE = re.compile(r"(?<=[^\s=]) (?=[^\s=])")
 
 
@@ -52,7 +54,8 @@ def printed(show: Callable[[Console], None]) -> str:
 def wrapped(lines: Iterable[str], width: int = PLAIN_WIDTH) -> Iterator[str]:
     """Wrap the lines of a report, and indent each continuation to the end of the line's label.
 
-    Commands and compared values stay whole, to be copied. A break replaces exactly one space.
+    Commands and compared values stay whole, to be copied, and so does each possible cause.
+    A break replaces exactly one space.
     A line break within a line comes from a name in the input, and is escaped.
 
     >>> [*wrapped(["  note  a  b c d", "  rerun  clusckpt check a"], 12)]

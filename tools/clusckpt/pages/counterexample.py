@@ -1,6 +1,5 @@
 """Describe a counterexample on one screen: the setup, the steps and the violation."""
 
-import dataclasses
 from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final, NamedTuple
@@ -11,7 +10,6 @@ from clusckpt.files.messages import counted, escaped
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle import Violation
 from clusckpt.oracle.explanation import MAX_WRONG_VALUES, Focus
-from clusckpt.oracle.verdict import OtherRule
 from clusckpt.pages.abbreviation import (
     around_difference,
     counted_runs,
@@ -19,9 +17,9 @@ from clusckpt.pages.abbreviation import (
     without_middle,
     wrapped_items,
 )
+from clusckpt.pages.causes import CanRecord, CauseText, describe_cause
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.descriptions import (
-    describe_cause,
     describe_event,
     describe_results,
     describe_status,
@@ -51,48 +49,53 @@ _NAME_FIELDS: Final = frozenset(
 
 
 def counterexample_lines(
-    trace: Trace, violation: Violation, *, can_record: bool = False
+    trace: Trace, violation: Violation, can_record: CanRecord = CanRecord.NOTHING
 ) -> tuple[str, ...]:
     """Return the lines that describe the initial state, the numbered steps and the violation.
 
     If they do not all fit, only those that bear on the violation are kept, with their numbers.
-    The caller should therefore point to the full trace.
-
-    Args:
-        trace: the trace, at least up to the violation.
-        violation: a violation in it.
-        can_record: whether the user can add the observation that distinguishes two rules.
+    The caller should therefore point to the full trace. `trace` reaches at least to the violation.
     """
-    if other := violation.or_else:
-        advice = f"record {other.decisive}" if can_record else _without_recording(other.decisive)
-        violation = dataclasses.replace(violation, or_else=OtherRule(other.rule, advice))
+    reasons = tuple(_reason_lines(trace, violation, can_record))
     with secondary_output("describe the steps of the counterexample", requested=False) as attempt:
-        lines = _complete(trace, violation) or _condensed(trace, violation)
+        lines = _complete(trace, violation, reasons) or _condensed(trace, violation, reasons)
     if attempt.failed:
-        return (f"error: {attempt.error}", *_violation_lines(violation, condensed=True))
+        return (f"error: {attempt.error}", *_result_lines(violation, condensed=True), *reasons)
     return lines
 
 
-def _without_recording(decisive: str) -> str:
-    """Return advice for a user who can look into the system, but cannot add to the trace."""
-    return "look at " + decisive.replace(' ("stored")', "")
-
-
-def cause_in_steps(trace: Trace, violation: Violation) -> str:
-    """Return the sentence that says what happened, with the numbers of a counterexample."""
+def cause_in_steps(
+    trace: Trace, violation: Violation, can_record: CanRecord = CanRecord.NOTHING
+) -> str:
+    """Return what was seen and its possible causes, with the numbers of a counterexample."""
     steps = {line.number: step for step, line in enumerate(trace.lines, 1)}
-    cause = describe_cause(violation, lambda x: with_time(f"step {steps.get(x.number, '?')}", x))
-    return cause or violation.comparison
+
+    def name_line(line: TraceLine) -> str:
+        step = steps.get(line.number)
+        # Unless the user records the trace, an observation is no step that the test has made.
+        is_own_read = (
+            isinstance(line.event, events.Observe) and can_record is not CanRecord.ANYTHING
+        )
+        if is_own_read and step and step > 1:
+            return f"the read after step {step - 1}"
+        return with_time(f"step {step or '?'}", line)
+
+    return describe_cause(violation, name_line, can_record) or escaped(violation.comparison)
+
+
+def first_sentence(trace: Trace, violation: Violation, can_record: CanRecord) -> str:
+    """Return the sentence that says what was seen."""
+    return CauseText.of(cause_in_steps(trace, violation, can_record)).seen
 
 
 def failure_message(
-    trace: Trace, violation: Violation, condition: str = "", *, can_record: bool = False
+    trace: Trace, violation: Violation, can_record: CanRecord, condition: str = ""
 ) -> str:
     """Return the message of a failed test: what is wrong, the rule, and the counterexample."""
     lines = (
-        cause_in_steps(trace, violation),
+        first_sentence(trace, violation, can_record),
         f"{violation.rule} is violated{condition}:",
-        *counterexample_lines(trace, violation, can_record=can_record),
+        *counterexample_lines(trace, violation, can_record),
     )
     return "\n".join(fitted(lines, PLAIN_WIDTH - len("E   ")))  # pytest adds that prefix
 
@@ -113,7 +116,7 @@ def program_lines(start: ResetParams, calls: Sequence[events.AnyEvent]) -> list[
     return [*setup[:_MAX_SETUP_LINES], *more, *_step_lines(trace, shown)]
 
 
-def _complete(trace: Trace, violation: Violation) -> tuple[str, ...]:
+def _complete(trace: Trace, violation: Violation, reasons: Sequence[str]) -> tuple[str, ...]:
     """Return every line, or none if there are too many."""
     rows = [(type(line.event), line.returned, *astuple(line.event)) for line in trace.lines]
     if len(runs := [*islice(counted_runs(rows), MAX_LINES + 1)]) > MAX_LINES:
@@ -121,7 +124,8 @@ def _complete(trace: Trace, violation: Violation) -> tuple[str, ...]:
     lines = (
         *(_INDENT + line for line in describe_setup(_start(trace))),
         *(_run_line(trace, run) for run in runs),
-        *_violation_lines(violation, condensed=False),
+        *_result_lines(violation, condensed=False),
+        *reasons,
     )
     return lines if len(lines) <= MAX_LINES else ()
 
@@ -137,8 +141,9 @@ def _run_line(trace: Trace, run: range) -> str:
     return without_middle(f"{run.start + 1:2}-{run.stop}. {text}, and so on up to {end}", MAX_WIDTH)
 
 
-def _condensed(trace: Trace, violation: Violation) -> tuple[str, ...]:
-    focus, ending = Focus(trace, violation), _violation_lines(violation, condensed=True)
+def _condensed(trace: Trace, violation: Violation, reasons: Sequence[str]) -> tuple[str, ...]:
+    focus = Focus(trace, violation)
+    ending = (*_result_lines(violation, condensed=True), *reasons)
     sentences = list(_setup(_start(trace), focus))
     ranked = sorted(range(len(sentences)), key=lambda index: -sentences[index].rank)
     kept = sorted(index for index in ranked[:_MAX_SETUP_LINES] if sentences[index].rank)
@@ -261,8 +266,8 @@ def _step_text(cluster: Cluster, line: TraceLine, width: int) -> str:
     return without_middle(text, width)
 
 
-def _violation_lines(violation: Violation, *, condensed: bool) -> tuple[str, ...]:
-    """Describe a violation. If a result is too long, keep the part in which it differs."""
+def _result_lines(violation: Violation, *, condensed: bool) -> tuple[str, ...]:
+    """List the observed and the allowed results. Of a long one, keep the part that differs."""
     mismatch = violation.mismatch
     what = f"{mismatch.what}: " if mismatch else ""
     got, *allowed = (text.removeprefix(what) for text in (violation.got, *violation.allowed))
@@ -276,16 +281,20 @@ def _violation_lines(violation: Violation, *, condensed: bool) -> tuple[str, ...
     if condensed and len(shown) > _MAX_ALLOWED + 1:
         shown[_MAX_ALLOWED:] = ["other results"]
     got = what + around_difference(got, allowed[0] if allowed else "", width)
-    return (*describe_results(got, shown), *_rule_lines(violation))
+    return tuple(describe_results(got, shown))
 
 
-def _rule_lines(violation: Violation) -> Iterator[str]:
-    """Name the rule, or two rules alike. `clusckpt rules` prints the quotation and the sources."""
-    broken, other = rule(violation.rule), violation.or_else
+def _reason_lines(trace: Trace, violation: Violation, can_record: CanRecord) -> Iterator[str]:
+    """Name the possible causes, or else the rule. `clusckpt rules` prints its quotation."""
+    cause = CauseText.of(cause_in_steps(trace, violation, can_record))
+    if cause.causes:
+        yield from (without_middle(line, MAX_WIDTH) for line in cause.lines(_INDENT))
+        yield "   sources  clusckpt rules RULE quotes a rule"
+        return
+    broken = rule(violation.rule)
     yield f"   because  {broken.id} {broken.title}"
-    if other:
+    if other := violation.or_else:
         yield f"   or rule  {other.rule} {rule(other.rule).title}"
-        yield without_middle(f"   note     to distinguish them, {other.decisive}", MAX_WIDTH)
     yield f"   sources  clusckpt rules {broken.id}"
 
 

@@ -1,6 +1,7 @@
 """Describe events, observations and violations in English sentences."""
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Any, Final
 
@@ -8,23 +9,22 @@ import msgspec
 
 from clusckpt.files.messages import KEEP_KEY_ADVICE
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle import Report, Violation
+from clusckpt.oracle import Report
 from clusckpt.oracle.common import Step, source_of
+from clusckpt.oracle.common.calls import input_text
 from clusckpt.oracle.decision import LOG_MISSING_EVENTS
 from clusckpt.oracle.explanation import describe_observation
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name
-from clusckpt.pages.abbreviation import without_middle
+from clusckpt.pages.causes import CauseText
 from clusckpt_model.logs.moments import Part
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name
+from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ToldLine, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
-
-_NAME_WIDTH: Final = 100
-"""The most characters of a name in the first sentence of a report."""
 
 _YEAR_2001, _YEAR_2286 = 1e9, 1e10
 
@@ -56,7 +56,7 @@ _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
         f"write container {event.container}"
     ),
     events.ClusterResourceControl: lambda event: (
-        f"{event.resource} receives {event.code}{_with_input(event.input)}"
+        f"{event.resource} receives {_code_name(event.code)}{_with_input(input_text(event))}"
     ),
     events.CreateClusterResource: lambda event: (
         f"Resource {event.resource} is created in {event.group}"
@@ -106,6 +106,12 @@ def describe_event(event: AnyEvent) -> str:
 
 def _may_or_may_not(writable: bool) -> str:  # noqa: FBT001 - called with a named event field
     return "may" if writable else "may not"
+
+
+def _code_name(code: str | int) -> str:
+    with suppress(UnknownControlCode):
+        return control_code(code).published_name
+    return str(code)
 
 
 def _with_input(text: str | None) -> str:
@@ -186,34 +192,26 @@ def describe_results(got: str, allowed: Sequence[str]) -> Iterator[str]:
 def describe_violation(violation: ViolationRecord) -> tuple[str, ...]:
     """Return lines that show what happened, what was allowed, and the violated rule."""
     broken = rule(violation.rule)
-    return (
-        *([f"   {violation.cause}"] if violation.cause else []),
-        *describe_results(violation.got, violation.allowed),
-        f"   because  {broken.id} {broken.title}: {broken.citation}",
-        f"            {broken.source}",
-        *([f"   or rule  {describe_other_rule(violation.or_else)}"] if violation.or_else else []),
-    )
+    cause = CauseText.of(violation.cause)
+    lines = [f"   {cause.seen}"] if cause.seen else []
+    lines += describe_results(violation.got, violation.allowed)
+    lines += cause.lines("   ")
+    if cause.fits(broken.id):
+        lines.append(f"   because  {broken.id} {broken.title}: {broken.citation}")
+        lines.append(f"            {broken.source}")
+    if violation.or_else and not cause.causes:
+        lines.append(f"   or rule  {describe_other_rule(violation.or_else)}")
+    return tuple(lines)
 
 
-def describe_cause(violation: Violation, name_line: Callable[[TraceLine], str]) -> str:
-    """Return the sentence that says what happened. `name_line` refers to a line of the trace."""
-
-    def describe(field: str | TraceLine) -> str:
-        if isinstance(field, str):
-            return without_middle(field, _NAME_WIDTH)
-        return name_line(source_of(field))
-
-    return violation.cause.sentence(describe) if violation.cause else ""
-
-
-def with_time(place: str, line: TraceLine, *details: str) -> str:
+def with_time(place: str, line: TraceLine) -> str:
     """Add the time of a line, if it has one, to a reference to it.
 
-    >>> with_time("line 2", TraceLine(2, events.Observe(), at=12.5), "N1.jsonl:1")
-    'line 2 (N1.jsonl:1, 12.5 s)'
+    >>> with_time("line 2", TraceLine(2, events.Observe(), at=12.5))
+    'line 2 (12.5 s)'
     """
-    parts = ", ".join(filter(None, (*details, describe_time(line))))
-    return f"{place} ({parts})" if parts else place
+    time = describe_time(line)
+    return f"{place} ({time})" if time else place
 
 
 def describe_time(line: TraceLine) -> str:

@@ -4,6 +4,8 @@ import re
 from typing import Final
 from xml.etree import ElementTree as ET
 
+from clusckpt.files.messages import escaped
+
 _NOT_IN_XML: Final = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 _COUNTED: Final = {
     "tests": "testcase",
@@ -14,7 +16,9 @@ _COUNTED: Final = {
 
 
 def add(parent: ET.Element, tag: str, text: str | None = None, /, **attributes: str) -> ET.Element:
-    """Add an element with its text."""
+    """Add an element with its text. A message is shown on one line, so it is escaped."""
+    if "message" in attributes:
+        attributes["message"] = escaped(attributes["message"])
     element = ET.SubElement(parent, tag, attributes)
     element.text = text
     return element

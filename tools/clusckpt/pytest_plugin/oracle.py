@@ -21,6 +21,7 @@ from clusckpt.oracle.decision import LiveCheck, failure_of
 from clusckpt.oracle.explanation import verdict_basis
 from clusckpt.oracle.preparation import without_refused_write
 from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.pytest_plugin.arguments import line_fields
 from clusckpt.pytest_plugin.notes import trace_notes, watch_notes
@@ -387,9 +388,8 @@ class CheckpointOracle:
             return ""
         names = ", ".join(live.followers)
         run = ", in the ordinary run" if live.policy.strict and not live.is_rejected else ""
-        message = failure_message(
-            live.trace, report.violation, f" under {names}{run}", can_record=self._watch is None
-        )
+        can_record = CanRecord.ANYTHING if self._watch is None else CanRecord.NOTHING
+        message = failure_message(live.trace, report.violation, can_record, f" under {names}{run}")
         pointer = f'   trace    in the report section "{TRACE_SECTION}", and from text()'
         return f"{message}\n{pointer}"
 

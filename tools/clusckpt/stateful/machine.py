@@ -19,6 +19,7 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
 from clusckpt.oracle.decision import failure_of
 from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.stateful.coverage import (
     Examples,
@@ -294,7 +295,8 @@ class CheckpointMachine(Operations, PrintingMachine):
         if not run.has_ended or self._failure is not None:
             return
         if broken := run.judgement.deciding_report.violation:
-            message = failure_message(run.trace, broken)
+            can_record = CanRecord.of(self._capabilities.observes, is_adapter=bool(self.command))
+            message = failure_message(run.trace, broken, can_record)
             errors = output_lines("stderr", error_output(self._adapter))
             text = "\n".join((message, *cluster_notes(self.cluster), *errors))
             error = failure_of(run.judgement, broken.rule, text)
@@ -557,11 +559,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             if shortest is not failure:
                 known = failure = shortest
                 steps = steps and shortest.steps(type(self).__name__)[1:]
-        examples.shrinking.add_final_notes(known, steps)
-        if failure is not None and can_replay:
-            factory = "" if self.command else self._capabilities.implementation.name
-            for note in examples.shrinking.artifacts.next_steps(failure, factory):
-                failure.error.add_note(note)
+        factory = "" if self.command else self._capabilities.implementation.name
+        examples.shrinking.add_final_notes(known, steps, factory if can_replay else None)
         return failure
 
     def _failed(self, error: BaseException | None) -> Failure | None:

@@ -20,6 +20,7 @@ from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.printing import print_uncaptured
 from clusckpt.stateful.reduction import Case, reduce_case
 from clusckpt.testkit.hypothesis_internals import Engine
+from clusckpt.testkit.next_steps import PASTE_TITLE
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import WrittenValue
 
@@ -120,13 +121,25 @@ class Shrinking:
     def _can_resume(self) -> bool:
         return self._can_replay and settings().database is not None
 
-    def add_final_notes(self, failure: Failure | None, steps: Sequence[str]) -> None:
-        """Add the notes that Hypothesis prints below the final failure."""
+    def add_final_notes(
+        self, failure: Failure | None, steps: Sequence[str], factory: str | None
+    ) -> None:
+        """Add the notes that Hypothesis prints below the final failure.
+
+        `factory` is as for `Artifacts.next_steps`, or None if the failure cannot be replayed.
+        """
+        advice = []
+        if failure is not None and factory is not None:
+            advice = self.artifacts.next_steps(failure, factory)
+            has_test = any(note.startswith(PASTE_TITLE) for note in advice)
+            if steps and has_test and isinstance(failure.error, RuleBroken):
+                comments = [step for step in steps if step.startswith("#")]
+                steps = [*comments, "# The calls are the numbered steps above."]
         for line in self.artifacts.short_steps(steps):
             hypothesis.note(line)
         if failure is not None:
             self.is_reported = True
-            for note in (*self.artifacts.trace_notes(failure.trace), *self.limit_notes()):
+            for note in (*self.artifacts.trace_notes(failure.trace), *self.limit_notes(), *advice):
                 failure.error.add_note(note)
 
     def limit_notes(self) -> list[str]:

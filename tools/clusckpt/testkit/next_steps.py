@@ -23,6 +23,9 @@ _MAX_SUSPECTS = 3
 
 _MAX_PREDICATE_LENGTH = 120
 
+_AWKWARD_RESOURCE = re.compile(r"\bR[\W_]1$")
+"""A name such as R/1, which one of the short fixed programs gives to a resource."""
+
 
 def exclusion_advice(
     start: Header | ResetParams, calls: Iterable[AnyEvent], own_keys: Iterable[str] = ()
@@ -47,6 +50,8 @@ def exclusion_advice(
         )
         or not (is_plain(value) or value in range(2 * len(values)))  # shrinking counts from 1
     ]
+    if any(_AWKWARD_RESOURCE.search(resource.name) for resource in start.cluster.resources):
+        suspects.insert(0, ({"punctuation-in-names"}, 1))
     if not 0 < len(suspects) <= _MAX_SUSPECTS:
         return []
     options = [f'"{kind}"' for kind in sorted({kind for kinds, _ in suspects for kind in kinds})]

@@ -6,7 +6,8 @@ This cannot change a verdict. It has two steps:
    nearest state (`rules`, and `capture_or_restore` for a wrong key). It needs no earlier line, so
    the searches and the minimizer use it for every trial.
 2. `causes.with_causes` reads the lines again (`seen_trees`), and compares the whole observed tree
-   with the earlier ones (`wrong_trees`). That gives the sentence of a report, and its final rule.
+   with the earlier ones (`wrong_trees`). A table in `wording` has the first sentence of a report
+   and the possible causes for each kind of tree, and those give the final rule.
 """
 
 from clusckpt.oracle.blame.causes import with_causes

@@ -1,4 +1,4 @@
-"""Add to each violation one sentence that says what happened, and make its rule fit that."""
+"""Add to each violation what was seen and what may have caused it, and make its rule fit that."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -10,19 +10,35 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
 from clusckpt.oracle.blame.seen_trees import SeenTrees
-from clusckpt.oracle.blame.wrong_trees import WrongTree
+from clusckpt.oracle.blame.two_nodes import two_nodes
+from clusckpt.oracle.blame.wording import (
+    ALL_STORED_COPIES,
+    GENERAL_CAUSES,
+    NOT_STORED,
+    ROWS,
+    Detail,
+)
+from clusckpt.oracle.blame.wrong_trees import ClassifiedTree, WrongTree
 from clusckpt.oracle.common.calls import resource_of
-from clusckpt.oracle.common.steps import Step, source_of
+from clusckpt.oracle.common.steps import BrokenGuard, Step, source_of
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
-from clusckpt.oracle.verdict import Cause, Report, Violation
+from clusckpt.oracle.verdict import (
+    Cause,
+    Decisive,
+    Mismatch,
+    OtherRule,
+    PossibleCause,
+    Report,
+    Violation,
+)
 from clusckpt_model.initial import initial_state
-from clusckpt_model.names import Folded, fold, lies_under
-from clusckpt_model.registry import key_path
+from clusckpt_model.names import fold
 from clusckpt_model.rules import Part
 from clusckpt_spec.api.states import ResourceState
-from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register import RuleID
+
+MAX_CAUSES: Final = 3
 
 _DATA_PARTS: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)
 
@@ -41,15 +57,11 @@ def with_causes(trace: PreparedTrace, report: Report) -> Report:
 
 def _with_causes(trace: PreparedTrace, report: Report) -> Iterator[Violation]:
     states = [violation.nearest for violation in report.violations if violation.nearest]
-    trees, waiting = SeenTrees(initial_state(trace.header), states), [*report.violations]
-    for position, line in enumerate(report.run or trace.lines):
-        is_due = line.number == waiting[0].line and position >= report.accepted
-        if is_due and isinstance(line, Step) and line.observed and line.source:
-            # The step may have only the wrong values of its line.
-            whole = trace.history.step(line.moment, 0) if trace.history else line.source
-            seen = whole.observed or line.observed
-            data = {"registry": seen.registry, "containers": seen.containers, "stored": seen.stored}
-            line = structs.replace(line, observed=structs.replace(line.observed, **data))  # noqa: PLW2901
+    trees = SeenTrees(initial_state(trace.header), states)
+    waiting = list(report.violations)
+    for position, step in enumerate(report.run or trace.lines):
+        is_due = step.number == waiting[0].line and position >= report.accepted
+        line = _with_all_data(trace, step) if is_due else step
         trees.apply(line)
         if is_due and _shows(line, waiting[0]):
             yield _with_cause(trace, trees, line, waiting.pop(0))
@@ -57,6 +69,16 @@ def _with_causes(trace: PreparedTrace, report: Report) -> Iterator[Violation]:
             return
         trees.accept(line)
     yield from waiting
+
+
+def _with_all_data(trace: PreparedTrace, step: TraceLine) -> TraceLine:
+    """Give a step all data that its line observes. The search may have kept only the wrong part."""
+    if not (isinstance(step, Step) and step.observed and step.source):
+        return step
+    whole = trace.history.step(step.moment, 0) if trace.history else step.source
+    seen = whole.observed or step.observed
+    data = {"registry": seen.registry, "containers": seen.containers, "stored": seen.stored}
+    return structs.replace(step, observed=structs.replace(step.observed, **data))
 
 
 def _shows(line: TraceLine, violation: Violation) -> bool:
@@ -70,107 +92,130 @@ def _with_cause(
 ) -> Violation:
     wrong, nearest = violation.mismatch, violation.nearest
     if not (wrong and nearest and wrong.part in _DATA_PARTS) or trace.header.missing:
-        cause = _two_nodes(trace, source_of(line), violation) or _ruled_out(trace, line, violation)
+        cause = two_nodes(trace, source_of(line), violation) or _ruled_out(trace, line, violation)
         return replace(violation, cause=cause)
     online = [r.name for r in nearest.resources.values() if r.state is ResourceState.ONLINE]
     owners = {group.name: group.owner for group in nearest.groups.values()}
     trees.correct(line, dict.fromkeys(online, "Online"), owners)
-    tree = WrongTree(trace, trees, line, violation, wrong, nearest)
-    cause = tree.cause() or _ruled_out(trace, line, violation)
-    if not cause.rules or not set(violation.suspects) <= _CORRECTABLE:
-        return replace(violation, cause=cause)
-    # Programs read the rule of a verdict, so it stays if it fits, unless the restore fits better.
-    is_outranked = (
-        violation.rule in CAPTURE_RULES and cause.rules[0] is RuleID.RESTORE_BEFORE_ONLINE
+    tree = WrongTree(trace, trees, line, violation, wrong, nearest).classify()
+    if tree is None:
+        return replace(violation, cause=_ruled_out(trace, line, violation))
+    row = ROWS[tree.kind]
+    suspects = [_as_suspected(cause, violation) for cause in _looked_up(row.suspects, tree)]
+    if tree.has_lost_type:
+        suspects.sort(key=lambda cause: cause.needs_wrong_copy)
+    causes = [*suspects, *_looked_up(row.further, tree)]
+    if not set(violation.suspects) <= GENERAL_CAUSES.keys():
+        # Such a rule follows from the rejected event, and covers each step of a transfer.
+        causes = [cause._replace(rules=(violation.rule,)) for cause in causes]
+    elif suspects:
+        violation = _with_rule_of(suspects, violation, tree)
+    seen = f"At {{line}}, {row.seen}."
+    return replace(
+        violation, cause=Cause(seen, tree.fields, _listed(causes, violation), tree.decisive)
     )
-    rule = violation.rule if violation.rule in cause.rules and not is_outranked else cause.rules[0]
-    others = [tree.other_rule(other) for other in cause.rules if other is not rule]
-    return replace(violation, cause=cause, rule=rule, or_else=others[0] if others else None)
 
 
-_CORRECTABLE: Final = {
-    *CAPTURE_RULES,
-    RuleID.RESTORE_BEFORE_ONLINE,
-    RuleID.OFFLINE_OVERWRITTEN,
-    RuleID.LOCAL_REGISTRY,
-}
-"""The rules that the trees can decide between. Any other one follows from the rejected event."""
+def _looked_up(
+    entries: Sequence[PossibleCause | Detail], tree: ClassifiedTree
+) -> Iterator[PossibleCause]:
+    """Yield those causes of a row that are possible for a tree."""
+    for entry in entries:
+        cause = tree.details.get(entry) if isinstance(entry, Detail) else entry
+        if cause and not (cause.needs_wrong_copy and tree.is_copy_right):
+            yield cause
+
+
+def _as_suspected(cause: PossibleCause, violation: Violation) -> PossibleCause:
+    """Put a fault of the capture under the rule by which the model last stored the copy."""
+    suspected = [rule for rule in violation.suspects if rule in CAPTURE_RULES]
+    if not suspected or cause.rules[0] is not RuleID.CAPTURE_ONLINE:
+        return cause
+    rules = dict.fromkeys((suspected[0], *cause.rules[1:]))
+    return cause._replace(rules=tuple(rules))
+
+
+def _with_rule_of(
+    suspects: Sequence[PossibleCause], violation: Violation, tree: ClassifiedTree
+) -> Violation:
+    """Choose the rule of the verdict. Programs read it, so it stays if it fits.
+
+    There is one exception. If the restore is the likeliest cause, it replaces a capture rule.
+    """
+    rules = [cause.rules[0] for cause in suspects]
+    is_outranked = violation.rule in CAPTURE_RULES and rules[0] is RuleID.RESTORE_BEFORE_ONLINE
+    rule = violation.rule if violation.rule in rules and not is_outranked else rules[0]
+    others = [other for other in rules if other is not rule]
+    if not others:
+        return replace(violation, rule=rule, or_else=None)
+    copy = f"the stored copy of {tree.fields['root']} of {tree.fields['resource']}"
+    return replace(violation, rule=rule, or_else=OtherRule(others[0], f'{copy} ("stored")'))
+
+
+def _listed(causes: Sequence[PossibleCause], violation: Violation) -> tuple[PossibleCause, ...]:
+    """Return each cause once. If there are any, one of them has the rule of the verdict."""
+    by_words: dict[str, PossibleCause] = {}
+    for cause in causes:
+        by_words.setdefault(cause.template, cause)
+    listed = list(by_words.values())
+    if listed and not any(violation.rule in cause.rules for cause in listed):
+        listed.insert(0, GENERAL_CAUSES[violation.rule])
+    return tuple(listed[:MAX_CAUSES])
 
 
 def _ruled_out(trace: PreparedTrace, line: TraceLine, violation: Violation) -> Cause:
     """Describe a violation whose cause the trees do not show."""
     fields: dict[str, str | TraceLine] = {"line": line, "call": violation.event}
+    wrong = violation.mismatch
+    broken = line.broken if isinstance(line, Step) and wrong is None else None
     if violation.is_about_status:
-        return Cause("At {line}, {call} returned a status that the earlier lines rule out.", fields)
-    if (wrong := violation.mismatch) is None:
-        is_guard = isinstance(line, Step) and line.broken is not None
-        shown = "the earlier lines rule out this {call}"
-        shown = "the log shows what no correct cluster does: {got}" if is_guard else shown
-        return Cause(f"At {{line}}, {shown}.", fields | {"got": violation.got})
-    template = "At {line}, the earlier lines rule out the observed {what}"
-    fields["what"] = f"data of {wrong.what}" if wrong.part is Part.REGISTRY else wrong.what
-    if last := _last_change(trace, source_of(line), wrong.subject, wrong.part):
-        template += "; the last change before was {event} at {last}"
-        fields |= {"event": type(last.event).__name__, "last": last}
-    return Cause(f"{template}.", fields)
+        seen = "{call} returned a status that the earlier lines rule out"
+    elif broken:
+        seen = "the log shows this: {got}"
+        fields["got"] = violation.got
+    elif wrong is None:
+        seen = "the earlier lines rule out this {call}"
+    else:
+        seen = "the earlier lines rule out the observed {what}"
+        fields["what"] = f"data of {wrong.what}" if wrong.part is Part.REGISTRY else wrong.what
+        if last := _last_change(trace, source_of(line), wrong):
+            seen += "; the last change before was {event} at {last}"
+            fields["event"] = type(last.event).__name__
+            fields["last"] = last
+    return _with_general_causes(Cause(f"At {{line}}, {seen}.", fields), violation, broken)
 
 
-def _last_change(
-    trace: PreparedTrace, rejected: TraceLine, subject: Folded, part: Part
-) -> TraceLine | None:
-    """Return the last line before a wrong state or owner that names its resource or group."""
-    last, groups = None, {fold(r.name): fold(r.group) for r in trace.header.cluster.resources}
-    for line in trace.lines if part in {Part.STATE, Part.OWNER} else ():
-        name, group = resource_of(line.event), fold(getattr(line.event, "group", ""))
-        is_about = subject in {name, group, groups.get(name)} or group == groups.get(subject)
-        if line.number == rejected.number:
-            return None if is_about else last
-        last = line if is_about and line.event.traits.can_change("states", "owners") else last
-    return None
+def _with_general_causes(cause: Cause, violation: Violation, broken: BrokenGuard | None) -> Cause:
+    """List the suspected rules as causes, if there is more than one way to the wrong data."""
+    other = violation.or_else
+    if other and {violation.rule, other.rule} <= GENERAL_CAUSES.keys():
+        possible = GENERAL_CAUSES[violation.rule], GENERAL_CAUSES[other.rule]
+        is_copy = any(entry.needs_wrong_copy for entry in possible)
+        words = other.decisive.replace("{", "{{").replace("}", "}}")  # It has the user's names.
+        return replace(cause, possible=possible, decisive=Decisive(words, is_copy))
+    if broken and broken.is_about_data:
+        possible = GENERAL_CAUSES[RuleID.RESTORE_BEFORE_ONLINE], NOT_STORED
+        return replace(cause, possible=possible, decisive=ALL_STORED_COPIES)
+    return cause
 
 
-def _two_nodes(trace: PreparedTrace, rejected: TraceLine, violation: Violation) -> Cause | None:
-    """Find a start on one node, around a rejected line, that a sign of life on another follows."""
-    if not (trace.history and trace.history.has_lifetimes):
+def _last_change(trace: PreparedTrace, rejected: TraceLine, wrong: Mismatch) -> TraceLine | None:
+    """Return the last line before a wrong state or owner that can have changed its group.
+
+    A request to one member can start or stop the others, and a crash concerns every group.
+    """
+    if wrong.part not in {Part.STATE, Part.OWNER}:
         return None
-    lines, skew = [*trace.lines], trace.header.skew or 0
-    order, state = {line.number: n for n, line in enumerate(lines)}, initial_state(trace.header)
-    subject = violation.mismatch.subject if violation.mismatch else resource_of(rejected.event)
-    for name, resource in sorted(state.resources.items()):
-        if subject and subject not in {resource.group, *state.members(resource.group)}:
-            continue
-        roots = [entry.folded_root for entry in resource.checkpoints.values()]
-        for old, new, sign in _overlaps(lines, name, roots):
-            is_around = order[old.number] < order[rejected.number] <= order[sign.number]
-            if is_around and (sign.at is None or new.at is None or sign.at - new.at > skew):
-                old_node, new_node = (str(getattr(x.event, "node", "")) for x in (old, new))
-                names = {"resource": resource.name, "old": old_node, "new": new_node}
-                template = (
-                    "{resource} ran on two nodes at once: it started on {new} at {start}, and was "
-                    "still active on {old} at {sign}."
-                )
-                return Cause(template, {**names, "start": new, "sign": sign})
-    return None
-
-
-def _overlaps(
-    lines: Sequence[TraceLine], name: Folded, roots: Sequence[tuple[Folded, ...]]
-) -> Iterator[tuple[TraceLine, TraceLine, TraceLine]]:
-    """Yield a resource's start on a node, its start on another, and the next line of the first."""
-    running: dict[Folded, TraceLine] = {}
-    for line in lines:
-        event, node = line.event, fold(getattr(line.event, "node", None) or "")
-        is_own = resource_of(event) == name
-        is_write = isinstance(event, events.CryptGenKey) and () in roots  # a container has no root
-        if isinstance(event, events.RegistryWrite):
-            path = key_path(event.key, event.view)
-            is_write = any(root and lies_under(root, path) for root in roots)
-        is_stop = is_own and isinstance(event, events.Stopped)
-        if (is_write or is_stop) and node in [*running][:-1]:
-            yield running.pop(node), [*running.values()][-1], line
-        if is_own and isinstance(event, events.Died | events.FailClusterResource):
-            running.clear()
-        elif (is_own and isinstance(event, events.RunEvent)) or isinstance(event, events.NodeCrash):
-            running.pop(node, None)
-        if is_own and isinstance(event, events.Started):
-            running[node] = line
+    groups = {fold(r.name): fold(r.group) for r in trace.header.cluster.resources}
+    group = wrong.subject if wrong.part is Part.OWNER else groups.get(wrong.subject)
+    changes = []
+    for line in trace.lines:
+        if rejected.at is None and line.number > rejected.number:
+            break
+        named = fold(getattr(line.event, "group", "")) or groups.get(resource_of(line.event))
+        is_later = line.at is not None and rejected.at is not None and line.at > rejected.at
+        can_change = line.event.traits.can_change("states", "owners")
+        if can_change and not is_later and (None in {named, group} or named == group):
+            changes.append(line)
+    last = max(reversed(changes), key=lambda line: line.at or 0, default=None)
+    return None if last is None or last.number == rejected.number else last

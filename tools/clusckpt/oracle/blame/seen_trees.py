@@ -9,10 +9,9 @@ observes corrects that run. No verdict depends on it.
 from collections import defaultdict, deque
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import count
 from typing import Final, Literal, NamedTuple
 
-from clusckpt.oracle.common.calls import call_failed, resource_of
+from clusckpt.oracle.common.calls import call_failed, input_text, resource_of
 from clusckpt.oracle.common.steps import Step, source_of
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, overlap, parse_path
@@ -28,6 +27,7 @@ from clusckpt_model.registry import (
 )
 from clusckpt_model.state import Checkpoint, ClusterState
 from clusckpt_model.steps.dependencies import transitive_dependencies
+from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, ObservedKey, TraceLine
@@ -71,6 +71,21 @@ class UnwatchedWrite(NamedTuple):
     line: TraceLine
     data: Data
     is_offline: bool
+
+
+class LastRead(NamedTuple):
+    """When some data of a node was last observed: after how many writes there, and restores."""
+
+    writes: int = 0
+    restores: int = 0
+
+
+class Join(NamedTuple):
+    """A node that has rejoined the cluster, with the registry that it brought."""
+
+    node: str
+    line: TraceLine
+    tree: RegistryKey
 
 
 @dataclass
@@ -173,6 +188,8 @@ class SeenTrees:
         nodes: the registry of each node.
         unwatched: by node and slot, each write that no online resource had to capture, until a line
             shows that it is gone.
+        writes: the lines that have written on each node.
+        joins: the last join of each node, since the last write that had to be captured.
         has_list_changes: whether a checkpoint was added or removed.
     """
 
@@ -185,14 +202,17 @@ class SeenTrees:
                 slots = slots_of((_CONTAINERS, box), {"": container.keys})
                 self.nodes[name] = _with_slots(self.nodes[name], slots)
         self.unwatched: dict[tuple[Folded, Slot], UnwatchedWrite] = {}
+        self.writes: dict[Folded, list[TraceLine]] = {name: [] for name in start.nodes}
+        self.joins: list[Join] = []
         self.has_list_changes = False
+        self._reads: dict[tuple[Folded, Slot], LastRead] = {}
         self._owners: dict[Folded, Folded | None] = {
             name: group.owner for name, group in start.groups.items()
         }
         self._groups: dict[Folded, Folded] = {}
         self._running: dict[Folded, Folded] = {}
         self._stopping: set[Folded] = set()
-        self._restores = count(1)
+        self._restores = 0
         # A start is applied only when a line needs it, because its node may not be known yet.
         self._starting: dict[Folded, TraceLine] = {}
         histories: dict[object, CheckpointHistory] = {}
@@ -250,13 +270,19 @@ class SeenTrees:
         for node in {*map(fold, (*seen.registry, *seen.containers))}:
             old, slots = self.nodes[node], node_slots(seen, node)
             self.nodes[node] = new = _with_slots(old, slots)
-            for slot, data in slots.items() if self.unwatched else ():
+            read = LastRead(len(self.writes[node]), self._restores)
+            for slot, data in slots.items():
+                self._reads[node, slot] = read
                 if (write := self.unwatched.get((node, slot))) and write.data != data:
                     del self.unwatched[node, slot]
             for history in self._watching(node):
                 is_first = history.versions[-1].kind == "start"
                 if is_first or find(new, history.root) != find(old, history.root):
                     history.versions.append(Version("observation", line, new))
+
+    def last_read(self, node: Folded, slots: Iterable[Slot]) -> LastRead:
+        """Return when all of some data was last observed."""
+        return min(self._reads.get((node, slot), LastRead()) for slot in slots)
 
     def _watching(self, node: Folded) -> Iterator[CheckpointHistory]:
         for resource, host in self._running.items():
@@ -294,6 +320,7 @@ class SeenTrees:
         node, (slot, data) = fold(event.node), self._written(event)
         covering = self.covering(slot[0])
         watching = [h for h in covering if self._running.get(h.resource) == node]
+        self.writes[node].append(line)
         self.unwatched.pop((node, slot), None)
         if covering and not watching:
             is_offline = any(h.resource not in self._running for h in covering)
@@ -302,6 +329,7 @@ class SeenTrees:
             self.nodes[node] = _with_slots(self.nodes[node], {slot: data})
             for history in watching:
                 self._append(history, "write", line, node)
+                self.joins.clear()  # The capture of this write replaces whatever a join stored.
 
     def _written(self, event: _Write) -> tuple[Slot, Data]:
         if isinstance(event, events.CryptGenKey):
@@ -325,6 +353,9 @@ class SeenTrees:
             self._end(name, "stop" if isinstance(event, events.DllOffline) else "failure", line)
         elif isinstance(event, events.MoveClusterGroup | events.NodeCrash):
             self._change_owners(line, event)
+        elif isinstance(event, events.NodeJoin):
+            self.joins = [join for join in self.joins if fold(join.node) != fold(event.node)]
+            self.joins.append(Join(event.node, line, self.nodes[fold(event.node)]))
         elif event.traits.can_change("lists"):
             self._change_list(line)
 
@@ -341,13 +372,19 @@ class SeenTrees:
 
     def _change_list(self, line: TraceLine) -> None:
         self.has_list_changes = True
-        code, given = getattr(line.event, "code", "DELETE"), getattr(line.event, "input", None)
-        for history in self._by_resource[resource_of(line.event)]:
-            is_named = given is None or fold(given) == fold(history.entry.given)
-            if is_named:
-                history.is_listed &= "DELETE" not in str(code)
-                if "ADD" in str(code) and not history.is_listed:
-                    self._add_checkpoint(history, line)
+        event = line.event
+        is_added, is_removed, given = False, True, None
+        if isinstance(event, events.ClusterResourceControl):
+            code = control_code(event.code).name
+            is_added, is_removed = code.startswith("ADD"), code.startswith("DELETE")
+            given = input_text(event)
+        for history in self._by_resource[resource_of(event)]:
+            if given is not None and fold(given) != fold(history.entry.given):
+                continue
+            if is_removed:
+                history.is_listed = False
+            elif is_added and not history.is_listed:
+                self._add_checkpoint(history, line)
 
     def _providers(self, name: Folded) -> set[Folded]:
         is_known = name in self._state.resources
@@ -398,7 +435,8 @@ class SeenTrees:
             if (copy := find(history.versions[-1].tree, history.root)) is not None:
                 self.nodes[node] = put_key(self.nodes[node], history.root, copy)
             history.restored_on, history.replaced = node, own
-            history.restore_number = next(self._restores)
+            self._restores += 1
+            history.restore_number = self._restores
         self._record(name, "start", line, node)
         for history in self._watching(node):  # another instance captures what this one restores
             is_changed = find(own, history.root) != find(self.nodes[node], history.root)

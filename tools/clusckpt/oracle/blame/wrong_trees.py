@@ -1,24 +1,26 @@
-"""Say how wrong data came about, by comparing the observed tree with those that the trace has seen.
+"""Classify wrong data, by comparing the observed tree with those that the trace has seen.
 
 Suppose that N1 and N2 begin with {a: 1} and {z: 9}. Then N1 writes a = 2 and b = 3, and the
 resource moves to N2:
 
-| N2 shows | That is | So the fault is in |
+| N2 shows | That is | `TreeKind` |
 |---|---|---|
-| {z: 9} | its own old tree | the restore |
-| {a: 2, b: 3, z: 9} | the copy, merged into its own tree | the restore |
-| {a: 2} | an earlier version | the save at the stop, or a restore of an older copy |
-| {a: 1, b: 3} | a mix of two versions | the capture or the restore |
-| {a: 7, b: 3} | the copy, with a value that changed on its way | the capture or the restore |
+| {z: 9} | its own old tree | `OWN_TREE` |
+| {a: 2, b: 3, z: 9} | the copy, merged into its own tree | `MERGED_TREE` |
+| {a: 2} | an earlier version | `EARLIER_TREE` |
+| {a: 1, b: 3} | a later change without an earlier one | `CHANGE_MISSING` |
+| {a: 7, b: 3} | the copy, with a value that no line wrote | `NEVER_WRITTEN` |
+
+`wording` has the sentence and the possible causes of each kind.
 """
 
-from collections.abc import Iterator, Sequence
-from functools import partial
-from itertools import takewhile
+from collections.abc import Sequence
+from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
+from clusckpt.oracle.blame import wording
+from clusckpt.oracle.blame.outdated_copies import Fields, OutdatedCopies, describe_loss
 from clusckpt.oracle.blame.seen_trees import (
     CheckpointHistory,
     SeenTrees,
@@ -32,10 +34,10 @@ from clusckpt.oracle.blame.seen_trees import (
     stored_slots,
     versions_after,
 )
+from clusckpt.oracle.blame.wording import Detail, TreeKind
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
-from clusckpt.oracle.verdict import Cause, Mismatch, OtherRule, Violation
-from clusckpt_model.logs.cluster import capture_seconds
+from clusckpt.oracle.verdict import Decisive, Mismatch, PossibleCause, Violation
 from clusckpt_model.names import lies_under, overlap
 from clusckpt_model.registry import EMPTY_KEY, RegistryKey, find, key_path, put_key
 from clusckpt_model.rules import Part
@@ -46,25 +48,50 @@ from clusckpt_spec.register import RuleID
 
 _RESTORE: Final = RuleID.RESTORE_BEFORE_ONLINE
 _OFFLINE: Final = RuleID.OFFLINE_OVERWRITTEN
-_SAVE: Final = RuleID.KB_SAVE_AT_OFFLINE
 _REMOVALS: Final = (RuleID.DELETE_REGISTRY, RuleID.DELETE_CRYPTO, RuleID.DELETED_WITH_RESOURCE)
 
-
-def end_of(versions: Sequence[Version]) -> Version | None:
-    """Return the stop or the failure that ends the lifetime with which some versions begin."""
-    lifetime = takewhile(lambda version: version.kind != "start", versions)
-    return next((v for v in reversed([*lifetime]) if v.kind in {"stop", "failure"}), None)
+_OWN_TREES: Final = (TreeKind.OWN_TREE, TreeKind.OWN_TREE_OF_OTHER)
+_WITH_OWN_DATA: Final = (*_OWN_TREES, TreeKind.MERGED_TREE, TreeKind.PARTLY_OWN_TREE)
 
 
-class _Explanation(NamedTuple):
-    """What a node shows, how the restore can have caused that, and how a wrong copy can."""
+@dataclass
+class ClassifiedTree:
+    """The kind of a tree, and what its row in `wording.ROWS` needs.
 
-    fact: str
-    restore: str
-    store: str
-    store_rule: RuleID
-    restore_rule: RuleID = _RESTORE
-    is_store_likelier: bool = False
+    Attributes:
+        fields: the names and lines that the words refer to.
+        details: the cause for each place in the row. A place without one stays empty.
+        decisive: what to record to tell the causes apart.
+        is_copy_right: the line also shows a right stored copy, so the fault is not there.
+        has_lost_type: a value has the right bytes and another type. The restore is then the
+            likelier cause, because it writes through an API that takes the type.
+    """
+
+    kind: TreeKind
+    fields: Fields = field(default_factory=dict)
+    details: dict[Detail, PossibleCause] = field(default_factory=dict)
+    decisive: Decisive = wording.STORED_COPY
+    is_copy_right: bool = False
+    has_lost_type: bool = False
+
+
+class _Start(NamedTuple):
+    """What a line shows of a checkpoint after its last start, without what was written since.
+
+    Attributes:
+        past: the versions before that start.
+        own: the registry that the node would have without a restore.
+        seen: all observed data of the checkpoint.
+        rejected: the part of it that the nearest state of the model does not have.
+        unexpected: the part of it that no version has which the stored copy may be.
+    """
+
+    history: CheckpointHistory
+    past: list[Version]
+    own: RegistryKey
+    seen: Slots
+    rejected: Slots
+    unexpected: Slots
 
 
 class WrongTree:
@@ -76,305 +103,340 @@ class WrongTree:
         trees: SeenTrees,
         line: TraceLine,
         violation: Violation,
-        wrong: Mismatch,
+        mismatch: Mismatch,
         nearest: ClusterState,
     ) -> None:
-        """`trees` has applied the line. `nearest` is the state that `wrong` compares it with."""
-        self._trace, self._trees, self._line, self._violation = trace, trees, line, violation
-        self._mismatch, self._nearest = wrong, nearest
+        """`trees` has applied the line. `mismatch` compares it with the state `nearest`."""
+        self._trees = trees
+        self._line = line
+        self._violation = violation
+        self._mismatch = mismatch
+        self._nearest = nearest
         self._observed = line.observed or Observation()
-        self._is_copy = wrong.part is Part.COPY
-        self._fields: dict[str, str | TraceLine] = {"line": line, "node": wrong.place[1]}
-        self._fields["data"] = "key pair" if wrong.part is Part.CONTAINER else "tree"
-        self._seen: Slots = {}
-        self._wrong: Slots = {}
-        if wrong.part is Part.CONTAINER:
-            keys = self._observed.containers[wrong.place[1]][wrong.place[2]]
-            self._wrong = dict([container_slots(wrong.place[2], keys).popitem()])
-        elif wrong.part is Part.REGISTRY:
-            path = key_path(wrong.place[2])
-            tree = put_key(EMPTY_KEY, path, wrong.expected) if wrong.expected else EMPTY_KEY
-            slots = slots_of(path, wrong.seen).items()
-            self._wrong = {slot: data for slot, data in slots if data_at(tree, slot) != data}
+        self._rejected = _rejected_slots(mismatch, self._observed)
+        self._copies = OutdatedCopies(trace, violation, trees.nodes)
 
-    def cause(self) -> Cause | None:
-        """Return what happened, or None if the trees do not show it."""
-        covering = [*filter(self._covers, self._trees.histories)]
-        if self._is_copy:
-            return self._wrong_copy(covering[0]) if covering else None
+    def classify(self) -> ClassifiedTree | None:
+        """Return what the tree is, or None if the earlier trees do not show that."""
+        found = self._classify()
+        if found:
+            found.fields["line"] = self._line
+            found.fields["node"] = self._mismatch.place[1]
+            found.fields["data"] = "key pair" if self._mismatch.part is Part.CONTAINER else "tree"
+        return found
+
+    def _classify(self) -> ClassifiedTree | None:
+        covering = [history for history in self._trees.histories if self._covers(history)]
+        if self._mismatch.part is Part.COPY:
+            return self._stored_copy(covering[0]) if covering else None
         if self._violation.rule in _REMOVALS:
-            return self._cause("data on {node} has changed although its checkpoint was removed")
-        if not self._wrong:
+            return ClassifiedTree(TreeKind.AFTER_REMOVAL)
+        if not self._rejected:
             return None
         if not covering:
-            return self._outside()
-        started = [h for h in covering if h.restored_on == self._mismatch.subject]
-        if not started or self._violation.rule is RuleID.LOCAL_REGISTRY:
-            return self._without_start()
+            return self._outside_checkpoints()
+        started = [history for history in covering if history.restored_on == self._mismatch.subject]
         # Of several instances that share the key, the one that started last has restored it.
-        history = max(started, key=attrgetter("restore_number"))
-        return self._after_start(history)
+        last_started = max(started, key=attrgetter("restore_number"), default=None)
+        if last_started is None or self._violation.rule is RuleID.LOCAL_REGISTRY:
+            return self._without_due_restore(last_started)
+        return self._after_start(last_started)
 
     def _covers(self, history: CheckpointHistory) -> bool:
         resource = self._nearest.resources.get(history.resource)
         if resource is None or history.entry.name not in resource.checkpoints:
             return False
-        if self._is_copy:
+        if self._mismatch.part is Part.COPY:
             where = self._mismatch.subject, self._mismatch.where
             return where == (history.resource, history.entry.name)
         return any(
             lies_under(history.root, path) or (name is None and lies_under(path, history.root))
-            for path, name in self._wrong
+            for path, name in self._rejected
         )
 
-    def _cause(self, template: str, *rules: RuleID, **fields: str | TraceLine | None) -> Cause:
-        given = {name: value for name, value in fields.items() if value is not None}
-        return Cause(f"At {{line}}, {template}.", self._fields | given, rules)
+    def _names_of(self, history: CheckpointHistory) -> Fields:
+        resource = self._nearest.resources[history.resource]
+        return {"resource": resource.name, "root": history.entry.given}
 
-    def _outside(self) -> Cause:
-        other = next(self._nodes_with_wrong_data(), None)
-        return self._cause(
-            "a key outside every checkpoint has changed on {node}"
-            + (": it has the data of {other}" if other and any(self._wrong.values()) else ""),
-            RuleID.LOCAL_REGISTRY,
-            other=other,
-        )
+    # A node's tree when no restore was due
 
-    def _nodes_with_wrong_data(self) -> Iterator[str]:
+    def _outside_checkpoints(self) -> ClassifiedTree:
+        other_node = self._node_with_rejected_data()
+        if other_node and any(self._rejected.values()):
+            return ClassifiedTree(TreeKind.OUTSIDE_AND_COPIED, {"other node": other_node})
+        return self._with_registry_fault(TreeKind.OUTSIDE_CHECKPOINTS)
+
+    def _without_due_restore(self, history: CheckpointHistory | None) -> ClassifiedTree:
+        """Classify a change that came after the last start on its node, or without any.
+
+        A restore can only have brought back data that the checkpoint has had. So if a write clears
+        a value that was right after the start and is in every version, no restore is suspected.
+        """
+        other_node = self._node_with_rejected_data()
+        if self._violation.rule is _RESTORE and other_node:
+            return ClassifiedTree(TreeKind.OTHER_NODE, {"other node": other_node})
+        if history is None or _RESTORE not in self._violation.suspects:
+            return self._with_registry_fault(TreeKind.DAMAGED_SINCE_READ)
+        if any(matches(version.tree, self._rejected) for version in history.versions):
+            return self._with_registry_fault(TreeKind.WRITE_REVERTED)
+        last_read = self._trees.last_read(self._mismatch.subject, self._rejected)
+        if last_read.restores >= history.restore_number:
+            return self._with_registry_fault(TreeKind.DAMAGED_SINCE_READ)
+        return self._with_registry_fault(TreeKind.DAMAGED_OR_NEVER_READ)
+
+    def _with_registry_fault(self, kind: TreeKind) -> ClassifiedTree:
+        node = self._mismatch.subject
+        last_read = self._trees.last_read(node, self._rejected)
+        writes = self._trees.writes[node][last_read.writes :]
+        found = ClassifiedTree(kind, decisive=wording.READS_AROUND_WRITES)
+        fault = wording.REGISTRY_LOST
+        if writes:
+            fault = wording.DAMAGED_BY_WRITES if len(writes) > 1 else wording.DAMAGED_BY_WRITE
+            found.fields = {"first write": writes[0], "last write": writes[-1]}
+        found.details[Detail.REGISTRY_FAULT] = fault
+        return found
+
+    def _node_with_rejected_data(self) -> str | None:
         for node, tree in self._trees.nodes.items():
-            if node != self._mismatch.subject and matches(tree, self._wrong):
-                yield self._nearest.nodes[node].name
-
-    def _without_start(self) -> Cause:
-        """Describe a change that no restore was due to make."""
-        other = next(self._nodes_with_wrong_data(), None)
-        if self._violation.rule is _RESTORE and other:
-            template = "{node} has the data of {other}, although no restore was due"
-            return self._cause(template, other=other)
-        template = "{node} does not have the data that was last written there"
-        if _RESTORE in self._violation.suspects:
-            template += ": either its registry lost that, or a wrong or late restore replaced it"
-        return self._cause(template)
-
-    def _look_at(self, history: CheckpointHistory, seen: Slots) -> None:
-        """Keep what the line shows of one checkpoint. The wrong data is compared first."""
-        under = {slot: data for slot, data in seen.items() if lies_under(history.root, slot[0])}
-        self._seen = self._wrong | under
-        self._fields["resource"] = self._nearest.resources[history.resource].name
-        self._fields["root"] = history.entry.given
-
-    def _wrong_copy(self, history: CheckpointHistory) -> Cause | None:
-        self._look_at(history, stored_slots(self._observed, history))
-        versions = [*history.versions]
-        self._wrong = self._unexpected(versions) if versions else {}
-        if not self._wrong:
-            return None
-        if not any(self._seen.values()):
-            return self._cause("{resource} has no stored copy of {root}")
-        if write := self._unwatched_write(is_offline=False):
-            fact = "has the change of {write}, made while {resource} was not online there"
-        elif later := versions_after(versions, self._seen):
-            fact = f"is {self._lost(later)}: {self._unsaved(versions, later)[0]}"
-        elif write := _missed_write(versions, self._wrong):
-            fact = "lacks the change of {write}, and is no earlier tree either"
-        else:
-            fact = f"was made wrongly: {_changes(versions, self._wrong)}"
-        return self._cause(f"the stored copy {fact}", write=write)
-
-    def _unwatched_write(self, *, is_offline: bool) -> TraceLine | None:
-        """Return a write of the wrong data where its resource was not online, or nowhere was."""
-        for (_, (path, name)), write in reversed(self._trees.unwatched.items()):
-            is_deletion = name is None and write.data is None
-            if (write.is_offline or not is_offline) and any(
-                data == write.data
-                and (slot == (path, name) or (is_deletion and lies_under(path, slot[0])))
-                for slot, data in self._wrong.items()
-            ):
-                return write.line
+            if node != self._mismatch.subject and matches(tree, self._rejected):
+                return self._nearest.nodes[node].name
         return None
 
-    def _after_start(self, history: CheckpointHistory) -> Cause | None:
-        node, (past, (start, *since)) = self._mismatch.subject, history.split()
-        self._look_at(history, node_slots(self._observed, node))
+    # A stored copy
+
+    def _stored_copy(self, history: CheckpointHistory) -> ClassifiedTree | None:
+        seen = _under_root(history, stored_slots(self._observed, history))
+        versions = list(history.versions)
+        unexpected = self._unexpected(versions, seen) if versions else {}
+        if not unexpected:
+            return None
+        found = ClassifiedTree(TreeKind.DAMAGED_COPY, self._names_of(history))
+        found.decisive = wording.COPY_BEFORE_START
+        if self._violation.or_else:
+            found.details[Detail.RESTORE_BEHIND_COPY] = wording.RESTORE_THEN_CAPTURE
+        if not any(seen.values()):
+            found.kind = TreeKind.NO_COPY
+        elif write := self._unwatched_write(unexpected, only_offline=False):
+            found.kind = TreeKind.COPY_WITH_UNWATCHED_CHANGE
+            found.fields["write"] = write
+        elif later := versions_after(versions, seen):
+            found.kind = TreeKind.EARLIER_COPY
+            self._add_lost_versions(found, versions, later, unexpected)
+        elif write := _missed_write(versions, unexpected):
+            found.kind = TreeKind.COPY_WITHOUT_CHANGE
+            found.fields["write"] = write
+        else:
+            found.fields["changes"] = _describe_changes(versions, unexpected)
+        return found
+
+    # A node's tree after a start
+
+    def _after_start(self, history: CheckpointHistory) -> ClassifiedTree | None:
+        node = self._mismatch.subject
+        past, (start, *since) = history.split()
+        seen = self._rejected | _under_root(history, node_slots(self._observed, node))
         # What was written after the start says nothing about the restore.
         now = self._trees.nodes[node]
-        written = {s for s in self._seen if data_at(now, s) != data_at(start.tree, s)}
-        self._seen = {slot: data for slot, data in self._seen.items() if slot not in written}
-        if not past or (since and written >= self._wrong.keys()):
-            return self._without_start()
-        self._wrong = {slot: data for slot, data in self._wrong.items() if slot not in written}
-        if matches(past[-1].tree, self._wrong):
+        written = {slot for slot in seen if data_at(now, slot) != data_at(start.tree, slot)}
+        if not past or (since and written >= self._rejected.keys()):
+            return self._without_due_restore(history)
+        seen = {slot: data for slot, data in seen.items() if slot not in written}
+        rejected = {slot: data for slot, data in self._rejected.items() if slot not in written}
+        if matches(past[-1].tree, rejected):
             return None  # The model knows better, for example that the quorum was full.
-        self._fields["start"] = start.line or self._line
-        # A log, unlike a plain trace, shows that a stop was orderly only by this line.
-        end = next((v.line for v in reversed(past) if v.kind in {"start", "stop"}), None)
-        if end and isinstance(source_of(end).event, Stopped):
-            self._fields["last stop"] = end
-        found = self._explanation(history, past)
-        stored = stored_slots(self._observed, history)
-        is_stored = stored and any(matches(v.tree, stored) for v in self._allowed(past))
-        if is_stored or not found.store:
-            return self._cause(f"{found.fact}: {found.restore}", found.restore_rule)
-        causes = [(found.restore, found.restore_rule), (found.store, found.store_rule)]
-        (first, rule), (second, other) = causes[::-1] if found.is_store_likelier else causes
-        return self._cause(f"{found.fact}: either {first}, or {second}", rule, other)
-
-    def _explanation(self, history: CheckpointHistory, past: list[Version]) -> _Explanation:
-        """Compare the observed tree with the node's own, and with the versions before its start."""
-        seen, capture = self._seen, self._capture_rule()
-        own = self._own_tree(history)
-        wrong = self._unexpected(past)
-        is_own, is_kept = matches(own, seen), matches(own, wrong)
-        is_merged = is_kept and not any(data_at(past[-1].tree, slot) for slot in wrong)
-        # Without times, only the suspects tell an offline change from the old data of another node.
-        is_possible = self._line.at is not None or _OFFLINE in self._violation.suspects
-        write = self._unwatched_write(is_offline=self._violation.rule is not _OFFLINE)
-        if is_possible and write:
-            self._fields["write"] = write
-            fact = "{node} has the change of {write}, made while {resource} was offline"
-            merge = f"the restore {'was skipped or ' * is_own}merged the trees"
-            restore = merge if is_merged else "no restore overwrote it"
-            return _Explanation(fact, restore, "it was captured", _OFFLINE, _OFFLINE)
-        # Where a version lacks the root, its restore leaves the node's own tree.
-        restored = [v if find(v.tree, history.root) else v._replace(tree=own) for v in past]
-        store, later = "", versions_after(restored, seen)
-        if later:
-            store, capture = self._unsaved(past, later)
-        elif missed := _missed_write(past, wrong):
-            self._fields["write"], store = missed, "the copy lacks the change of {write}"
-        explained = partial(_Explanation, store=store, store_rule=capture)
-        lost = later and self._lost(later)
-        if is_own:
-            restore = "no restore replaced it before the start"
-            # Only data that no other tree has shows that the restore is at fault.
-            may_lack = self._trees.has_list_changes or not any(wrong.values())
-            return explained(
-                "{node} still has its own old {data}",
-                "the restore was skipped or merged the copy into it" if is_merged else restore,
-                store=store or "the copy was missing or incomplete" * may_lack,
-            )
-        if is_merged:
-            fact = f"{{node}} has the copy and also {_counted(wrong)} of its own old tree"
-            return explained(fact, "the restore merged the two")
-        if later:
-            fact, restore = f"{{node}} has {lost}", "the start did not restore the latest copy"
-        elif store:
-            fact, restore = "{node} has a mix of old and new data", "the restore skipped a part"
-        elif is_kept and all(wrong.values()):
-            fact = f"{{node}} has the copy, except for {_counted(wrong)} of its own old tree"
-            restore = "the restore skipped a part"
-        elif other := self._other_checkpoint(history):
-            fact, restore = other, "the start did not restore its own copy"
-            store = "the capture stored the other data"
-        else:
-            fact = self._passive_write() or f"on {{node}}, {_changes(past, wrong)}"
-            restore, store = "the restore wrote wrong data", "the capture stored wrong data"
-        return explained(
-            fact, restore, store=store, is_store_likelier=not _has_lost_type(past, wrong)
+        own = self._own_tree(history, seen)
+        found = self._restored_tree(
+            _Start(history, past, own, seen, rejected, self._unexpected(past, seen))
         )
+        found.fields |= self._names_of(history)
+        # No sentence names these two lines, but a minimal trace has to keep them.
+        found.fields["start"] = start.line or self._line
+        if stopped := _last_stopped_line(past):
+            found.fields["last stop"] = stopped
+        if stored := stored_slots(self._observed, history):
+            allowed = self._copies.allowed_versions(past, self._line)
+            found.is_copy_right = any(matches(version.tree, stored) for version in allowed)
+            found.decisive = wording.COPY_BEFORE_START
+        return found
 
-    def _own_tree(self, history: CheckpointHistory) -> RegistryKey:
+    def _restored_tree(self, start: _Start) -> ClassifiedTree:
+        """Compare the observed tree with the node's own, and with the versions before its start."""
+        if write := self._offline_change(start):
+            is_added = _is_added_to_copy(start)
+            kind = TreeKind.OFFLINE_ADDITION if is_added else TreeKind.OFFLINE_CHANGE
+            return ClassifiedTree(kind, {"write": write})
+        later = versions_after(_as_restored(start), start.seen)
+        missed = None if later else _missed_write(start.past, start.unexpected)
+        other = self._other_checkpoint(start)
+        passive = self._unwatched_write(start.rejected, only_offline=False)
+        kind = _kind_after_start(
+            start,
+            is_earlier=bool(later),
+            lacks_change=bool(missed),
+            is_of_other=bool(other),
+            is_passive=bool(passive),
+        )
+        found = ClassifiedTree(kind, dict(other))
+        found.fields["count"] = _counted(start.unexpected)
+        found.fields["changes"] = _describe_changes(start.past, start.unexpected)
+        found.has_lost_type = _has_lost_type(start.past, start.unexpected)
+        found.details[Detail.SKIPPED_RESTORE] = _skipped_restore(start, is_earlier=bool(later))
+        if later:
+            self._add_lost_versions(found, start.past, later, start.rejected)
+        elif missed:
+            found.fields["write"] = missed
+            found.details[Detail.OUTDATED_COPY] = wording.CHANGE_MISSED
+        elif kind is TreeKind.PASSIVE_CHANGE and passive:
+            found.fields["write"] = passive
+        elif kind in _OWN_TREES and self._may_lack_copy(start):
+            found.details[Detail.OUTDATED_COPY] = wording.LOST_OR_OVERWRITTEN
+        self._add_overwritten_copy(found, start)
+        return found
+
+    def _offline_change(self, start: _Start) -> TraceLine | None:
+        # Without times, only the suspects tell an offline change from the old data of another node.
+        if self._line.at is None and _OFFLINE not in self._violation.suspects:
+            return None
+        only_offline = self._violation.rule is not _OFFLINE
+        return self._unwatched_write(start.rejected, only_offline=only_offline)
+
+    def _may_lack_copy(self, start: _Start) -> bool:
+        """Return whether a missing copy is as likely as a missing restore."""
+        return self._trees.has_list_changes or not any(start.unexpected.values())
+
+    def _add_lost_versions(
+        self,
+        found: ClassifiedTree,
+        versions: Sequence[Version],
+        later: Sequence[Version],
+        wrong: Slots,
+    ) -> None:
+        fault, fields = self._copies.why_not_stored(versions, later, wrong)
+        found.details[Detail.OUTDATED_COPY] = fault
+        found.fields |= fields
+        found.fields["first"] = later[0].line or self._line
+        found.fields["lost"] = describe_loss(later)
+
+    def _add_overwritten_copy(self, found: ClassifiedTree, start: _Start) -> None:
+        """Name the data that may have replaced the stored copy, if the node shows such data."""
+        joins = [join for join in self._trees.joins if matches(join.tree, start.seen)]
+        if "other" in found.fields:
+            found.details[Detail.OVERWRITTEN_COPY] = wording.OVERWRITTEN_BY_OTHER
+        elif found.kind in _WITH_OWN_DATA:
+            found.details[Detail.OVERWRITTEN_COPY] = wording.LOST_OR_OVERWRITTEN
+        elif joins:
+            found.details[Detail.OVERWRITTEN_COPY] = wording.OVERWRITTEN_AT_JOIN
+            found.fields["joined"] = joins[-1].node
+            found.fields["join"] = joins[-1].line
+
+    def _own_tree(self, history: CheckpointHistory, seen: Slots) -> RegistryKey:
         """Return what the node would show without a restore. An application creates its key."""
-        own, root = history.replaced, history.root
+        own = history.replaced
         is_application = isinstance(source_of(self._line).event, RunEvent)
-        is_created = is_application and self._seen.get((root, None)) and not find(own, root)
-        return put_key(own, root, EMPTY_KEY) if is_created else own
+        if is_application and seen.get((history.root, None)) and not find(own, history.root):
+            return put_key(own, history.root, EMPTY_KEY)
+        return own
 
-    def _unexpected(self, past: list[Version]) -> Slots:
+    def _unexpected(self, past: list[Version], seen: Slots) -> Slots:
         """Return the data that no allowed version has, or else that in which the last differs."""
-        return _differences(self._allowed(past), self._seen) or _differences(past[-1:], self._seen)
+        allowed = self._copies.allowed_versions(past, self._line)
+        return _differences(allowed, seen) or _differences(past[-1:], seen)
 
-    def _allowed(self, past: list[Version]) -> list[Version]:
-        """Return the versions that the stored copy may be: none of the later ones had to be."""
-        saves = self._trace.rules.reading.saves_at_offline
-        alive = next((v for v in reversed(past) if v.kind not in {"failure", "wait"}), past[-1])
-        for index in reversed(range(len(past))):
-            kind = past[index].kind
-            # A timed run has waits that its verdict may not need, so its times decide.
-            is_due = kind in {"add", "start"} or (kind == "wait" and self._line.at is None)
-            is_saved = kind == "stop" and saves and past[-1].kind != "failure"
-            if is_saved or is_due or self._is_late(past[index], alive):
-                return past[index:]
-        return past
-
-    def _is_late(self, write: Version, end: Version) -> bool:
-        """Return whether the capture of a write was due when a lifetime ended."""
-        began, ended = (source_of(v.line).at if v.line else None for v in (write, end))
-        delay = capture_seconds(self._trace.header)
-        return began is not None and ended is not None and ended - began > delay
-
-    def _capture_rule(self) -> RuleID:
-        suspects = (rule for rule in self._violation.suspects if rule in CAPTURE_RULES)
-        return next(suspects, RuleID.CAPTURE_ONLINE)
-
-    def _lost(self, later: Sequence[Version]) -> str:
-        """Describe the version before some others."""
-        self._fields["first"] = later[0].line or self._line
-        # A write after the last stop has begun need not be saved.
-        stop = max((n for n, v in enumerate(later) if v.kind in {"stop", "start"}), default=0)
-        is_stopped = later[stop].kind == "stop"
-        count = sum(v.kind == "write" for v in (later[:stop] if is_stopped else later))
-        writes = "the last write{} was" if count == 1 else f"the last {count} writes{{}} were"
-        lost = f", so {writes.format(' before the stop' * is_stopped)} lost"
-        return "the {data} from before {first}" + lost * bool(count)
-
-    def _unsaved(self, versions: Sequence[Version], later: Sequence[Version]) -> tuple[str, RuleID]:
-        """Return what should have stored the first of the `later` versions, and its rule."""
-        rules, end, capture = self._trace.rules, end_of(later), self._capture_rule()
-        if shown := next((v.line for v in later if self._shows_wrong_slots(v)), None):
-            self._fields["shown"] = shown
-            return "an older {data} has replaced the copy that {shown} showed", capture
-        if later[0].kind == "add":
-            return "the checkpoint that {first} adds kept an old copy", capture
-        if later[0].kind == "failure":
-            return "the key pair was saved although the resource had failed", capture
-        if not (end and end.line and end.kind == "stop"):
-            return "no capture stored the new {data} in time", capture
-        self._fields["stop"] = end.line
-        lifetime = takewhile(lambda version: version is not end, later)
-        is_due = self._is_late(later[0], end) or any(v.kind == "wait" for v in lifetime)
-        # Only an earlier write that has arrived clears a suspected capture.
-        has_captured = versions[-len(later) - 1].kind == "write"
-        is_due |= RuleID.CAPTURE_ONLINE in self._violation.suspects and not has_captured
-        is_due |= not (rules.delays_captures and rules.reading.saves_at_offline)
-        is_container = self._mismatch.part is Part.CONTAINER  # Only a stop saves one.
-        rule = capture if is_due or is_container else _SAVE
-        stop = "the stop at {stop}" + ("" if rule is _SAVE else f" ({_SAVE})")
-        if is_due and not is_container:
-            return f"the new tree was not captured and {stop} did not save it", rule
-        return f"{stop} did not save the new {{data}}", rule
-
-    def _shows_wrong_slots(self, version: Version) -> bool:
-        seen = version.line.observed if version.line and version.kind == "observation" else None
-        nodes = self._trees.nodes if seen else ()
-        return any(seen and self._wrong.keys() <= node_slots(seen, n).keys() for n in nodes)
-
-    def _passive_write(self) -> str:
-        """Describe the wrong data if it comes from a node that did not run the resource."""
-        if write := self._unwatched_write(is_offline=False):
-            self._fields["write"] = write
-            return "{node} has the change of {write}, made where {resource} was not online"
-        return ""
-
-    def _other_checkpoint(self, history: CheckpointHistory) -> str:
-        """Describe the wrong data if another checkpoint has had it, or has the whole tree."""
-        for other in self._trees.histories if any(self._wrong.values()) else ():
-            resource = self._nearest.resources.get(other.resource)
-            if other is history or not (resource and other.versions):
+    def _unwatched_write(self, wrong: Slots, *, only_offline: bool) -> TraceLine | None:
+        """Return a write of the wrong data where its resource was not online, or nowhere was."""
+        for (_, written), write in reversed(self._trees.unwatched.items()):
+            if only_offline and not write.is_offline:
                 continue
-            copy = find(other.versions[-1].tree, other.root)
-            is_shared = overlap(other.root, history.root)
-            if (is_shared and not _differences(other.versions, self._wrong)) or (
-                copy and matches(put_key(EMPTY_KEY, history.root, copy), self._seen)
-            ):
-                self._fields |= {"other root": other.entry.given, "other": resource.name}
-                return "{node} has the data of another checkpoint, {other root} of {other}"
-        return ""
+            path, name = written
+            is_deletion = name is None and write.data is None
+            for slot, data in wrong.items():
+                is_affected = slot == written or (is_deletion and lies_under(path, slot[0]))
+                if is_affected and data == write.data:
+                    return write.line
+        return None
 
-    def other_rule(self, rule: RuleID) -> OtherRule:
-        """Return a second rule, with what would distinguish a wrong copy from a wrong restore."""
-        root, resource = self._fields["root"], self._fields["resource"]
-        return OtherRule(rule, f'the stored copy of {root} of {resource} ("stored")')
+    def _other_checkpoint(self, start: _Start) -> Fields:
+        """Name another checkpoint that has had the wrong data, or has the whole observed tree."""
+        if not any(start.rejected.values()):
+            return {}  # Any checkpoint lacks what is only missing.
+        root = start.history.root
+        for other in self._trees.histories:
+            resource = self._nearest.resources.get(other.resource)
+            if other is start.history or not (resource and other.versions):
+                continue
+            has_had = overlap(other.root, root) and not _differences(other.versions, start.rejected)
+            copy = find(other.versions[-1].tree, other.root)
+            if has_had or (copy and matches(put_key(EMPTY_KEY, root, copy), start.seen)):
+                return {"other root": other.entry.given, "other": resource.name}
+        return {}
+
+
+def _kind_after_start(
+    start: _Start, *, is_earlier: bool, lacks_change: bool, is_of_other: bool, is_passive: bool
+) -> TreeKind:
+    """Return the first kind that fits. A tree can fit several, and the simplest comes first."""
+    is_own = matches(start.own, start.seen)
+    is_merged = _is_added_to_copy(start)
+    is_partly_own = matches(start.own, start.unexpected) and all(start.unexpected.values())
+    fits = {
+        TreeKind.OWN_TREE_OF_OTHER: is_own and is_of_other,
+        TreeKind.OWN_TREE: is_own,
+        TreeKind.MERGED_TREE: is_merged,
+        TreeKind.EARLIER_TREE: is_earlier,
+        TreeKind.CHANGE_MISSING: lacks_change,
+        TreeKind.PARTLY_OWN_TREE: is_partly_own,
+        TreeKind.OTHER_CHECKPOINT: is_of_other,
+        TreeKind.PASSIVE_CHANGE: is_passive,
+    }
+    return next((kind for kind, does_fit in fits.items() if does_fit), TreeKind.NEVER_WRITTEN)
+
+
+def _skipped_restore(start: _Start, *, is_earlier: bool) -> PossibleCause:
+    """Return the faults of a restore that would leave a node with its own tree."""
+    if _is_added_to_copy(start):
+        return wording.SKIPPED_MERGED_OR_OUTDATED if is_earlier else wording.SKIPPED_OR_MERGED
+    return wording.SKIPPED_OR_OUTDATED if is_earlier else wording.SKIPPED
+
+
+def _is_added_to_copy(start: _Start) -> bool:
+    """Return whether all unexpected data is the node's own, in places where the copy has none."""
+    copy = start.past[-1].tree
+    is_own = matches(start.own, start.unexpected)
+    return is_own and not any(data_at(copy, slot) for slot in start.unexpected)
+
+
+def _as_restored(start: _Start) -> list[Version]:
+    """Return what a restore of each version gives. One without the root leaves the node's tree."""
+    root = start.history.root
+    return [
+        version if find(version.tree, root) else version._replace(tree=start.own)
+        for version in start.past
+    ]
+
+
+def _last_stopped_line(past: Sequence[Version]) -> TraceLine | None:
+    """Return the `Stopped` line of the last lifetime. Only it shows that a stop was orderly."""
+    ends = (version.line for version in reversed(past) if version.kind in {"start", "stop"})
+    end = next(ends, None)
+    return end if end and isinstance(source_of(end).event, Stopped) else None
+
+
+def _rejected_slots(mismatch: Mismatch, observed: Observation) -> Slots:
+    """Return the observed data of a node that differs from the nearest state."""
+    if mismatch.part is Part.CONTAINER:
+        _, node, container = mismatch.place
+        slot, data = container_slots(container, observed.containers[node][container]).popitem()
+        return {slot: data}
+    if mismatch.part is not Part.REGISTRY:
+        return {}
+    path = key_path(mismatch.place[2])
+    expected = put_key(EMPTY_KEY, path, mismatch.expected) if mismatch.expected else EMPTY_KEY
+    seen = slots_of(path, mismatch.seen)
+    return {slot: data for slot, data in seen.items() if data_at(expected, slot) != data}
+
+
+def _under_root(history: CheckpointHistory, seen: Slots) -> Slots:
+    return {slot: data for slot, data in seen.items() if lies_under(history.root, slot[0])}
 
 
 def _differences(versions: Sequence[Version], seen: Slots) -> Slots:
@@ -390,7 +452,8 @@ def _missed_write(versions: Sequence[Version], wrong: Slots) -> TraceLine | None
     """Return the first line that replaced some data, if all of it is in earlier versions."""
     found = []
     for slot, data in wrong.items():
-        if not (later := versions_after(versions, {slot: data})):
+        later = versions_after(versions, {slot: data})
+        if not later:
             return None
         found.append(later)
     return max(found, key=len)[0].line if found else None
@@ -408,7 +471,7 @@ def _has_lost_type(versions: Sequence[Version], wrong: Slots) -> bool:
     return any(data and right and data[1] == right[1] for data, right in pairs)
 
 
-def _changes(versions: Sequence[Version], wrong: Slots) -> str:
+def _describe_changes(versions: Sequence[Version], wrong: Slots) -> str:
     """Say how many values are missing, new or changed."""
     kinds: dict[str, Slots] = {}
     for slot, data in wrong.items():

@@ -1,6 +1,7 @@
 """Facts about one event or line that several stages need."""
 
 from clusckpt.files.trace_line import status_number
+from clusckpt_model.buffers import read_string
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -11,6 +12,14 @@ from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 def resource_of(event: Event) -> Folded:
     """Return the resource that an event names, or an empty name."""
     return fold(getattr(event, "resource", ""))
+
+
+def input_text(event: events.ClusterResourceControl) -> str | None:
+    """Return the input of a control code, also if it is given as the bytes of a proper string."""
+    if event.input_bytes is None:
+        return event.input
+    string = read_string(bytes.fromhex(event.input_bytes))
+    return None if string.flaws else string.text
 
 
 def is_online_trigger(event: events.Event | type[events.Event]) -> bool:

@@ -22,6 +22,7 @@ class BrokenGuard(NamedTuple):
     got: str
     allowed: str
     rule: RuleID
+    is_about_data: bool = False
 
 
 _NOWHERE: Final = 0, 0, 0

@@ -107,7 +107,7 @@ def impossible_event(line: TraceLine) -> Rejection:
 
 def broken_guard(step: Step) -> Rejection:
     """Describe a step that a guard of the log's definition forbids."""
-    got, allowed, _ = step.broken or ("", "", None)
+    got, allowed, *_ = step.broken or ("", "")
     return Rejection(step, type(step.event).__name__, got, (allowed,))
 
 

@@ -203,7 +203,7 @@ def with_broken_guard(stuck: Stuck, step: Step) -> Step:
     if name == "request" and (event := step.moment.line.event).traits.origin == "request":
         got, allowed = "a status that the state rules out", "status 0 means that it was carried out"
         rule = _REQUEST_RULES.get(type(event), rule)
-    broken = BrokenGuard(got, allowed, rule)
+    broken = BrokenGuard(got, allowed, rule, is_about_data=stuck.condition.name == "data")
     return replace(without_call(step), broken=broken)
 
 

@@ -73,6 +73,9 @@ def short_programs(
     for changes in ([write(1), wait, write(2)], [wait, write(1)]):
         yield from program(online, delete_key(root), *changes, wait, *end)
 
+    # A capture that finds no root must leave the last copy.
+    yield from program(online, delete_key(root), wait, *end)
+
     # Nothing that was captured, or was pending, may outlive its checkpoint.
     subkeys = [f"{root}\\Key{number}" for number in (1, 2)]
     entries = [write(1), write(2), *(write(3, key) for key in subkeys)]

@@ -15,6 +15,7 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blame_substitutes
 from clusckpt.oracle.explanation import REFUTABLE_BY, STATE_RULES, STATUS
+from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import cause_in_steps, counterexample_lines, program_lines
 from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
 from clusckpt.testkit.conformance.generators.strategies import callable_events
@@ -331,18 +332,16 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
     instead_of = {rule for rule in result.plan.rules if reported_as.get(rule) is finding.rule}
     trace, violation = finding.counterexample
     note = finding.execution.judgement.reports[finding.shown_reading].decisive
-    calls, other = (line.event for line in trace.lines), violation.or_else
+    calls = (line.event for line in trace.lines)
     advice = exclusion_advice(trace.header, calls, [result.plan.sandbox.prefix])
-    # Only an adapter can observe more, and only the stored copies.
-    can_record = other and '"stored"' in other.decisive and not _class_name(result)
-    can_record = can_record and "stored" not in result.capabilities.observes
+    can_record = CanRecord.of(result.capabilities.observes, is_adapter=not _class_name(result))
     return FindingRecord(
         rule=finding.rule,
         readings=finding.readings,
         got=violation.got,
         allowed=violation.allowed,
         story=(
-            *counterexample_lines(trace, violation, can_record=bool(can_record)),
+            *counterexample_lines(trace, violation, can_record),
             *output_lines("note", note.splitlines()),
             *output_lines("stderr", finding.execution.errors),
             *advice * finding.execution.is_shrunk,
@@ -357,7 +356,7 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
         partly_shrunk=finding.is_partly_shrunk,
         case=finding.case,
         or_else=violation.or_else.rule if violation.or_else else "",
-        cause=cause_in_steps(trace, violation),
+        cause=cause_in_steps(trace, violation, can_record),
     )
 
 

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from clusckpt.files.messages import counted, escaped
 from clusckpt.oracle import PRODUCT_READINGS
+from clusckpt.pages.causes import CauseText
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.counterexample import fitted
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
@@ -83,11 +84,6 @@ def text(
         f'"clusckpt rules" lists all {len(document.rules)} rules'
         + ("" if coverage else "; --coverage lists what was tested"),
         *_warning_lines(document),
-        *(
-            f"{finding.or_else} may be violated instead of {finding.rule}"
-            for finding in document.findings[:1]
-            if finding.or_else
-        ),
         _summary(document),
     )
     return tuple(map(escaped, lines))  # Names and messages come from the implementation.
@@ -316,7 +312,7 @@ def _findings(document: ConformanceReport, width: int) -> Iterator[str]:
         whole = len(document.readings) > len(finding.readings)
         what = "the closest reading does not allow" if whole else "no reading allows"
         yield ""
-        yield from wrapped(filter(None, [finding.cause]), width)
+        yield from wrapped(filter(None, [CauseText.of(finding.cause).seen]), width)
         program = f"the case {finding.case}" if finding.case else "this program"
         yield f"violates {finding.rule}: {what} the result of {program} ({_calls(finding)})"
         yield from fitted(finding.story, width)

@@ -20,7 +20,8 @@ from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle.common import with_choice
-from clusckpt.pages.counterexample import cause_in_steps, counterexample_lines
+from clusckpt.pages.causes import CanRecord
+from clusckpt.pages.counterexample import counterexample_lines, first_sentence
 from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program
@@ -390,7 +391,7 @@ class _QuickRun:
         if failure is not None:
             trace, violation = failure.counterexample
             lines = (
-                f"{failure.rule}  {cause_in_steps(trace, violation)}",
+                f"{failure.rule}  {first_sentence(trace, violation, CanRecord.NOTHING)}",
                 *counterexample_lines(trace, violation),
             )
             return CaseRecord(case.name, "violates", "\n".join(lines))

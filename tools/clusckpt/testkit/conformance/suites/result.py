@@ -241,7 +241,7 @@ def result_of(
         seconds=seconds,
         findings=findings,
         refuted=refuted,
-        faults=(*session.faults, *session.missing_capabilities()),
+        faults=(*session.faults, *session.missing_capabilities(has_violation=bool(findings))),
         undecided=session.undecided,
         with_untried_choices=frozenset(session.with_untried_choices),
         tested=session.tested,

@@ -214,8 +214,11 @@ class Session:
         self._note_fault(execution)
         return execution
 
-    def missing_capabilities(self) -> Iterator[RecordedFault]:
-        """Yield a fault for each capability that the system declared but never provided."""
+    def missing_capabilities(self, *, has_violation: bool) -> Iterator[RecordedFault]:
+        """Yield a fault for each capability that the system declared but never provided.
+
+        A violation ends a run early, and shrinking repeats the few calls that it has tried.
+        """
         if self._latest is None or self._sparing:
             return
         for call in self.capabilities.calls:
@@ -229,10 +232,10 @@ class Session:
             refused = sum(
                 times for name, times in self.unsupported.items() if name.split()[0] == call
             )
-            if refused >= MAX_REFUSALS and not self.calls[call]:
+            if refused >= MAX_REFUSALS and not (self.calls[call] or has_violation):
                 yield RecordedFault(_missing_capability(call, "calls"), self._latest, refused)
         for part, is_shown in self._was_observed.items():
-            if not is_shown:
+            if not (is_shown or has_violation):
                 yield RecordedFault(_missing_capability(part, "observes"), self._latest)
 
     def _note_observed(self, execution: Execution) -> None:

@@ -1,0 +1,93 @@
+"""Put the cause of a violation into words, the same for every format.
+
+The text has several lines: what was seen, each possible cause with its rules, and what to record.
+It is the `cause` of a JSON report, from which the other formats are rendered.
+"""
+
+from collections.abc import Callable, Collection, Iterator
+from enum import Enum, auto
+from typing import Final, NamedTuple
+
+from clusckpt.files.messages import escaped
+from clusckpt.oracle import Violation
+from clusckpt.oracle.common import source_of
+from clusckpt.oracle.verdict import Decisive
+from clusckpt.pages.abbreviation import without_middle
+from clusckpt_spec.formats.trace import TraceLine
+
+_NAME_WIDTH: Final = 100
+"""The most characters of a name in a sentence."""
+
+
+class CanRecord(Enum):
+    """What a user can add to a trace. A Python class has no method that shows more."""
+
+    NOTHING = auto()
+    STORED_COPIES = auto()
+    ANYTHING = auto()
+
+    @classmethod
+    def of(cls, observes: Collection[str], *, is_adapter: bool) -> "CanRecord":
+        """Return what a generated test could observe in addition to some parts of the state."""
+        return cls.STORED_COPIES if is_adapter and "stored" not in observes else cls.NOTHING
+
+    def includes(self, decisive: Decisive) -> bool:
+        """Return whether the user can follow a piece of advice."""
+        return self is CanRecord.ANYTHING or (self is CanRecord.STORED_COPIES and decisive.is_copy)
+
+
+def describe_cause(
+    violation: Violation,
+    name_line: Callable[[TraceLine], str],
+    can_record: CanRecord = CanRecord.ANYTHING,
+) -> str:
+    """Return the text, or "" if no cause was sought. `name_line` refers to a line of the trace."""
+    cause = violation.cause
+    if cause is None:
+        return ""
+    words = {}
+    for name, field in cause.fields.items():
+        if isinstance(field, str):
+            words[name] = without_middle(field, _NAME_WIDTH)
+        else:
+            words[name] = name_line(source_of(field))
+    templates = [cause.template]
+    for possible in cause.possible:
+        rules = ", ".join(possible.rules) or "our convention, not a rule"
+        templates.append(f"{possible.template} ({rules})")
+    if len(cause.possible) > 1 and cause.decisive and can_record.includes(cause.decisive):
+        templates.append(f"to tell them apart, record {cause.decisive.template}")
+    # A line break in a name must not look like another cause.
+    return "\n".join(escaped(template.format_map(words)) for template in templates)
+
+
+class CauseText(NamedTuple):
+    """The first sentence of a report, and the lines about its possible causes."""
+
+    seen: str
+    causes: tuple[str, ...]
+
+    @classmethod
+    def of(cls, text: str) -> "CauseText":
+        r"""Split the text that `describe_cause` returns.
+
+        >>> CauseText.of("At line 2, N1 has no key.\nit was lost (CKPT-LOCAL-REGISTRY)").label
+        'cause'
+        """
+        seen, *causes = text.split("\n")
+        return cls(seen, tuple(causes))
+
+    @property
+    def label(self) -> str:
+        """The heading of the causes."""
+        return "cause" if len(self.causes) == 1 else "causes"
+
+    def lines(self, indent: str) -> Iterator[str]:
+        """Yield the causes, with their heading before the first."""
+        for number, cause in enumerate(self.causes):
+            label = self.label if number == 0 else ""
+            yield f"{indent}{label:<9}{cause}"
+
+    def fits(self, rule_id: str) -> bool:
+        """Return whether to quote a rule. The search can end at one that no cause breaks."""
+        return not self.causes or any(rule_id in cause for cause in self.causes)
