@@ -70,13 +70,13 @@ def online_answers(
 
 @monitor_of(RuleID.OFFLINE_STATES)
 def offline_answers(
-    _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
+    reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
     """Check the status and the resulting state of offline and fail requests."""
     rule = RuleID.OFFLINE_STATES
     if isinstance(event, OfflineClusterResource):
         name = fold(event.resource)
-        allowed = _offline_answers(before, name)
+        allowed = _offline_answers(reading, before, name)
         yield from _wrong_answer(rule, before, outcome, name, allowed)
         if allowed and not _persists(outcome.state, name, online=False):
             yield violation(
@@ -244,7 +244,7 @@ def _online_answers(before: ClusterState, name: Folded) -> list[_Answer]:
     ]
 
 
-def _offline_answers(before: ClusterState, name: Folded) -> list[_Answer]:
+def _offline_answers(reading: Reading, before: ClusterState, name: Folded) -> list[_Answer]:
     """Return the allowed (status, state) pairs for an offline request; none if it is refused."""
     if name not in before.resources or not before.is_served:
         return []
@@ -253,7 +253,10 @@ def _offline_answers(before: ClusterState, name: Folded) -> list[_Answer]:
         return [(Status.ERROR_SUCCESS, state)]
     if state is ResourceState.FAILED:
         is_up = before.nodes[before.owner_of(name)].up
-        return [(Status.ERROR_RESOURCE_FAILED, end) for end in (STOPPED if is_up else [state])]
+        answers = [(Status.ERROR_RESOURCE_FAILED, end) for end in (STOPPED if is_up else [state])]
+        if is_up and reading.may_stop_failed_resource:
+            answers.append((Status.ERROR_SUCCESS, ResourceState.OFFLINE))
+        return answers
     if state is not ResourceState.ONLINE:
         return []
     if any(

@@ -68,7 +68,7 @@ LIFE = Topic(
     "life",
     "States, moves and failovers",
     frozenset({RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES, RuleID.MOVE_GROUP, RuleID.FAILOVER}),
-    (AmbiguityID.A29, AmbiguityID.A30),
+    (AmbiguityID.A29, AmbiguityID.A30, AmbiguityID.A46),
     {
         "root": start(resource("A", "GA", ROOT)),
         "preferred": start(resource("A", "GA", ROOT), preferred=("N1", "N2")),
