@@ -88,7 +88,7 @@ def test_a_read_is_a_sign_of_life():
 def test_two_runs_at_once_are_named():
     (violation,) = report_on("small/split-brain").violations
 
-    assert_facts(violation.cause, "App", "two nodes", "N2", "line 3", "N1", "line 4")
+    assert_facts(violation.cause, "line 4", "App", "N1", "N2", "line 3", "two nodes")
 
 
 def test_report_says_how_to_log_a_crash_after_stopped():

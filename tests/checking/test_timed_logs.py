@@ -46,7 +46,7 @@ def test_join_of_a_running_node_names_the_missing_crash():
 def test_two_nodes_at_once_are_named_in_whole_words():
     text = text_of(tiny_log("1 Started A N1", "2 Started A N2", "3 set N1 5"))
 
-    assert_facts(text, "A", "two nodes", "N2", "line 3", "N1", "line 4")
+    assert_facts(text, "line 4", "A", "N1", "N2", "line 3", "two nodes")
 
 
 def test_stop_after_its_request_has_succeeded_is_the_line_at_fault():

@@ -27,6 +27,10 @@ FOLDERS = ("docs", "tests/data", "tools/clusckpt/data")
 
 SHOWN_FAILURE = "a timed log may show a failure that it does not log"
 EXCEPTIONS = {
+    "tests/data/causes/last-change-crash.bad.jsonl": (
+        "conforms",
+        "in a timed log, the cluster may not yet have noticed a crash at the next poll",
+    ),
     "tests/data/ordinary/failed-readd.jsonl": (
         "conforms",
         "in a timed log, a retry may restore the keys between two polls of Failed",

@@ -155,7 +155,7 @@ def test_lost_change_is_blamed_on_capture_or_restore(
 
 @pytest.mark.parametrize("form", ["text", "junit", "html"])
 def test_report_names_the_observation_that_separates_two_rules(form: str) -> None:
-    told = f"{RESTORE}; to distinguish the two, record "
+    told = "to tell them apart, record "
     told += "the stored copy of SOFTWARE\\Probe of Probe App ("
 
     assert told in unwrapped(_run(LOST, "--format", form).stdout)

@@ -236,7 +236,8 @@ def test_report_names_both_the_capture_and_the_restore(form, tmp_path):
     text = unwrapped(run("check", path, "--format", form).stdout)
 
     assert "N2 has the tree from before line 3" in text
-    assert f"{RESTORE}; to distinguish the two" in text
+    assert f"({RESTORE})" in text
+    assert "to tell them apart, record the stored copy" in text
     assert form != "text" or text.startswith(f"violates {CAPTURE} ")
 
 

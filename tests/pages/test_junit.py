@@ -42,11 +42,12 @@ def test_a_violation_fails_and_says_why() -> None:
     lines = (failure.text or "").splitlines()
     assert lines[:4] == [
         "t.jsonl:3 MoveClusterGroup violates CKPT-RESTORE-BEFORE-ONLINE",
-        "   At line 3, N2 still has its own old tree: no restore replaced it before the start.",
+        "   At line 3, N2 still has its own old tree.",
         "   got      Software\\App on N2: v = 'new'",
         "   allowed  Software\\App on N2: v = 'old'",
     ]
-    assert lines[4].startswith("   because  CKPT-RESTORE-BEFORE-ONLINE Restore before online: “")
+    assert lines[4].startswith("   causes   the restore was skipped")
+    assert lines[7].startswith("   because  CKPT-RESTORE-BEFORE-ONLINE Restore before online: “")
     seen = lines[2].removeprefix("   got      ")
     assert lines[-4:-1] == [
         "minimal set of lines showing the violation:",

@@ -53,7 +53,7 @@ def hostile() -> Trace:
 def test_sections_are_ordered_verdict_diagram_reasons() -> None:
     """The cause and the verdict come first, then the diagram, and then the details."""
     text = violating().text
-    order = ["At line 3, N2 still has its own old tree: no restore replaced it before the start."]
+    order = ["At line 3, N2 still has its own old tree."]
     order += ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "Timeline", "allowed", "because"]
     order += ["Verdict under each reading", "Steps"]
     places = [text.index(one) for one in order]

@@ -44,7 +44,7 @@ def test_violation_raises_rule_broken_immediately(oracle: CheckpointOracle) -> N
     assert " 2. On N1 a process writes Software\\Acme\\Port = 2 (RegSetValueEx)" in text
     assert f"got      stored copy of {KEY} of SQL, key {KEY}: Port = 1" in text
     assert f"allowed  stored copy of {KEY} of SQL, key {KEY}: Port = 2" in text
-    assert "because  CKPT-CAPTURE-ONLINE " in text
+    assert "cause    no capture stored the new tree in time (CKPT-CAPTURE-ONLINE)" in text
     with pytest.raises(RuleBroken):
         oracle.check()
 

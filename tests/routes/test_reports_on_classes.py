@@ -5,10 +5,15 @@ import re
 import pytest
 from hypothesis import seed, settings
 from hypothesis.stateful import run_state_machine_as_test
+from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.pytest_plugin import CheckpointOracle
+from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
+from clusckpt.testkit.conformance.generators.short_programs import short_programs
+from clusckpt.testkit.next_steps import exclusion_advice
+from clusckpt.testkit.systems.objects import OPERATIONS
+from clusckpt_spec.formats.adapter import ResetParams
 from tests.support.messages import assert_facts
 from tests.support.stateful import small_cluster
 
@@ -70,8 +75,15 @@ def test_watch_blames_the_writes_since_its_last_full_read(writes, facts):
     assert "restore" not in str(failure.value).lower()
 
 
-def test_a_fault_on_a_resource_name_names_the_exclusion():
-    report = clusckpt.conform(small_cluster.RejectsSlashes, seed=0)
+def test_the_advice_for_a_generated_resource_name_names_its_exclusion():
+    start = SmallCluster().header
+    start = ResetParams(start.cluster, start.registry)
+    programs = short_programs(start, ["N1", "N2"], OPERATIONS, (), None, any_cluster=True)
+    *_, with_awkward_names = programs
+    cluster = with_awkward_names.start.cluster
+    slashed = [resource for resource in cluster.resources if "/" in resource.name]
 
-    assert report.verdict == "undecided"
-    assert 'exclude "punctuation-in-names"' in str(report)
+    (advice,) = exclusion_advice(ResetParams(replace(cluster, resources=slashed)), ())
+
+    assert advice.endswith('exclude "punctuation-in-names"')
+    assert not exclusion_advice(start, ())

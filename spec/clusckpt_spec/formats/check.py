@@ -44,8 +44,8 @@ class ViolationRecord(_Part, frozen=True):
     """An `event` that violates a rule: the observed result (`got`) and the `allowed` ones.
 
     `sentence` and `source` state the rule. `or_else` is set if the observations do not show which
-    of two rules is violated, such as that of the capture and that of the restore. `cause` is one
-    sentence that says what happened.
+    of two rules is violated, such as that of the capture and that of the restore. The first line of
+    `cause` says what was seen, and any others what may have caused it.
     """
 
     rule: str

@@ -40,7 +40,7 @@ class FindingRecord(_Part, frozen=True):
     checks the saved trace, if it was saved. `or_else` is a second rule that may be the violated
     one, if the observations do not show which. `partly_shrunk` is true if shrinking was stopped.
     `case` names the case of a fixed suite. `regression_test` is Python source, for a class.
-    `cause` is one sentence that says what happened.
+    The first line of `cause` says what was seen, and any others what may have caused it.
     """
 
     rule: str

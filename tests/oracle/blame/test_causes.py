@@ -14,6 +14,8 @@ import clusckpt
 from clusckpt.checking.line_names import with_line_names
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.blame.wording import ROWS, TreeKind
+from clusckpt.oracle.verdict import Cause, Violation
+from clusckpt.pages.causes import CauseText, describe_cause
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt_spec.formats.check import LogFile
@@ -80,7 +82,7 @@ def test_text_and_html_say_each_thing_once_in_the_same_words():
     (violation,) = clusckpt.check(files("merge-report.jsonl")).traces[0].violations
 
     *sentences, advice = violation.cause.split("\n")
-    assert [(text.count(words), html.count(words)) for words in sentences] == [(1, 1)] * 3
+    assert {(text.count(words), html.count(words)) for words in sentences} == {(1, 1)}
     assert advice in text
     assert advice in unescape(html)
     assert text.partition(" slice ")[0].count(violation.got) == 1
@@ -343,13 +345,18 @@ def test_the_banner_of_a_page_names_both_rules():
     assert re.search(f"Violates {RESTORE} at line \\d+, or {CAPTURE}<", html)
 
 
-def test_a_name_can_neither_forge_a_cause_nor_reorder_a_junit_message(tmp_path):
-    name = "a\u202e\x85\nthe disk is broken"
-    path = trace_file(tmp_path, online(), write("a", 2), shows(MOVE, "N2", {"a": 7}))
-    path.write_text(path.read_text().replace('"N2"', json.dumps(f"N2{name}")))
+def test_a_name_cannot_reorder_or_break_a_junit_message(tmp_path):
+    name = "a\u202e\x85b"
+    path = trace_file(tmp_path, online(), write(name, 2), shows(MOVE, "N2", {name: 7}))
 
-    (violation,) = clusckpt.check(path).traces[0].violations
     suite = ET.fromstring(run("check", path, "--format", "junit").stdout)  # noqa: S314 - our own
 
-    assert not any(line.startswith("the disk") for line in violation.cause.splitlines())
-    assert suite.find(".//failure").get("message").isprintable()
+    assert "a\\u202e\\u0085b" in suite.find(".//failure").get("message")
+
+
+def test_a_line_break_in_a_name_does_not_forge_a_cause():
+    cause = Cause("At {line}, {name} is wrong.", {"line": "2", "name": "a\nthe disk is broken"})
+
+    text = describe_cause(Violation(2, "Observe", "", (), RESTORE, cause=cause), str)
+
+    assert CauseText.of(text).causes == ()

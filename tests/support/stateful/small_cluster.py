@@ -165,15 +165,3 @@ class Clobbers(Correct):
         super().set_value(node, key, name, value)
         if name == "Last":
             self.keys[node]["SOFTWARE\\ACME"].clear()
-
-
-class RejectsSlashes(Correct):
-    """It names a file after each resource."""
-
-    def __init__(self, cluster, registry):
-        super().__init__(cluster, registry)
-        if any("/" in resource.name for resource in cluster.resources):
-            raise FileNotFoundError
-
-    # Without these methods, a run is much shorter.
-    fail = crash = join = wait = add_checkpoint = remove_checkpoint = delete_key = None

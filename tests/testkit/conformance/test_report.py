@@ -114,14 +114,15 @@ def test_counterexample_is_printed_as_numbered_steps() -> None:
     assert title in text(report(broken()))
 
 
-def test_a_finding_names_a_second_rule() -> None:
-    """Without stored copies, a lost change does not show whether it was captured."""
+def test_only_the_first_line_of_a_cause_is_printed_above_the_program() -> None:
+    """The story has the possible causes."""
     document = report(broken())
-    finding = msgspec.structs.replace(document.findings[0], or_else="CKPT-RESTORE-BEFORE-ONLINE")
+    finding = msgspec.structs.replace(document.findings[0], cause="It was seen.\nsome cause")
 
-    lines = text(msgspec.structs.replace(document, findings=(finding,)))
+    printed = "\n".join(text(msgspec.structs.replace(document, findings=(finding,))))
 
-    assert lines[-2] == "CKPT-RESTORE-BEFORE-ONLINE may be violated instead of CKPT-CAPTURE-ONLINE"
+    assert printed.index("It was seen.") < printed.index(" 1. ")
+    assert "some cause" not in printed
 
 
 def test_artifacts_reproduce_the_violation(tmp_path: Path) -> None:
@@ -175,7 +176,7 @@ def test_junit_replaces_invalid_xml_characters() -> None:
     error = ET.fromstring(junit(document)).find("testcase/error")  # noqa: S314 - as above
 
     assert error is not None
-    assert error.get("message") == "crashed: reset: \ufffd\ufffd[1m\ufffd died (1)"
+    assert error.get("message") == "crashed: reset: \\u0000\\u001b[1m\\ud800 died (1)"
 
 
 def test_report_comparison_lists_changes_by_rule() -> None:

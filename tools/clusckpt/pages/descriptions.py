@@ -10,8 +10,7 @@ import msgspec
 from clusckpt.files.messages import KEEP_KEY_ADVICE
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Report
-from clusckpt.oracle.common import Step, source_of
-from clusckpt.oracle.common.calls import input_text
+from clusckpt.oracle.common import Step, input_text, source_of
 from clusckpt.oracle.decision import LOG_MISSING_EVENTS
 from clusckpt.oracle.explanation import describe_observation
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name

@@ -11,6 +11,7 @@ from clusckpt.oracle.common.budget import (
     default_budget,
     work_budget,
 )
+from clusckpt.oracle.common.calls import input_text
 from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.policy import (
     Policy,
@@ -34,6 +35,7 @@ __all__ = [
     "TooManyCandidates",
     "default_budget",
     "incomplete_settings",
+    "input_text",
     "is_from_system",
     "is_planned",
     "precedes",
