@@ -68,6 +68,12 @@ def pytest_collection_finish() -> None:
     gc.set_threshold(100_000, 50)
 
 
+@pytest.fixture
+def machine_steps(monkeypatch):
+    """Let a machine print its calls on `state`, as it does if no pytest test fits in the report."""
+    monkeypatch.setattr("clusckpt.stateful.failures.MAX_SHOWN_TEST", 0)
+
+
 @pytest.fixture(autouse=True, scope="session")
 def _captured_progress():
     """Let pytest capture the progress lines of machines, whose violations are expected here."""

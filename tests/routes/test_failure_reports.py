@@ -131,7 +131,7 @@ def test_a_bug_in_the_order_of_deletions_gets_a_plain_report():
     assert not re.search(r"exclude|\(Default\)|record the|MsCS|--[a-z]", str(report))
     assert not re.search("--[a-z]", "".join(report.lines(coverage=True)))
     assert "--artifacts FOLDER" in "".join(text(report))
-    assert finding.or_else in str(report).splitlines()[-2]
+    assert f"({finding.or_else})" in str(report)
 
 
 def is_non_ascii(program):

@@ -42,6 +42,7 @@ def test_examples_spread_over_the_layouts(monkeypatch):
     assert sum(len(cluster.nodes) == 3 for cluster in seen) >= 45
 
 
+@pytest.mark.usefixtures("machine_steps")
 def test_the_printed_cluster_can_be_pasted():
     """It is shrunk, and needs no import."""
     machine = drawing(FirstRootOnly)

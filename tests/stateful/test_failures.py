@@ -105,6 +105,7 @@ def test_an_invalid_limit_is_rejected(limit):
         counting(max_shrinks=limit)[0]()
 
 
+@pytest.mark.usefixtures("machine_steps")
 def test_a_finished_shrink_does_not_mention_the_limit():
     """Hypothesis's explain phase would use up the rest, for comments that are not printed."""
 
@@ -121,6 +122,7 @@ def test_a_finished_shrink_does_not_mention_the_limit():
 
 
 @pytest.mark.interface
+@pytest.mark.usefixtures("machine_steps")
 def test_the_limit_applies_to_own_rules():
     """Their preconditions may depend on the system, so a skipped example would be flaky."""
     base, resets = counting(Replicator, max_shrinks=8)
@@ -183,6 +185,7 @@ def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
 @pytest.mark.parametrize(
     "system", [pytest.param(NeverSaves, marks=pytest.mark.interface), DropsOneName]
 )
+@pytest.mark.usefixtures("machine_steps")
 def test_the_next_run_goes_on_shrinking(monkeypatch, system):
     """Hypothesis would take the saved example as fully shrunk."""
     unseeded = hypothesis.core.get_random_for_wrapped_test
@@ -269,6 +272,7 @@ def interrupt_between_examples():
 
 
 @pytest.mark.parametrize("number", sampled(range(3), 0))
+@pytest.mark.usefixtures("machine_steps")
 def test_no_call_of_a_shrunk_failure_is_needless(number):
     """The demo's bug takes a write and a restore, although most steps of a walk have more calls."""
     tested = seed(number)(type("Machine", (ReplicatorMachine,), {"max_shrinks": 40}))

@@ -18,6 +18,7 @@ from tests.support.stateful.write_behind_manager import Manager
 
 
 @pytest.mark.parametrize("number", sampled(range(3), 0))
+@pytest.mark.usefixtures("machine_steps")
 def test_a_write_that_is_lost_after_a_failover_is_a_violation_of_five_calls(number, tmp_path):
     resets = []
 

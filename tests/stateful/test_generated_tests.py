@@ -72,6 +72,7 @@ def test_valid_variants_pass_the_machine(variant, examples):
     run_state_machine_as_test(machine, settings=bounded(examples, 50))
 
 
+@pytest.mark.usefixtures("machine_steps")
 def test_a_reproduction_with_a_raw_value_runs_without_imports():
     """It shrinks although the system has a watcher thread."""
     machine = machine_for(partial(Replicator, bug="expand_sz_stored_as_sz"))
@@ -84,6 +85,7 @@ def test_a_reproduction_with_a_raw_value_runs_without_imports():
     state.teardown()
 
 
+@pytest.mark.usefixtures("machine_steps")
 def test_intermittent_bug_is_shrunk():
     """As with a race, equal calls give different results. That is not reported as flaky."""
     executions = count(1)

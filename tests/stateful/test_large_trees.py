@@ -89,6 +89,7 @@ def search(machine, examples=100, steps=50):
     run_state_machine_as_test(machine, settings=how)
 
 
+@pytest.mark.usefixtures("machine_steps")
 def test_a_skipped_subkey_is_found_at_the_defaults():
     """The printed steps name the sizes of the tree, and reproduce the failure."""
     machine = machine_for(SkipsASubkey)

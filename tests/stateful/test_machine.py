@@ -1,5 +1,6 @@
 """CheckpointMachine finds and shrinks bugs in the example replicator, and drives adapters."""
 
+import re
 import sys
 from pathlib import Path
 
@@ -109,6 +110,7 @@ def test_a_correct_system_passes(system):
 @pytest.mark.parametrize(
     "bug", [NeverSaves, pytest.param(Merges, marks=pytest.mark.interface), SavesWhileOffline]
 )
+@pytest.mark.usefixtures("machine_steps")
 def test_a_bug_shrinks_to_five_steps(bug):
     """The printed reproduction fails in the same way."""
     machine = machine_for(bug)
@@ -119,7 +121,7 @@ def test_a_bug_shrinks_to_five_steps(bug):
 
     cause, _, details = str(failure.value).partition("\n   got  ")
     assert cause.startswith("At step ")
-    assert "either" in cause or "\n   or rule  " not in details
+    assert re.search(r"\n   (causes?|because) ", details)
     assert 1 < len(steps) <= 5
     assert any("skipped operations: delete_value" in note for note in notes)
     with pytest.raises(RuleBroken, match=failure.value.rule):

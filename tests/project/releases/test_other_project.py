@@ -65,7 +65,7 @@ def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
     }
     # The service does not expose its saved settings, so either rule can be at fault.
     assert "CKPT-CAPTURE-ONLINE is violated" in ended.stdout
-    assert "or rule  CKPT-RESTORE-BEFORE-ONLINE" in ended.stdout
+    assert "(CKPT-RESTORE-BEFORE-ONLINE)" in ended.stdout
 
 
 def test_downstream_code_is_type_checked(replicator: Path) -> None:

@@ -113,7 +113,7 @@ def test_console_session_detects_a_missing_capture(sit: Sit) -> None:
     assert done.status == 1
     assert done.answers <= 10
     assert "violates CKPT-RESTORE-BEFORE-ONLINE" in done.report
-    assert "because  CKPT-RESTORE-BEFORE-ONLINE" in done.report
+    assert "(CKPT-RESTORE-BEFORE-ONLINE)" in done.report
 
 
 def test_session_file_of_another_program_is_rejected(sit: Sit) -> None:

@@ -187,6 +187,7 @@ def test_both_routes_run_the_fixed_programs(number, system, reading, monkeypatch
 
 
 @pytest.mark.usefixtures("_at_once")
+@pytest.mark.usefixtures("machine_steps")
 def test_the_machine_fills_the_quorum_of_an_adapter(monkeypatch):
     system = adapter("mscs-page", FULL_QUORUM, features=("QuorumChange", "crash"))
     monkeypatch.setattr("clusckpt.stateful.machine.ProcessSystem", lambda *_, **__: system)
