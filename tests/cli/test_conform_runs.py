@@ -247,7 +247,7 @@ def test_slices_come_before_the_verdict_and_only_one_failure_is_printed(monkeypa
 
     assert {path.name.split(".")[0].rstrip("-23") for path in written} == rules
     assert len(written) == len(rules) == done.stderr.count("slicing the trace")
-    assert done.stdout.count("   because ") == 1
+    assert done.stdout.count("   sources ") == 1
     assert "2 more cases failed" in done.stdout
     assert "   check    clusckpt check" in done.stdout
 
