@@ -39,7 +39,8 @@ class ModelCluster:
     def __init__(self, header: Header, rules: Rulebook) -> None:
         """Start with every node up and every resource offline."""
         self.snapshot = initial_state(header)
-        self._header, self._rules = header, rules
+        self._header = header
+        self._rules = rules
         self._calls: list[tuple[events.AnyEvent, Status, ClusterState]] = []
 
     def perform(self, event: events.AnyEvent) -> Status:

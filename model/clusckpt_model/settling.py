@@ -65,7 +65,8 @@ def _text_of_record(record: Any) -> str:  # noqa: ANN401 - of any class with fie
 @lru_cache(maxsize=256)
 def _text_of_tree(tree: RegistryKey) -> str:
     """Serialize a tree breadth first, because it can be deep, and without its cached hashes."""
-    keys, parts = [tree], []
+    keys = [tree]
+    parts = []
     for key in keys:
         below = [key.subkeys[name] for name in sorted(key.subkeys)]
         parts.append(f"{canonical_text(key.values)}{[name for name, _ in below]}")
@@ -110,7 +111,8 @@ def settle(
     >>> settle(crashed, crash, MSCS_PAGE_RULES, first)[0].owner_of("A")
     'N2'
     """
-    state, logged = outcome.state, outcome.logged
+    state = outcome.state
+    logged = outcome.logged
     done: set[InternalEvent] = set()
     # A request for one resource or group does its own starts. Other events leave them to recovery.
     traits = event.traits
@@ -129,7 +131,8 @@ def settle(
                 < _restores_left(state, internal, rules)
             ):
                 done.remove(internal)
-            state, logged = further.state, logged | further.logged
+            state = further.state
+            logged = logged | further.logged
     return state, logged
 
 

@@ -51,7 +51,8 @@ class _Results:
     """The results of the obligations of one reading, by the claim that they are about."""
 
     def __init__(self, reading: Reading, only: RuleID | None, holding: Collection[str]) -> None:
-        self._reading, self._holding = reading, holding
+        self._reading = reading
+        self._holding = holding
         # The expected obligations decide, so that one which was never reported is not a pass.
         expected = obligations([reading], only)
         self._claims: dict[str, bool] = {}

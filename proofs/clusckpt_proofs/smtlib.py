@@ -78,7 +78,8 @@ def _term(term: Term, enclosing: tuple[str, ...]) -> _Fragment:
 
 @memoized
 def _head(declaration: z3.FuncDeclRef) -> _Fragment:
-    kind, name = declaration.kind(), str(declaration.name())
+    kind = declaration.kind()
+    name = str(declaration.name())
     if kind in _OPERATORS:
         return _Fragment(_OPERATORS[kind])
     if kind not in _NAMED:

@@ -232,7 +232,8 @@ class Action:
         for (table, name), given, when in self.effects:
             if when and not all_hold(when, before):
                 continue
-            value, entries = given, state.get(table, EMPTY)
+            value = given
+            entries = state.get(table, EMPTY)
             if type(given) is Var:
                 source = before.get(given.table, EMPTY)
                 value = source if name is None else source.get(given.name)

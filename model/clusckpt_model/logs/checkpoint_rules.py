@@ -56,7 +56,8 @@ def begins_to_stop(log: Log, resource: Resource) -> Action:
 
     A resource that is being terminated has no save, and does not wait for its dependents.
     """
-    action, is_terminated = Action(), resource.must_stop.is_(TERMINATED)
+    action = Action()
+    is_terminated = resource.must_stop.is_(TERMINATED)
     for other in (dependent for dependent in resource.dependents if dependent.is_logging):
         action.needs("dependents", other.state.is_not(ONLINE), is_terminated)
     save = AT_ONCE if log.reading.overwrites_pending_changes else EVENTUALLY
@@ -93,14 +94,13 @@ def without_deadlines(checkpoint: Checkpoint) -> Action:
 
 def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Iterator[Action]:
     """Yield the hidden steps of a checkpoint. A capture can read first, and store later."""
-    resource, names, snapshot = (
-        checkpoint.resource,
-        (checkpoint.resource.name, checkpoint.given),
-        ("snapshot", checkpoint),
-    )
+    resource = checkpoint.resource
+    names = (checkpoint.resource.name, checkpoint.given)
+    snapshot = ("snapshot", checkpoint)
     has_room = QUORUM_IS_FULL.is_unset
     for node in resource.hosts:
-        here, exists = resource.group.owner.is_(node), log.item(node, checkpoint.path).is_set
+        here = resource.group.owner.is_(node)
+        exists = log.item(node, checkpoint.path).is_set
         is_owed = [
             here,
             resource.state.is_(STARTING),
@@ -174,10 +174,8 @@ def watched(log: Log, checkpoint: Checkpoint, node: Folded) -> list[Test | bool]
 
     A key container is not monitored unless the reading says so.
     """
-    resource, is_monitored = (
-        checkpoint.resource,
-        log.reading.monitors_containers or not checkpoint.is_container,
-    )
+    resource = checkpoint.resource
+    is_monitored = log.reading.monitors_containers or not checkpoint.is_container
     return [
         is_monitored,
         checkpoint.restored.is_set,

@@ -30,7 +30,9 @@ DETECTION_SECONDS: Final = 60
 CAPTURE_SECONDS: Final = 60
 """The longest ordinary capture delay, if the header states none."""
 
-OFFLINE, FAILED, DELETED = "Offline", "Failed", "deleted"
+OFFLINE = "Offline"
+FAILED = "Failed"
+DELETED = "deleted"
 STARTING, ONLINE, STOPPING = RUNNING = "OnlinePending", "Online", "OfflinePending"
 PENDING: Final = "Pending"
 PARTLY_ONLINE: Final = "PartialOnline"
@@ -70,11 +72,14 @@ class Group:
 
     def __init__(self, name: str, nodes: Sequence[Folded]) -> None:
         """Declare the variables."""
-        self.name, self.members, self.hosts = name, list[Resource](), [*nodes]
+        self.name = name
+        self.members = list[Resource]()
+        self.hosts = [*nodes]
         self.is_logging = False
         self.shown_on = set[Folded]()  # the nodes on which some line could show it
         table = f"group {name}"
-        self.owner, self.target = Var(table, "owner"), Var(table, "target")
+        self.owner = Var(table, "owner")
+        self.target = Var(table, "target")
         self.left = Var(table, "left")  # the node that the last request told it to leave
         self.pinned = Var(table, "pinned")  # it does not move without a request or a crash
         self.moved_unseen = Var(table, "moved unseen")  # no line has shown its new node yet
@@ -89,9 +94,14 @@ class Resource:
 
     def __init__(self, name: str, group: Group, hosts: Sequence[Folded]) -> None:
         """Declare the variables."""
-        self.name, self.group, self.hosts, self.is_logging = name, group, hosts, False
+        self.name = name
+        self.group = group
+        self.hosts = hosts
+        self.is_logging = False
         self.checkpoints = list[Checkpoint]()
-        self.providers, self.dependents = list[Resource](), list[Resource]()  # indirect ones too
+        # indirect ones too
+        self.providers = list[Resource]()
+        self.dependents = list[Resource]()
         self.starters = list[Resource]()  # whose `Started` shows it online: itself, or dependents
         table = self._table = f"resource {name}"
         self.state = Var(table, "state")
@@ -104,7 +114,9 @@ class Resource:
         self.unseen = Var(table, "unseen")  # it failed or stops by itself; a poll must show that
         self.is_steady = Var(table, "is steady")  # no poll would show that, so it cannot
         self.gave_up_on = Var(table, "gave up on")  # the node of an abandoned start
-        self.may_stop, self.may_die = Var(table, "may stop"), Var(table, "may die")  # unlogged
+        # unlogged
+        self.may_stop = Var(table, "may stop")
+        self.may_die = Var(table, "may die")
         self.leave_by = Var(table, "leave by")  # the time by which a request has stopped it
         self.started_on = Var(table, "started on")  # until a line shows the end of that lifetime
         self.unnoticed_on = Var(table, "unnoticed on")  # it died there, and no line shows that
@@ -134,10 +146,13 @@ class Checkpoint:
 
     def __init__(self, resource: Resource, given: str, path: FoldedPath) -> None:
         """Declare the variables. The object itself names the place of the stored copy."""
-        self.resource, self.given, self.path = resource, given, path
+        self.resource = resource
+        self.given = given
+        self.path = path
         self.is_container = path[0] == _CONTAINERS
         table = self.table = f"checkpoint {len(resource.checkpoints)} of {resource.name}"
-        self.listed, self.has_copy = Var(table, "listed"), Var(table, "has copy")
+        self.listed = Var(table, "listed")
+        self.has_copy = Var(table, "has copy")
         self.restored = Var(table, "restored")  # from its restore to the end of that run
         self.severed = Var(table, "severed")  # the root was deleted while online
         self.due = Var(DEADLINES, table)  # the deadline of the oldest change that is not captured
@@ -211,8 +226,11 @@ class Log:
         `delay` is the longest capture delay, if any. With `allows_failures`, a resource may fail by
         itself where a line shows that.
         """
-        self.header, self.rules, self.reading = header, rules, rules.reading
-        self.skew, self.delay = header.skew or 0, inf if delay is None else delay
+        self.header = header
+        self.rules = rules
+        self.reading = rules.reading
+        self.skew = header.skew or 0
+        self.delay = inf if delay is None else delay
         self.pending_time = header.pending_timeout or PENDING_SECONDS
         self.detection_time = header.pending_timeout or DETECTION_SECONDS
         self.moments = sorted(moments, key=by_end)
@@ -226,7 +244,8 @@ class Log:
         self.start = start = initial_state(header)
         self.nodes = sorted(start.nodes)
         self.groups = {name: Group(g.name, self.nodes) for name, g in sorted(start.groups.items())}
-        self.resources, self.checkpoints = dict[Folded, Resource](), list[Checkpoint]()
+        self.resources = dict[Folded, Resource]()
+        self.checkpoints = list[Checkpoint]()
         for _, entry in sorted(start.resources.items()):
             resource = self._add_resource(entry.name, entry.group, sorted(entry.possible_owners))
             for _, listed in sorted(entry.checkpoints.items()):
@@ -238,7 +257,8 @@ class Log:
             self._add_providers(self.resources[name], name)
         for moment in self.other_lines:
             self._learn(moment)
-        self.has_polls, self.polled_by_name = False, set[Resource]()
+        self.has_polls = False
+        self.polled_by_name = set[Resource]()
         for moment in self.other_lines:
             if seen := moment.line.observed:
                 self._learn_poll(moment, seen)
@@ -251,7 +271,8 @@ class Log:
             shown_by = [resource] if resource.is_logging else resource.dependents
             resource.starters += (other for other in shown_by if other.is_logging)
         self.data_tables: dict[tuple[Hashable, FoldedPath], int] = {}
-        self.table, self.covering = cache(self._table), cache(self._covering)
+        self.table = cache(self._table)
+        self.covering = cache(self._covering)
 
     def _add_resource(self, name: str, group: Folded, hosts: Sequence[Folded]) -> Resource:
         if fold(name) not in self.resources:
@@ -429,10 +450,8 @@ class Log:
                 values[checkpoint.listed] = True
                 for item, data in items[self.start.owner_of(name)]:
                     if lies_under(checkpoint.path, item[0]):
-                        values[self.item(checkpoint, *item)], values[checkpoint.has_copy] = (
-                            data,
-                            True,
-                        )
+                        values[self.item(checkpoint, *item)] = data
+                        values[checkpoint.has_copy] = True
         tables: dict[Hashable, dict[Hashable, object]] = defaultdict(dict)
         for var, value in values.items():
             if value is not None:

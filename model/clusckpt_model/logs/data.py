@@ -87,8 +87,10 @@ class Accesses:
 
     def __init__(self, log: Log, unexplained: Unexplained) -> None:
         """Index the writes: how often each data occurs, and what is below each deleted key."""
-        self._log, self._unexplained = log, unexplained
-        self._change, self._author = cache(self._find_change), cache(self._author_guards)
+        self._log = log
+        self._unexplained = unexplained
+        self._change = cache(self._find_change)
+        self._author = cache(self._author_guards)
         self._written = {
             moment: self._item_and_data(event)
             for moment in log.moments
@@ -132,13 +134,16 @@ class Accesses:
     def _find_change(
         self, node: Folded, path: FoldedPath, kind: type, excuses: _Excuses = _NO_EXCUSES
     ) -> _Change:
-        log, is_tree = self._log, kind is events.RegDeleteTree
+        log = self._log
+        is_tree = kind is events.RegDeleteTree
         checkpoints = self._log.covering(path, or_below=is_tree)
         action = Action() if is_tree or kind is events.RegDeleteValue else created(log, node, path)
         action.clears(*(log.item(node, *item) for item in self._below[path]), when=is_tree)
-        on_change, deadlines = Action(), Action()
+        on_change = Action()
+        deadlines = Action()
         for checkpoint in checkpoints:
-            resource, is_watched = checkpoint.resource, watched(log, checkpoint, node)
+            resource = checkpoint.resource
+            is_watched = watched(log, checkpoint, node)
             is_real_run = _is_past_start(resource) if resource in excuses.without_run else []
             action.includes(touched(log, checkpoint, node), when=is_real_run)
             is_due = [*is_watched, *is_real_run, resource.must_stop.is_not(TERMINATED)]
@@ -163,10 +168,15 @@ class Accesses:
 
         A write that is refused changes nothing, but it is a sign of life.
         """
-        log, node, status = self._log, moment.node, status_of(moment.line)
+        log = self._log
+        node = moment.node
+        status = status_of(moment.line)
         (path, name), data = written = self._written[moment]
-        change, target = self._change(node, path, type(event)), log.item(node, path, name)
-        sign, effect, returns = Action(event), Action(event), None
+        change = self._change(node, path, type(event))
+        target = log.item(node, path, name)
+        sign = Action(event)
+        effect = Action(event)
+        returns = None
         deadline = self._deadline(EVENTUALLY if moment.is_open else moment.end)
         if log.is_timed and log.has_polls:
             excuses = self._excuses(moment, change.checkpoints, deadline)
@@ -209,7 +219,8 @@ class Accesses:
         return [Action().includes(sign), *[effect] * (status == UNKNOWN)], returns, None
 
     def _excuses(self, write: Moment, checkpoints: list[Checkpoint], deadline: float) -> _Excuses:
-        without_run, before_crash = set[Resource](), set[Resource]()
+        without_run = set[Resource]()
+        before_crash = set[Resource]()
         for resource in {checkpoint.resource for checkpoint in checkpoints}:
             if resource.is_logging:
                 has_run = reaches_own_line(self._log, write, resource)
@@ -254,7 +265,8 @@ class Accesses:
         its key have ended or, if none was running, until its node crashes.
         """
         of_node = Var(("open writes", moment.node), moment.first)
-        of_node_since, begin = self._since(of_node.table), AtMost(moment.begin)
+        of_node_since = self._since(of_node.table)
+        begin = AtMost(moment.begin)
         call.sets(of_node).sets(of_node_since, begin)
         owners = [of_node]
         for resource in dict.fromkeys(
@@ -277,13 +289,19 @@ class Accesses:
         return var
 
     def _next_start(self, resource: Resource, moment: Moment, node: Folded) -> _NextStart:
-        log, is_here, is_near, overlaps, is_overtaken = self._log, False, False, False, False
+        log = self._log
+        is_here = False
+        is_near = False
+        overlaps = False
+        is_overtaken = False
         for starter in resource.starters:
             first = start = log.next(moment, events.Started, starter)
             if first and first.node != node and not precedes(moment, first):
-                is_overtaken, start = True, log.next(moment, events.Started, starter, skip=1)
+                is_overtaken = True
+                start = log.next(moment, events.Started, starter, skip=1)
             if start and start.node == node:
-                is_here, overlaps = True, overlaps or not precedes(moment, start)
+                is_here = True
+                overlaps = overlaps or not precedes(moment, start)
                 is_near |= may_be_starting(log, moment, starter, start) or any(
                     precedes(end, start) for end in logged_ends(log, moment, starter, node)
                 )
@@ -300,8 +318,12 @@ class Accesses:
         self, checkpoint: Checkpoint, node: Folded, path: FoldedPath, start: _NextStart
     ) -> tuple[Action, Action, Action]:
         """Return the guards on who can make a write, and on whether it can survive a start."""
-        resource, others = checkpoint.resource, self._others(checkpoint, node, path)
-        alive, alone, early, here = Action(), Action(), Action(), resource.group.owner.is_(node)
+        resource = checkpoint.resource
+        others = self._others(checkpoint, node, path)
+        alive = Action()
+        alone = Action()
+        early = Action()
+        here = resource.group.owner.is_(node)
         if not resource.group.is_logging:
             return alive, alone, early
         is_starting = [start.overlaps, resource.state.is_(STARTING, ONLINE), here]
@@ -321,7 +343,9 @@ class Accesses:
 
     def read(self, moment: Moment, seen: Observation) -> Action:
         """Return the action that checks the keys, containers and stored copies of a line."""
-        log, reader, data = self._log, Action(), Action()
+        log = self._log
+        reader = Action()
+        data = Action()
         keys: list[tuple[Folded, FoldedPath]] = []
         for node, tree in seen.registry.items():
             data.includes(
@@ -355,8 +379,10 @@ class Accesses:
         A read can see a restore only shortly before `Started`, and it can show that the application
         is still running.
         """
-        resource, action = checkpoint.resource, Action()
-        start, here = self._next_start(resource, moment, node), resource.group.owner.is_(node)
+        resource = checkpoint.resource
+        action = Action()
+        start = self._next_start(resource, moment, node)
+        here = resource.group.owner.is_(node)
         is_confirmed = resource.unconfirmed.is_unset
         action.needs(
             "early read", not start.is_far, is_confirmed, checkpoint.restored.is_unset, ~here
@@ -398,5 +424,6 @@ def _is_past_start(resource: Resource) -> list[Test]:
 
 
 def _is_running(resource: Resource, node: Folded) -> list[Test]:
-    state, owner = resource.state, resource.group.owner
+    state = resource.state
+    owner = resource.group.owner
     return [state.is_(ONLINE, STOPPING), owner.is_(node), resource.unconfirmed.is_unset]

@@ -39,7 +39,8 @@ class Definition:
 
     def __init__(self, log: Log) -> None:
         """Translate the lines."""
-        self.log, self.unexplained = log, Unexplained(log)
+        self.log = log
+        self.unexplained = Unexplained(log)
         self.accesses = Accesses(log, self.unexplained)
         lines = (moment.line for moment in log.other_lines)
         self.has_snapshots = log.rules.delays_captures and any(map(shows_copy, lines))
@@ -48,14 +49,16 @@ class Definition:
         for moment in log.moments:
             self._add(moment)
         self.moments.sort(key=lambda part: by_end(part[0]))
-        self.initial, self.final = log.initial_state(), lifetimes.end_of_log(log)
+        self.initial = log.initial_state()
+        self.final = lifetimes.end_of_log(log)
 
     @classmethod
     def of(
         cls, trace: Trace, rules: Rulebook = WINDOWS_OBSERVED_RULES, *, allows_failures: bool = True
     ) -> "Definition":
         """Return the actions of a trace; see `Log` for `allows_failures`."""
-        header, moments = trace.header, moments_of(trace.header, trace.lines)
+        header = trace.header
+        moments = moments_of(trace.header, trace.lines)
         delay = capture_seconds(header)
         return cls(Log(header, moments, rules, delay, allows_failures=allows_failures))
 
@@ -68,10 +71,12 @@ class Definition:
 
     def _add(self, moment: Moment) -> None:
         """Add the parts of a line. Each meets the deadlines, and waits for the one before it."""
-        event, seen = moment.line.event, moment.line.observed
+        event = moment.line.event
+        seen = moment.line.observed
         parts = self._write(moment, event) if isinstance(event, Write) else self._call(moment)
         if seen:
-            read, look = self.accesses.read(moment, seen), self.polled(moment, seen)
+            read = self.accesses.read(moment, seen)
+            look = self.polled(moment, seen)
             _, ways = parts[0]
             # `Started` sees what it starts with, and no write can come in between.
             reader = ways[0] if isinstance(event, events.RunEvent) else look
@@ -80,7 +85,8 @@ class Definition:
                 parts = [(moment, [look]), *self._restarts(moment)]
             elif look.guards:
                 parts.append((moment.as_part(Part.OBSERVATION), [look]))
-        in_time, previous = InTime("deadline", DEADLINES, moment.begin), None
+        in_time = InTime("deadline", DEADLINES, moment.begin)
+        previous = None
         for position, (part, actions) in enumerate(parts):
             taken = Var("taken", (moment.first, position))
             for action in actions:
@@ -109,7 +115,8 @@ class Definition:
         return [(moment, actions), (replace(end, first=end.last, early=end.last), [returns])]
 
     def _call(self, moment: Moment) -> list[tuple[Moment, list[Action]]]:
-        log, event = self.log, moment.line.event
+        log = self.log
+        event = moment.line.event
         # A call that cannot have its status needs an action too, so that a search stops there.
         actions = [*self.effects(moment)] or [Action(event).needs("request")]
         if moment.is_open:  # It may take effect at any later time.
@@ -119,7 +126,8 @@ class Definition:
                 self.hidden.append(late.includes(action).clears(is_issued))
             return [(moment, [Action().sets(is_issued)])]
         parts = [(moment, [Action(), *actions] if moment.line.returned == UNKNOWN else actions)]
-        group, resource = log.group_of(event), log.resource_of(event)
+        group = log.group_of(event)
+        resource = log.resource_of(event)
         if resource and isinstance(event, events.FailClusterResource | events.Died):
             is_steady = failures.steady(self.unexplained, moment, resource.group)
             for action in actions:  # The resource may retry, and fail again.
@@ -135,8 +143,11 @@ class Definition:
 
     def effects(self, moment: Moment) -> Iterator[Action]:
         """Yield the ways in which a line other than a write takes effect, if it does."""
-        log, event, status = self.log, moment.line.event, status_of(moment.line)
-        resource, group = log.resource_of(event), log.group_of(event)
+        log = self.log
+        event = moment.line.event
+        status = status_of(moment.line)
+        resource = log.resource_of(event)
+        group = log.group_of(event)
         if group and type(event) in REQUESTS:
             yield from requests.outcomes(log, moment, group)
         elif status not in ACCEPTED or isinstance(event, events.Observe):
@@ -159,7 +170,9 @@ class Definition:
         Raises:
             ValueError: for an event that the definition leaves out, such as a backup.
         """
-        log, event, action = self.log, moment.line.event, Action(moment.line.event)
+        log = self.log
+        event = moment.line.event
+        action = Action(moment.line.event)
         if isinstance(event, events.NodeCrash):
             action = lifetimes.crash(log, moment, moment.node)
         elif isinstance(event, events.NodeJoin):
@@ -207,7 +220,8 @@ def find_run(definition: Definition) -> Run | None:
 
     The search is depth first, and visits each pair of remaining moments and state once.
     """
-    moments, visited = frozenset(moment for moment, _ in definition.moments), set()
+    moments = frozenset(moment for moment, _ in definition.moments)
+    visited = set()
     stack: list[tuple[frozenset[Moment], State, Run]] = [(moments, definition.initial, [])]
     while stack:
         remaining, state, run = stack.pop()

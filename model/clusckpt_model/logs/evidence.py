@@ -264,10 +264,8 @@ def _is_polled_owner(log: Log, moment: Moment, group: Group, node: Folded) -> bo
 
 def may_show_stop(log: Log, moment: Moment, resource: Resource, owner: Folded | None) -> bool:
     """Return whether a poll of Pending may be about the last `Stopped`, and not the next start."""
-    stop, start = (
-        log.last(moment, events.Stopped, resource),
-        log.next(moment, events.Started, resource),
-    )
+    stop = log.last(moment, events.Stopped, resource)
+    start = log.next(moment, events.Started, resource)
     if stop is None or owner not in {None, stop.node}:
         return False
     ends = [_after(log, stop, state, resource) for state in (OFFLINE, FAILED, ONLINE)]

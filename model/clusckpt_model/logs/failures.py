@@ -92,7 +92,8 @@ def _deaths(resource: Resource) -> Iterator[Action]:
 
     A resource without a log may die only after a member of its group that has a log.
     """
-    group, state = resource.group, resource.state
+    group = resource.group
+    state = resource.state
     for node in resource.hosts:
         here = group.owner.is_(node)
         death = _death(resource)
@@ -137,7 +138,8 @@ def _failures(resource: Resource) -> Iterator[Action]:
     It cannot come online until a poll has shown that, but one retry may restore its keys and fail.
     A running application needs no such step, because it either dies or logs `Stopped`.
     """
-    state, unseen = resource.state, resource.unseen
+    state = resource.state
+    unseen = resource.unseen
 
     def failure(mark: str, *tests: Test) -> Action:
         action = _death(resource).needs("death", resource.is_steady.is_unset)

@@ -81,7 +81,8 @@ def seen_online(
 
     If one of them has died unnoticed, the line may be about that lifetime, and shows nothing of it.
     """
-    action, is_start = Action(), isinstance(moment.line.event, events.Started)
+    action = Action()
+    is_start = isinstance(moment.line.event, events.Started)
     for shown in (*resource.providers, resource):
         if not shown.is_logging:
             action.needs(guard, *excuses, shown.state.is_(ONLINE)).clears(shown.unconfirmed)
@@ -115,7 +116,9 @@ def _before_started(log: Log, moment: Moment, resource: Resource) -> Action:
 
 def started(log: Log, moment: Moment, resource: Resource) -> Action:
     """Take a `Started` line."""
-    node, group, started_by = moment.node, resource.group, resource.started_by
+    node = moment.node
+    group = resource.group
+    started_by = resource.started_by
     was_seen = [started_by.is_set, ~started_by.is_below(moment.begin)]
     action = Action(moment.line.event).needs("started", group.owner.is_(node))
     action.needs("started", resource.state.is_(STARTING), was_seen)
@@ -140,7 +143,8 @@ def _either_order(log: Log, moment: Moment, resource: Resource) -> Action:
     missing restore. The other start must be confirmed, have a logged cause, or be nearly
     simultaneous.
     """
-    action, starting = Action(), (resource, *resource.providers)
+    action = Action()
+    starting = (resource, *resource.providers)
     roots = [checkpoint.path for owner in starting for checkpoint in owner.checkpoints]
     for theirs in log.checkpoints:
         other = theirs.resource
@@ -161,7 +165,8 @@ def _either_order(log: Log, moment: Moment, resource: Resource) -> Action:
 
 def stopped(log: Log, moment: Moment, resource: Resource) -> Action:
     """Take a `Stopped` line."""
-    group, action = resource.group, Action(moment.line.event)
+    group = resource.group
+    action = Action(moment.line.event)
     action.needs("stopped", [resource.state.is_(ONLINE), group.owner.is_(moment.node)])
     action.includes(begins_to_stop(log, resource)).sets(group.busy_with, moment.first)
     action.sets(resource.stop_deadline, stop_limit(log, moment, resource))
@@ -237,7 +242,8 @@ def _starts(resource: Resource) -> Iterator[Action]:
 
     In a group with a log, a start may begin at any time, but a later line must confirm that.
     """
-    group, state = resource.group, resource.state
+    group = resource.group
+    state = resource.state
     can_be_confirmed = [group.is_logging, group.owner.is_(*sorted(group.shown_on))]
     is_needed = (other.state.is_(STARTING) for other in resource.dependents)
     places = (
@@ -273,7 +279,8 @@ def is_captured(resource: Resource) -> list[Test]:
 
 def _stops(log: Log, resource: Resource) -> Iterator[Action]:
     """Yield the hidden steps that begin a requested stop, and end it once every root is saved."""
-    state, dependents = resource.state, resource.dependents
+    state = resource.state
+    dependents = resource.dependents
     begin = Action(events.TakeOffline(resource.name))
     begin.needs("stop", resource.group.target.is_set, resource.must_stop.is_set)
     begin.needs("stop", [not resource.is_logging or resource.may_stop.is_set, state.is_(ONLINE)])
@@ -296,7 +303,8 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
     Without a request, a group with a log may move once between two of its lines, and only to a node
     that some line shows.
     """
-    target, silent = group.target, [r for r in group.members if not r.is_logging]
+    target = group.target
+    silent = [r for r in group.members if not r.is_logging]
     is_free = [group.pinned.is_unset, target.is_unset]
     is_free += [] if group.is_logging else [group.stays.is_unset]
     is_lost = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]

@@ -100,14 +100,20 @@ def orders_by_time(line: TraceLine) -> bool:
 
 def moments_of(header: Header, lines: Sequence[TraceLine]) -> list[Moment]:
     """Return the effect of each line, in file order. See "The order of lines" in formats.md."""
-    by_time, margin = any(map(orders_by_time, lines)), (header.skew or 0) + FLOAT_TOLERANCE
-    has_clocks, moments, section, was_timed = header.skew is not None, list[Moment](), 0, False
+    by_time = any(map(orders_by_time, lines))
+    margin = (header.skew or 0) + FLOAT_TOLERANCE
+    has_clocks = header.skew is not None
+    moments = list[Moment]()
+    section = 0
+    was_timed = False
     for rank, line in enumerate(lines):
         is_timed = line.at is not None and (by_time or (has_clocks and line.clock is not None))
-        section, was_timed = section + (not (is_timed and was_timed)), is_timed
+        section = section + (not (is_timed and was_timed))
+        was_timed = is_timed
         begin = line.at or 0
         end = begin if line.done is None else line.done
-        first, last = (section, begin, rank), (section, end, rank)
+        first = (section, begin, rank)
+        last = (section, end, rank)
         late = section, end + margin, inf
         node = fold(getattr(line.event, "node", None) or "")
         moments.append(
@@ -150,7 +156,8 @@ def _keep_file_order(moments: Sequence[Moment]) -> None:
     times = [*accumulate((m.begin for m in moments), max)]
     for moment, time, early, late in zip(moments, times, earliest, latest, strict=True):
         moment.first = moment.last = moment.first[0], time, moment.first[2]
-        moment.early, moment.late = early, late
+        moment.early = early
+        moment.late = late
 
 
 def _estimate_missing_times(moments: Sequence[Moment]) -> None:
@@ -160,4 +167,5 @@ def _estimate_missing_times(moments: Sequence[Moment]) -> None:
             begin = max((moment.begin for moment in before), default=0)
             end = min((moment.end for moment in after), default=inf)
             for moment in run:
-                moment.begin, moment.end = begin, end
+                moment.begin = begin
+                moment.end = end

@@ -45,10 +45,12 @@ from clusckpt_spec.formats import events
 
 def polled(log: Log, moment: Moment, group: Group, news: News) -> Action:
     """Check what a line shows of a group."""
-    (owner, label, states), event = Poll.of(moment.line.observed, group), moment.line.event
+    (owner, label, states) = Poll.of(moment.line.observed, group)
+    event = moment.line.event
     if isinstance(event, events.RunEvent) and log.group_of(event) is group:
         # The line itself says more than the cluster can yet.
-        label, states = None, {r: states[r] for r in states if r is not log.resource_of(event)}
+        label = None
+        states = {r: states[r] for r in states if r is not log.resource_of(event)}
     action = Action().clears(group.pinned, when=group.is_logging and any((owner, label, states)))
     if owner:
         action.includes(_owner(log, moment, group, owner))
@@ -76,10 +78,8 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
     is_homeless = [down(node).is_set for node in group.hosts]
     action.needs("failover", down(owner).is_unset, is_fresh, is_homeless)
     # A stopped group does not linger on the node that it was told to leave, and start there again.
-    kinds, start = (
-        (events.Stopped, events.MoveClusterGroup),
-        log.next(moment, events.Started, group),
-    )
+    kinds = (events.Stopped, events.MoveClusterGroup)
+    start = log.next(moment, events.Started, group)
     is_recent = any(log.is_just_after(moment, kind, group, log.pending_time) for kind in kinds)
     is_excused = is_recent or not group.is_logging or bool(start and start.node != owner)
     is_busy = (resource.state.is_(*RUNNING) for resource in group.members)
@@ -98,7 +98,8 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
 
 def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
     """A group is Failed if a member is, else Pending if one is, and else PartialOnline."""
-    action, members = Action(), group.members
+    action = Action()
+    members = group.members
     for state in (label,) if label in {FAILED, PENDING} else (ONLINE, OFFLINE):
         action.needs(
             "poll", *(way for member in members for way in _may_show(log, moment, member, state))
@@ -145,7 +146,8 @@ def _is_news(log: Log, moment: Moment, resource: Resource, label: str) -> Test |
 
 def _shows_failure(moment: Moment, resource: Resource, label: str, news: News) -> Action:
     """Record that a poll has shown a failure or a stop that no other line logs."""
-    action, unseen = Action(), resource.unseen
+    action = Action()
+    unseen = resource.unseen
     if resource in news.still_failed:  # It was not online since, so only a retry can have failed.
         action.needs("death", unseen.is_not(FAILED, FAILED_TWICE))
     is_restart = [resource in news.restarted, resource.state.is_(STARTING)]
@@ -175,7 +177,8 @@ def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Ac
     The poll must show the resource as down on that node. After a failover alone, the old process
     could still run on a node that the cluster has lost.
     """
-    action, label = Action(), poll.label_of(resource)
+    action = Action()
+    label = poll.label_of(resource)
     is_down = label == FAILED or (label == OFFLINE and poll.owner is not None)
     if not (is_down and resource.is_logging):
         return action
@@ -190,7 +193,9 @@ def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Ac
 
 def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
     """Return the conditions, any one of which lets a poll show a resource in a state."""
-    state, group, is_logging = resource.state, resource.group, resource.is_logging
+    state = resource.state
+    group = resource.group
+    is_logging = resource.is_logging
     if label == PENDING:
         return [
             *_may_show(log, moment, resource, STARTING),
@@ -204,7 +209,8 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
             if other.is_logging and label in {OFFLINE, STARTING}
         )
         return [[other.state.is_not(ONLINE, STOPPING) for other in users]]
-    is_online, has_ended = state.is_(ONLINE), state.is_(OFFLINE, FAILED)
+    is_online = state.is_(ONLINE)
+    has_ended = state.is_(OFFLINE, FAILED)
     # The cluster shows a resource that has failed in any of three states while it cleans up.
     may_have_failed = [log.allows_failures, group.is_logging or resource.stale.is_set, has_ended]
     ways: list[Option] = [state.is_(label)]
@@ -236,10 +242,12 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
 
 
 def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: Option) -> Action:
-    state, last = resource.state, resource.polled
+    state = resource.state
+    last = resource.polled
     action = Action().needs("poll", *_may_show(log, moment, resource, label), *excuses)
     action.clears(resource.gave_up_on)
-    shown, is_news = noticed(resource), _is_news(log, moment, resource, label)
+    shown = noticed(resource)
+    is_news = _is_news(log, moment, resource, label)
     if label not in {*RUNNING, PENDING}:
         action.includes(terminated(resource), when=[label == FAILED, state.is_(ONLINE)])
         return action.includes(shown, when=is_news).clears(resource.stale, when=label == OFFLINE)
@@ -262,7 +270,8 @@ def _is_alive(log: Log, moment: Moment, resource: Resource, is_news: Test) -> Ac
     A death may go unnoticed for the detection time. So a poll at second 200 shows that every
     capture which was due by second 140 has happened.
     """
-    owner, action = Poll.of(moment.line.observed, resource.group).owner, Action()
+    owner = Poll.of(moment.line.observed, resource.group).owner
+    action = Action()
     is_next = any(may_precede_start(log, moment, starter, owner) for starter in resource.starters)
     since = moment.begin - log.detection_time - log.skew
     is_recent = [~checkpoint.missed.is_below(since) for checkpoint in resource.checkpoints]

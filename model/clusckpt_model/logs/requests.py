@@ -59,7 +59,8 @@ _STOPPED_FROM: Final[dict[object, tuple[str, ...]]] = {
 
 def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     """Yield the ways in which a request can have its status."""
-    status, has_failed = status_of(moment.line), reports_failure(log, moment)
+    status = status_of(moment.line)
+    has_failed = reports_failure(log, moment)
     if has_failed and group.is_logging:  # The application's lines say what became of it.
         resource = log.resource_of(moment.line.event)
         is_start = isinstance(moment.line.event, events.OnlineClusterResource)
@@ -77,7 +78,8 @@ def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
 
 def accepted(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     """Yield the ways in which a request can be accepted."""
-    event, resource = moment.line.event, log.resource_of(moment.line.event)
+    event = moment.line.event
+    resource = log.resource_of(moment.line.event)
     is_served = [down(node).is_unset for node in log.nodes]
     for action in (
         _resource_requests(log, moment, resource) if resource else _moves(log, moment, group)
@@ -102,11 +104,10 @@ def _moves(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
 
 
 def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator[Action]:
-    is_start, group = isinstance(moment.line.event, events.OnlineClusterResource), resource.group
-    others, states = (
-        resource.providers if is_start else resource.dependents,
-        (ONLINE, OFFLINE, FAILED),
-    )
+    is_start = isinstance(moment.line.event, events.OnlineClusterResource)
+    group = resource.group
+    others = resource.providers if is_start else resource.dependents
+    states = (ONLINE, OFFLINE, FAILED)
     # An application can log `Stopped` before the request that caused it is logged.
     status = status_of(moment.line)
     is_open = is_start or group.is_logging or reports_failure(log, moment)
@@ -157,7 +158,8 @@ def _asked_to_leave(log: Log, moment: Moment, resource: Resource) -> Action:
 
 def refused(log: Log, moment: Moment, group: Group) -> Action:
     """Take a request that the state of the cluster rules out."""
-    event, resource = moment.line.event, log.resource_of(moment.line.event)
+    event = moment.line.event
+    resource = log.resource_of(moment.line.event)
     members = [resource] if resource else group.members
     reasons: list[Option] = [member.state.is_(STARTING, STOPPING) for member in members]
     reasons += (
@@ -183,8 +185,11 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
     Status 0 means that the request was carried out, and 997 that it has begun. An application can
     log its `Started` or `Stopped` line later than that, unless the request has `done`.
     """
-    event, status, action = moment.line.event, status_of(moment.line), Action()
-    resource, is_done = log.resource_of(event), status == Status.ERROR_SUCCESS
+    event = moment.line.event
+    status = status_of(moment.line)
+    action = Action()
+    resource = log.resource_of(event)
+    is_done = status == Status.ERROR_SUCCESS
     is_unknown = status == UNKNOWN or (status is None and log.is_timed)
     was_refused = [status is None, group.busy_with.is_not(moment.first)]
     if is_unknown or (group.is_logging and not (is_done and moment.line.done)):
@@ -253,7 +258,8 @@ def is_polled_as_failed(log: Log, request: Moment) -> bool:
 
     Its result is the first state of its resource, or of a dependent, that is not a pending one.
     """
-    group, resource = log.group_of(request.line.event), log.resource_of(request.line.event)
+    group = log.group_of(request.line.event)
+    resource = log.resource_of(request.line.event)
     if group is None:
         return False
     waiting = {resource, *resource.dependents} if resource else {*group.members}
@@ -284,7 +290,8 @@ def shows_recovery(log: Log, moment: Moment, group: Group) -> bool:
             return True  # It is too close to the failure for the clocks to order them.
     failed_polls = 0
     for later in later_lines(log, moment, group):
-        poll, event = Poll.of(later.line.observed, group), later.line.event
+        poll = Poll.of(later.line.observed, group)
+        event = later.line.event
         is_step = event.traits.origin == "service" and log.group_of(event) is group
         failed_polls += poll.shows(FAILED) and log.allows_failures
         if is_step or poll.owner or poll.shows(*RUNNING, PENDING) or failed_polls > 1:
@@ -294,7 +301,8 @@ def shows_recovery(log: Log, moment: Moment, group: Group) -> bool:
 
 def settled(log: Log, moment: Moment, group: Group) -> Action:
     """Require that the resources without a log have reached their persistent states."""
-    action, is_superseded = Action(subject=group), group.busy_with.is_not(moment.first)
+    action = Action(subject=group)
+    is_superseded = group.busy_with.is_not(moment.first)
     if not group.is_logging:  # Otherwise a move waits for the application's lines.
         is_homeless = [down(node).is_set for node in group.hosts]
         is_home = ([group.target.is_unset, group.owner.is_(n), down(n).is_unset] for n in log.nodes)
@@ -343,14 +351,14 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
     also last until the next poll, if that is within the pending time. Whoever reads the registry
     before that poll has waited for the work. A failover is slow, and so is a call that returns 997.
     """
-    event, end = moment.line.event, moment.as_part(Part.SETTLED)
+    event = moment.line.event
+    end = moment.as_part(Part.SETTLED)
     is_slow = not isinstance(event, REQUESTS) or status_of(moment.line) == Status.ERROR_IO_PENDING
-    is_failure, unfinished = isinstance(event, events.FailClusterResource), moment
+    is_failure = isinstance(event, events.FailClusterResource)
+    unfinished = moment
     nearby = (log.next(moment, kind, group) for kind in REQUESTS)
-    requests, looks_finished = (
-        [request for request in nearby if request and precedes(moment, request)],
-        False,
-    )
+    requests = [request for request in nearby if request and precedes(moment, request)]
+    looks_finished = False
     for later in later_lines(log, moment, group):
         if looks_finished and any(not precedes(later, request) for request in requests):
             break  # What this line shows may be the work of the next request.
@@ -363,17 +371,17 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
         is_next = is_slow and (later is moment or precedes(unfinished, later))
         is_soon = is_next and log.is_timed and log.is_near(unfinished, later)
         if is_unfinished:
-            unfinished, end, is_slow = later, _until(log, moment, later), True
+            unfinished = later
+            end = _until(log, moment, later)
+            is_slow = True
         elif is_crash and not is_soon:
             break
         elif is_crash:  # It may have cut the work short.
             end = end if unfinished is moment else _until(log, moment, later)
         # A failed resource can wait long for its restart.
         elif is_next and poll.shows(ONLINE) if is_failure else is_soon and any(poll):
-            is_slow, read = (
-                False,
-                _first_read(log, unfinished, later, may_be_same=unfinished is moment),
-            )
+            is_slow = False
+            read = _first_read(log, unfinished, later, may_be_same=unfinished is moment)
             end = end if read is moment else _until(log, moment, read or later, is_read=bool(read))
     # A start or a stop that is still pending at the last poll may have lasted until it failed.
     failure = log.next(unfinished, events.FailClusterResource, group)
@@ -409,7 +417,8 @@ def _until(log: Log, moment: Moment, end: Moment, *, is_read: bool = False) -> M
 
 
 def _shows_unfinished(log: Log, cause: Moment, later: Moment, poll: Poll, group: Group) -> bool:
-    event, is_behind = cause.line.event, False
+    event = cause.line.event
+    is_behind = False
     if log.group_of(later.line.event) is group:
         is_behind = status_of(later.line) == Status.ERROR_INVALID_STATE
         traits = later.line.event.traits

@@ -175,7 +175,8 @@ class _GroupHistory:
     """What the lines so far lead one to expect of a group."""
 
     def __init__(self, log: Log, group: Group) -> None:
-        self._log, self._group = log, group
+        self._log = log
+        self._group = group
         self.news: dict[Moment, News] = defaultdict(News)
         self.crashes: list[_UnnoticedCrash] = []
         self.evidence: dict[tuple[Inference, Resource | Group], list[Moment]] = defaultdict(list)
@@ -212,7 +213,8 @@ class _GroupHistory:
             self._causes[member].append(moment)
         if isinstance(event, events.FailClusterResource | events.Died) and resource:
             self._failures[resource] = moment
-            self._is_down, self._successful_move = True, None
+            self._is_down = True
+            self._successful_move = None
         elif isinstance(event, events.NodeCrash):
             self._crashed.add(moment.node)
             self._failures.clear()
@@ -347,7 +349,8 @@ class _GroupHistory:
         if owner != self._polled_owner:
             self._moves = [move for move in self._moves if move.node not in {"", owner}]
         self._owner = self._owner if is_on_its_way else owner
-        self._polled_owner, self._owner_poll = owner, moment
+        self._polled_owner = owner
+        self._owner_poll = moment
         self._polls_without_owner.clear()
         self._may_have_returned = False
 
@@ -362,7 +365,9 @@ class _GroupHistory:
     def _add_failover(self, poll: Moment) -> None:
         if not self._is_stopping and self._add_change(poll, ABRUPT):
             news = self.news[poll]  # The failover explains the states of the members too.
-            news.may_move, news.restarted, news.stopped = True, set(), set()
+            news.may_move = True
+            news.restarted = set()
+            news.stopped = set()
             for earlier in self._polls_without_owner:
                 self.news[earlier].may_follow_change = True
             self._add_crash(self._owner, self._owner_poll, poll)
@@ -371,7 +376,8 @@ class _GroupHistory:
 
     def _contradicted_move(self, moment: Moment, owner: Folded) -> Moment | None:
         """Return a move that has just returned 0, if nothing explains that its target has lost."""
-        log, move = self._log, self._successful_move
+        log = self._log
+        move = self._successful_move
         if move is None or move.node in {"", owner}:
             return None
         if not (precedes(move, moment) and log.is_near(move, moment)):
@@ -385,7 +391,8 @@ class _GroupHistory:
         return move
 
     def _compare_states(self, moment: Moment, poll: Poll) -> None:
-        restarted, stopped = set[Resource](), set[Resource]()
+        restarted = set[Resource]()
+        stopped = set[Resource]()
         for member in self._group.members:
             label = poll.label_of(member)
             failure = self._failures.get(member)

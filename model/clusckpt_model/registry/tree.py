@@ -238,7 +238,8 @@ def missing_levels(tree: RegistryKey, path: Path) -> int:
         entry = tree.subkeys.get(fold(component))
         if entry is None:
             break
-        tree, existing = entry[1], existing + 1
+        tree = entry[1]
+        existing = existing + 1
     return len(path) - existing
 
 

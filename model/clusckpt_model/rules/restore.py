@@ -180,7 +180,8 @@ def _restore_container(
     transition: Transition, node: Folded, checkpoint: Checkpoint, copy: Container
 ) -> Transition:
     """Write the stored keys to the node's container of the same name."""
-    host, container = transition.state.nodes[node], container_id(checkpoint.given)
+    host = transition.state.nodes[node]
+    container = container_id(checkpoint.given)
     changed = replace(host, containers=host.containers.insert(container, copy))
     change = Change(Part.CONTAINER, node, RuleID.RESTORE_BEFORE_ONLINE, container)
     return transition.to(transition.state.with_node(node, changed), change)

@@ -183,7 +183,8 @@ class Rulebook:
         """Return the `replacement` clause for a checkpoint, adapted to keep excluded keys."""
         if not self.leaves_keys_out:
             return self.replacement
-        roots, product = _roots(state, resource), self.reading.product
+        roots = _roots(state, resource)
+        product = self.reading.product
 
         def replacement(local: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
             tree = self.replacement(local, copy)

@@ -81,7 +81,8 @@ def _first_capture(
     CKPT-KB-CAPTURE-AT-ADD: "the specified key is checkpointed". If the reading accepts a missing
     root, the stored copy is `NoTree` (A6).
     """
-    rule, state = RuleID.KB_CAPTURE_AT_ADD, transition.state
+    rule = RuleID.KB_CAPTURE_AT_ADD
+    state = transition.state
     online = state.resources[name].state is ResourceState.ONLINE
     if not rules.reading.captures_at_add:
         return _defer_capture(transition, name, checkpoint)

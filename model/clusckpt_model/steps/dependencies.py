@@ -31,7 +31,9 @@ _STARTED = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)
 def in_dependency_order(state: ClusterState, group: Folded) -> list[Folded]:
     """Return a group's resources in topological order, dependencies first and ties by name."""
     providers = {name: _direct_dependencies(state, name) for name in state.members(group)}
-    sorter, ready, order = TopologicalSorter(providers), list[Folded](), list[Folded]()
+    sorter = TopologicalSorter(providers)
+    ready = list[Folded]()
+    order = list[Folded]()
     sorter.prepare()
     while sorter.is_active():
         for name in sorter.get_ready():
@@ -139,13 +141,15 @@ def _with_dependents_given_up(
     before: Transition, after: Transition, name: Folded
 ) -> list[Transition]:
     """If a resource has just failed, its waiting dependents keep waiting, fail or go offline."""
-    was, now = before.state.resources[name].state, after.state.resources[name].state
+    was = before.state.resources[name].state
+    now = after.state.resources[name].state
     if was is not ResourceState.ONLINE_PENDING or now is not ResourceState.FAILED:
         return [after]
     failed = offline = after
     for other in running_dependents(after.state, name):
         if after.state.resources[other].state is ResourceState.ONLINE_PENDING:
-            failed, offline = fail(failed, other), terminate(fail(offline, other), other)
+            failed = fail(failed, other)
+            offline = terminate(fail(offline, other), other)
     return [after, failed, offline]
 
 

@@ -184,7 +184,8 @@ def with_failures_cleared(transition: Transition, names: Iterable[Folded]) -> li
     The Cluster service may bring a failed resource to its persistent state Offline, if its owner
     is up. It need not, because no source says that a failure is cleared.
     """
-    state, cleared = transition.state, transition
+    state = transition.state
+    cleared = transition
     for name in names:
         resource = state.resources[name]
         is_due = resource.state is ResourceState.FAILED and not resource.persistent_online
@@ -215,7 +216,8 @@ def crash(transition: Transition, node: Folded) -> Transition:
     A move from or to the node is abandoned.
     """
     down = replace(transition.state.nodes[node], up=False)
-    state, changes = transition.state.with_node(node, down), []
+    state = transition.state.with_node(node, down)
+    changes = []
     for name, group in transition.state.groups.items():
         if group.target is not None and node in {group.owner, group.target}:
             state = state.with_target(name, None)

@@ -61,7 +61,8 @@ def restore_checkpoint(
     rules: Rulebook, state: ClusterState, event: RestoreCheckpoint
 ) -> frozenset[Outcome]:
     """Handle RestoreCheckpoint: try to restore one checkpoint."""
-    name, rule = fold(event.resource), RuleID.RESTORE_BEFORE_ONLINE
+    name = fold(event.resource)
+    rule = RuleID.RESTORE_BEFORE_ONLINE
     if name not in state.resources:
         return _NO_OUTCOMES
     return frozenset(
@@ -161,7 +162,8 @@ def take_snapshot(
     rules: Rulebook, state: ClusterState, event: events.TakeSnapshot
 ) -> frozenset[Outcome]:
     """Handle TakeSnapshot: read a changed checkpoint in order to store it later (A1)."""
-    name, outcomes = fold(event.resource), _NO_OUTCOMES
+    name = fold(event.resource)
+    outcomes = _NO_OUTCOMES
     if name not in state.resources:
         return _NO_OUTCOMES
     resource = state.resources[name]
@@ -193,7 +195,8 @@ def store_snapshot(
     rules: Rulebook, state: ClusterState, event: events.StoreSnapshot
 ) -> frozenset[Outcome]:
     """Handle StoreSnapshot: make the snapshot the stored copy, if the quorum is writable."""
-    name, rule = fold(event.resource), RuleID.CAPTURE_ONLINE
+    name = fold(event.resource)
+    rule = RuleID.CAPTURE_ONLINE
     if name not in state.resources:
         return _NO_OUTCOMES
     return frozenset(
@@ -273,7 +276,8 @@ def _delayed_capture(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
 ) -> Transition:
     """Try a delayed capture. Log a failure if the root is missing or the quorum is not writable."""
-    state, allow_recreated = transition.state, rules.reading.may_monitor_recreated_root
+    state = transition.state
+    allow_recreated = rules.reading.may_monitor_recreated_root
     exists = monitored_copy(state, name, checkpoint, allow_recreated=allow_recreated) is not None
     if exists and state.quorum is Quorum.ONLINE:
         transition = transition.to(state, move=Move("capture", (name, checkpoint.name)))

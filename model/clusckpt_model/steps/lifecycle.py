@@ -49,7 +49,8 @@ def bring_online(
     [MS-CMRP] ApiOnlineResource: dependencies come online first, and the persistent state becomes
     Online even if this attempt fails. A failed restore can make the attempt fail.
     """
-    name, rule = fold(event.resource), RuleID.ONLINE_STATES
+    name = fold(event.resource)
+    rule = RuleID.ONLINE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
     if state.resources[name].state in _PENDING:
@@ -71,7 +72,8 @@ def _persistent_changes(name: Folded, affected: list[Folded]) -> list[list[Folde
 
 
 def _online_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> frozenset[Outcome]:
-    rule, pending = RuleID.ONLINE_STATES, Status.ERROR_IO_PENDING
+    rule = RuleID.ONLINE_STATES
+    pending = Status.ERROR_IO_PENDING
     if state.resources[name].state is ResourceState.ONLINE:
         return unchanged(Status.ERROR_SUCCESS, state, rule) | unchanged(pending, state, rule)
     starting = resources_to_start(state, name)
@@ -107,7 +109,8 @@ def take_offline(
 
     Dependent resources go offline first.
     """
-    name, rule = fold(event.resource), RuleID.OFFLINE_STATES
+    name = fold(event.resource)
+    rule = RuleID.OFFLINE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
     if state.resources[name].state in _PENDING:
@@ -159,7 +162,8 @@ def fail_resource(
 
     No source says whether the dependents keep running, or whether a pending resource can be failed.
     """
-    name, rule = fold(event.resource), RuleID.OFFLINE_STATES
+    name = fold(event.resource)
+    rule = RuleID.OFFLINE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
     refusal = unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
@@ -173,7 +177,8 @@ def fail_resource(
 
 def die(_: Rulebook, state: ClusterState, event: Died) -> frozenset[Outcome]:
     """Handle Died. Unlike a failure, it allows no restart or failover that no line records."""
-    name, rule = fold(event.resource), RuleID.OFFLINE_STATES
+    name = fold(event.resource)
+    rule = RuleID.OFFLINE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
     transition = terminate(Transition(set_persistent_state(state, [name], online=False)), name)
@@ -188,7 +193,8 @@ def delete_resource(
 
     [MS-CMRP] can delete a failed resource, but the function's own page requires it to be offline.
     """
-    name, rule = fold(event.resource), RuleID.DELETE_STATES
+    name = fold(event.resource)
+    rule = RuleID.DELETE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
     if state.resources[name].state is ResourceState.ONLINE:
@@ -209,7 +215,9 @@ def create_resource(
     _: Rulebook, state: ClusterState, event: CreateClusterResource
 ) -> frozenset[Outcome]:
     """Handle CreateClusterResource. The new resource is offline and inherits no checkpoints."""
-    name, group, rule = fold(event.resource), fold(event.group), RuleID.DELETED_WITH_RESOURCE
+    name = fold(event.resource)
+    group = fold(event.group)
+    rule = RuleID.DELETED_WITH_RESOURCE
     if not state.is_served:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if group not in state.groups:

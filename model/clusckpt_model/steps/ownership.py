@@ -112,7 +112,8 @@ def _stop_and_transfer(
     Checkpoints that are saved on the way are replicated before the owner changes. On the new node,
     failed resources may reach their persistent state Offline.
     """
-    before, members = transition.state, in_dependency_order(transition.state, group)
+    before = transition.state
+    members = in_dependency_order(transition.state, group)
     transition = all_offline(rules, transition, list(reversed(members)))
     ends = replicate_captures(rules, before, transition) if rules.has_side_effects else [transition]
     return [
@@ -165,7 +166,8 @@ def fail_over_group(
     rules: Rulebook, state: ClusterState, event: FailoverClusterGroup
 ) -> frozenset[Outcome]:
     """Handle FailoverClusterGroup: take a group offline and transfer it to another node."""
-    group, node = fold(event.group), fold(event.node)
+    group = fold(event.group)
+    node = fold(event.node)
     if node not in failover_targets(state, group):
         return _NO_OUTCOMES
     ends = _stop_and_transfer(rules, Transition(state), group, node)
@@ -179,7 +181,8 @@ def failover_targets(state: ClusterState, group: Folded) -> list[Folded]:
     MsCS/failover: a group fails over if its owner is down or one of its resources has failed.
     [MS-CMRP] ApiMoveGroup: a moving group is transferred when all are offline or failed.
     """
-    owner, target = state.groups[group].owner, state.groups[group].target
+    owner = state.groups[group].owner
+    target = state.groups[group].target
     states = {state.resources[name].state for name in state.members(group)}
     if target is not None:
         return [target] if states.isdisjoint(RUNNING) else []

@@ -82,7 +82,8 @@ def recreate_checkpoints(
     "Each checkpoint file is populated with the current value of the appropriate registry key from
     the node that currently owns the resource", regardless of the state of the resource.
     """
-    name, rule = fold(event.resource), RuleID.KB_CAPTURE_AT_ADD
+    name = fold(event.resource)
+    rule = RuleID.KB_CAPTURE_AT_ADD
     if failure := precondition_failure(state, name, rule):
         return failure
     owner = state.owner_of(name)
@@ -123,7 +124,8 @@ def restore_backup(
     The Cluster service restarts on the node and forms the cluster. The other nodes receive the
     database when they join.
     """
-    node, rule = fold(event.node), RuleID.RESTORE_DATABASE
+    node = fold(event.node)
+    rule = RuleID.RESTORE_DATABASE
     backup = state.backups.get(fold(event.path))
     others = sorted(name for name, other in state.nodes.items() if other.up and name != node)
     if _backup_api_removed(rules):

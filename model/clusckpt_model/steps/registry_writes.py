@@ -65,7 +65,8 @@ def create_key(rules: Rulebook, state: ClusterState, event: RegCreateKeyEx) -> f
 
     One call can create 32 levels, but a caller may repeat it, so more are created or refused.
     """
-    node, path = fold(event.node), _event_path(state, event)
+    node = fold(event.node)
+    path = _event_path(state, event)
     refusal = unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
     if not key_fits(path):
         return refusal
@@ -84,7 +85,8 @@ def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> fro
     The node's hive format is unknown, so a value that is too large for the standard format may be
     either stored or refused.
     """
-    node, path = fold(event.node), _event_path(state, event)
+    node = fold(event.node)
+    path = _event_path(state, event)
     refusal = unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
     if not key_fits(path) or not value_name_fits(event.name):
         return refusal
@@ -99,7 +101,8 @@ def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> fro
 
 def delete_value(rules: Rulebook, state: ClusterState, event: RegDeleteValue) -> frozenset[Outcome]:
     """Handle RegDeleteValue, which fails if the key or value does not exist."""
-    node, path = fold(event.node), _event_path(state, event)
+    node = fold(event.node)
+    path = _event_path(state, event)
     key = find(state.nodes[node].registry, path)
     if key is None or fold(event.name) not in key.values:
         return unchanged(Status.ERROR_FILE_NOT_FOUND, state, _RULE)
@@ -109,11 +112,13 @@ def delete_value(rules: Rulebook, state: ClusterState, event: RegDeleteValue) ->
 
 def delete_tree(rules: Rulebook, state: ClusterState, event: RegDeleteTree) -> frozenset[Outcome]:
     """Handle RegDeleteTree: delete a key and its subkeys, or fail if it does not exist."""
-    node, path = fold(event.node), _event_path(state, event)
+    node = fold(event.node)
+    path = _event_path(state, event)
     registry = state.nodes[node].registry
     if find(registry, path) is None:
         return unchanged(Status.ERROR_FILE_NOT_FOUND, state, _RULE)
-    folded_path, transition = fold_path(path), Transition(state)
+    folded_path = fold_path(path)
+    transition = Transition(state)
     if rules.severs_deleted_roots:
         transition = mark_severed(transition, node, folded_path)
     transition = transition.to(
@@ -135,8 +140,10 @@ def generate_keys(rules: Rulebook, state: ClusterState, event: CryptGenKey) -> f
     The reading decides whether the Cluster service monitors containers (A39), and what happens to a
     change made while the resource is pending (A3).
     """
-    name, container = fold(event.node), container_id(event.container)
-    node, keys = state.nodes[name], Container(event.keys, exportable=event.exportable)
+    name = fold(event.node)
+    container = container_id(event.container)
+    node = state.nodes[name]
+    keys = Container(event.keys, exportable=event.exportable)
     if node.containers.get(container) == keys:
         return unchanged(Status.ERROR_SUCCESS, state, RuleID.CRYPTO_CONTAINERS)
     changed_node = replace(node, containers=node.containers.insert(container, keys))
@@ -213,7 +220,8 @@ _BLOCKING_RULE = RuleID.RESTORE_BEFORE_ONLINE
 
 def open_key(_: Rulebook, state: ClusterState, event: RegOpenKeyEx) -> frozenset[Outcome]:
     """Handle RegOpenKeyEx: a process keeps a key open. The key must exist."""
-    name, where = fold(event.node), _folded_event_path(state, event)
+    name = fold(event.node)
+    where = _folded_event_path(state, event)
     node = state.nodes[name]
     if find(node.registry, where) is None:
         return unchanged(Status.ERROR_FILE_NOT_FOUND, state, _BLOCKING_RULE)
@@ -222,7 +230,8 @@ def open_key(_: Rulebook, state: ClusterState, event: RegOpenKeyEx) -> frozenset
 
 def close_key(_: Rulebook, state: ClusterState, event: RegCloseKey) -> frozenset[Outcome]:
     """Handle RegCloseKey: close every handle to a key, if there are any."""
-    name, where = fold(event.node), _folded_event_path(state, event)
+    name = fold(event.node)
+    where = _folded_event_path(state, event)
     node = state.nodes[name]
     return _update_blocking(state, name, where, replace(node, opened=node.opened - {where}))
 
@@ -231,7 +240,8 @@ def set_key_security(
     _: Rulebook, state: ClusterState, event: RegSetKeySecurity
 ) -> frozenset[Outcome]:
     """Handle RegSetKeySecurity: grant or deny the Cluster service write access to a key."""
-    name, where = fold(event.node), _folded_event_path(state, event)
+    name = fold(event.node)
+    where = _folded_event_path(state, event)
     node = state.nodes[name]
     if find(node.registry, where) is None:
         return unchanged(Status.ERROR_FILE_NOT_FOUND, state, _BLOCKING_RULE)
@@ -243,7 +253,8 @@ def set_container_security(
     _: Rulebook, state: ClusterState, event: CryptSetProvParam
 ) -> frozenset[Outcome]:
     """Handle CryptSetProvParam: grant or deny the Cluster service write access to a container."""
-    name, container = fold(event.node), container_id(event.container)
+    name = fold(event.node)
+    container = container_id(event.container)
     node = state.nodes[name]
     if container not in node.containers:
         return unchanged(Status.NTE_BAD_KEYSET, state, RuleID.CRYPTO_CONTAINERS)
@@ -263,7 +274,8 @@ def _update_blocking(
     state: ClusterState, name: Folded, where: FoldedPath, node: Node
 ) -> frozenset[Outcome]:
     """Replace a node, and log a step if the key became blocked or unblocked."""
-    was, now = is_blocked(state.nodes[name], where), is_blocked(node, where)
+    was = is_blocked(state.nodes[name], where)
+    now = is_blocked(node, where)
     move = Move("block" if now else "unblock", (name, where)) if was is not now else None
     transition = Transition(state).to(state.with_node(name, node), move=move)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, _BLOCKING_RULE)})

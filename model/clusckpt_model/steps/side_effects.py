@@ -165,7 +165,8 @@ def _try_at_move(
     """Restore one checkpoint. It may be skipped if it is blocked, or if its batch is (A26)."""
     yield from transitions if rules.may_skip_early_restores else ()
     for transition in transitions:
-        state, node = transition.state, transition.state.owner_of(name)
+        state = transition.state
+        node = transition.state.owner_of(name)
         yield write_stored_copy(transition, node, name, entry, rules.replacing(state, name, entry))
         is_batch = rules.reading.restores_all_or_nothing
         for cause in sorted_checkpoints(state.resources[name]) if is_batch else [entry]:

@@ -26,7 +26,8 @@ ALL_SCOPES = (*FINITE_SCOPES, *LIST_SCOPES, *CONTAINER_SCOPES, *CALL_SCOPES)
 """The scopes of all four systems. `FINITE_SCOPES` are those of `checkpoints`."""
 
 # The released names.
-CARRIERS, Carrier = FINITE_SCOPES, FiniteScope
+CARRIERS = FINITE_SCOPES
+Carrier = FiniteScope
 
 __all__ = [
     "ALL_SCOPES",

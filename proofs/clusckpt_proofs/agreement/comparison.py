@@ -133,7 +133,9 @@ class _Explorer:
         progress: Callable[[int], None] = lambda _: None,
         behaviour: Behaviour = step,
     ) -> None:
-        self.scope, self.rules, self.progress = scope, rules, progress
+        self.scope = scope
+        self.rules = rules
+        self.progress = progress
         self.behaviour = behaviour
         self.abstraction = _ABSTRACTIONS[type(scope)](scope)
         self.reached = Reached(self.abstraction)
@@ -142,7 +144,8 @@ class _Explorer:
     def compare(self) -> Comparison:
         """Check model steps during the search, and system steps once all states are known."""
         model_states, forward = self.explore()
-        system_steps, backward = (0, None)
+        system_steps = 0
+        backward = None
         if forward is None and not self.scope.only_forward:
             system_steps, backward = self._backward()
         states = model_states, len(self.reached.successors)
@@ -150,7 +153,8 @@ class _Explorer:
 
     def explore(self) -> tuple[int, Disagreement | None]:
         """Return the number of model states, and the first model step that the system rejects."""
-        seen, stack = {self.scope.start}, [self.scope.start]
+        seen = {self.scope.start}
+        stack = [self.scope.start]
         disagreement = None
         while stack and disagreement is None:
             state = stack.pop()

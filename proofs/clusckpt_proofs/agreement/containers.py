@@ -66,7 +66,8 @@ class ContainerScope(FiniteScope):
     @cached_property
     def start(self) -> ClusterState:
         """The initial state of the model, in which the restore of any container may fail."""
-        state, locked = initial_state(self.header), frozenset(map(container_id, self.keys))
+        state = initial_state(self.header)
+        locked = frozenset(map(container_id, self.keys))
         for name, node in state.nodes.items():
             state = state.with_node(name, replace(node, locked=locked))
         return state
@@ -106,7 +107,8 @@ class ContainerAbstraction(Abstraction):
                 place = self.scope.node_names.index(node), self.scope.keys.index(name)
                 return [("generate_keys", (*place, _KEYS.index(Container(keys, exportable))))]
             case ClusterResourceControl(resource, _, str(name)) if end.status in _UNUSABLE_KEYS:
-                number, key = self._resources.index(fold(resource)), self.scope.keys.index(name)
+                number = self._resources.index(fold(resource))
+                key = self.scope.keys.index(name)
                 # The refusal of a container that is already listed belongs to `lists`.
                 if not self._lists(before.resources)[number][key]:
                     return [("refuse_crypto_checkpoint", (number, key))]
@@ -141,7 +143,8 @@ def _numbered(rows: Iterable[Iterable[object]]) -> Table:
     return tuple(tuple(0 if keys is None else _KEYS.index(keys) for keys in row) for row in rows)
 
 
-_ONE, _TWO = ("1\\\\A",), ("1\\\\A", "1\\\\B")
+_ONE = ("1\\\\A",)
+_TWO = ("1\\\\A", "1\\\\B")
 _UNMODELLED = DATABASE | COPIES
 """Backups and lost copies are modelled for roots only."""
 

@@ -37,8 +37,10 @@ _RELATIONS = {
     "one_container": ((True, True, True),) * 3,
 }
 
-_SUCCESS, _UNPUBLISHED = Status.ERROR_SUCCESS, Status.UNSPECIFIED_FAILURE
-_LISTED, _UNLISTED = Status.ERROR_ALREADY_EXISTS, Status.ERROR_FILE_NOT_FOUND
+_SUCCESS = Status.ERROR_SUCCESS
+_UNPUBLISHED = Status.UNSPECIFIED_FAILURE
+_LISTED = Status.ERROR_ALREADY_EXISTS
+_UNLISTED = Status.ERROR_FILE_NOT_FOUND
 
 _ACTIONS: Mapping[ControlCode, Mapping[Status, str]] = {
     ControlCode.ADD_REGISTRY_CHECKPOINT: {_SUCCESS: "list_root", _LISTED: "refuse_listed_root"},
@@ -128,7 +130,8 @@ class ListAbstraction(Abstraction):
 
     def canonical(self, concrete: Concrete) -> Concrete:
         """Return the state without the keys of entries that are not listed."""
-        tables, nothing = self._named(concrete), (False,) * len(self.scope.keys)
+        tables = self._named(concrete)
+        nothing = (False,) * len(self.scope.keys)
         names = ("root_of", "entry_plain", "entry_64bit", "entry_32bit")
         tables["root_of"] = tuple(
             tuple(keys if any(listed) else nothing for keys, *listed in zip(*rows, strict=True))

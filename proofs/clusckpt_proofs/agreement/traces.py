@@ -42,9 +42,11 @@ def replay_on_model(
     Raises:
         ValueError: if the reference model has no event for a step of the run.
     """
-    abstraction, state = Abstraction(scope), scope.start
+    abstraction = Abstraction(scope)
+    state = scope.start
     lines: list[TraceLine] = []
-    remaining, taken = list(schedule), list[Instance]()
+    remaining = list(schedule)
+    taken = list[Instance]()
     while remaining:
         event, outcome, instances = _matching_event(abstraction, state, remaining, exactly=exactly)
         state = outcome.state

@@ -25,7 +25,8 @@ NAMES = [reading.name for reading in EXACT_READINGS]
 def main(arguments: Sequence[str] | None = None) -> int:
     """Compare all designs, print a table and return the exit status."""
     options = _parser().parse_args(arguments)
-    console, terminal = Console(), Console(stderr=True)
+    console = Console()
+    terminal = Console(stderr=True)
     batches = plan_batches(options.reading)
     results: list[DesignComparison] = []
     with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as progress:

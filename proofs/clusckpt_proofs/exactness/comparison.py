@@ -94,7 +94,8 @@ def flagged(design: Design) -> frozenset[str]:
 
 def executed(design: Design, reading: Reading) -> frozenset[str]:
     """Return the resources of each conflict whose schedule loses data on the reference model."""
-    cluster, rules = design.cluster, rulebook(reading)
+    cluster = design.cluster
+    rules = rulebook(reading)
     lost: set[str] = set()
     for conflict in find_conflicts(cluster).conflicts:
         roles = assign_roles(cluster, conflict)
@@ -133,7 +134,8 @@ class _StateSearch:
     """An exhaustive search of the transition system that records which resources lose data."""
 
     def __init__(self, design: Design, reading: Reading) -> None:
-        self.design, self.reading = design, reading
+        self.design = design
+        self.reading = reading
         self.states: set[Concrete] = set()
         self.losers: set[int] = set()
         self._visit()
@@ -169,7 +171,8 @@ class _StateSearch:
 
     def _start(self) -> Concrete:
         """Return the state in which all keys exist and each resource is offline with its copies."""
-        program, claims = self.program, self.program.rigid["claims"]
+        program = self.program
+        claims = self.program.rigid["claims"]
         tables: dict[str, Table] = {
             entry.name: program.uniform(entry.name, False if entry.range == "bool" else 0)
             for entry in program.symbols

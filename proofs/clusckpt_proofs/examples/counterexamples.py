@@ -189,7 +189,8 @@ def _is_executable(violation: Violation) -> bool:
 
 def _trace(violation: Violation) -> Trace:
     """Return the run as a trace. Raise ValueError if the reference model does not allow it."""
-    name, reading = violation.invariant.name, violation.reading
+    name = violation.invariant.name
+    reading = violation.reading
     title = f"{name} is not guaranteed by {reading.name}: {violation.cause}"
     return retold(counterexample_cluster(reading), violation.schedule, title)
 

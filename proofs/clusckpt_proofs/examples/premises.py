@@ -67,7 +67,8 @@ class FiniteSystem:
 
         Return None if there is none, or the solver's reason if its result is unknown.
         """
-        before, after = self.system.before, self.system.after
+        before = self.system.before
+        after = self.system.after
         negation = z3.Not(invariant.formula(after, without=premise))
         solver, asserted = self._new_solver(negation, invariant.formula(before, without=premise))
         for action, relation in self.relations:

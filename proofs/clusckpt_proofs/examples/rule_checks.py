@@ -194,7 +194,8 @@ class Execution:
 
     def violates(self, entry: PageFormula) -> bool:
         """Return whether some step violates a formula."""
-        formula, program = entry.formula, self.program
+        formula = entry.formula
+        program = self.program
         steps = self.in_each_step(
             formula.body(program.state, program.next_state), formula.variables
         )

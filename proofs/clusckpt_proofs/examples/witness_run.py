@@ -21,7 +21,8 @@ The keys are a root, its subkey and an unrelated key. The data are absent, empty
 N1, N2 = range(2)
 R1, R2 = range(2)
 TREE, SUBKEY, UNRELATED = range(3)
-OLD, NEW = 2, 3
+OLD = 2
+NEW = 3
 
 Schedule = tuple[Instance, ...]
 """A sequence of actions with their arguments."""

@@ -23,7 +23,8 @@ from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.workers import WorkerCrashed
 
-_UNUSABLE, _UNKNOWN = 2, 3
+_UNUSABLE = 2
+_UNKNOWN = 3
 _PLAIN_WIDTH = 100
 
 

@@ -161,7 +161,8 @@ class AgreementCheck:
 
     @cached_property
     def _checks(self) -> tuple[ScopeCheck, ...]:
-        action, text = self.clause.action, self.clause.text
+        action = self.clause.action
+        text = self.clause.text
         scopes = [scope for scope in ALL_SCOPES if scope.specification is self.specification]
         has_same_clause = {}
         for reading in {scope.reading.name: scope.reading for scope in scopes}.values():

@@ -52,7 +52,8 @@ def _differences(
     if mutant.where == GUARD:
         yield [z3.Xor(original.guard, mutant.clause.guard)]
         return
-    old, new = original.by_name[mutant.where], mutant.clause.by_name[mutant.where]
+    old = original.by_name[mutant.where]
+    new = mutant.clause.by_name[mutant.where]
     yield [original.guard, expanded(original, old.body) != expanded(original, new.body)]
     yield [original.guard, z3.Or(list(_post_state_differences(system, original, mutant.clause)))]
 

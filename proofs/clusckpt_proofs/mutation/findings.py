@@ -29,7 +29,8 @@ def describe_difference(harness: Harness, mutant: Clause, case: Case) -> Iterato
         for name, sort in harness.action.parameters
     )
     original, mutated = _worlds(harness, mutant, case)
-    allowed, happens = original.formula(harness.clause.guard), mutated.formula(mutant.guard)
+    allowed = original.formula(harness.clause.guard)
+    happens = mutated.formula(mutant.guard)
     verb = {
         (True, True): "changes the effect of",
         (True, False): "disables",
@@ -135,7 +136,8 @@ def _findings(task: Task, harness: Harness, result: Classification) -> Iterator[
     mutant = result.mutant
     for reading in task.readings:
         fate = result.fate(reading)
-        explain, failure = fate in _EXPLAINED_FATES, result.failures.get(reading)
+        explain = fate in _EXPLAINED_FATES
+        failure = result.failures.get(reading)
         unknown = (f"{failure.name} is unknown",) if failure else ()
         yield Finding(
             reading,

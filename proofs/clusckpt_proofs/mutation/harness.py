@@ -94,8 +94,10 @@ class Harness:
 
     def differs(self, base: Interpretation, mutant: Clause) -> Condition:
         """Return the condition under which the mutant's guard or effect differs."""
-        world, logic = base.mutated(mutant), base.logic
-        guard, mutated = base.formula(self.clause.guard), world.formula(mutant.guard)
+        world = base.mutated(mutant)
+        logic = base.logic
+        guard = base.formula(self.clause.guard)
+        mutated = world.formula(mutant.guard)
         effect_differs = logic.some(
             logic.no(same_entry(base, world, *cell))
             for cell in self._post_state_cells()

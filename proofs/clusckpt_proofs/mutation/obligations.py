@@ -125,8 +125,10 @@ class Prover:
     def _still_breaks(self, run: Run) -> bool:
         """Return whether the counterexample of a `needed` obligation is one for the mutant too."""
         program = Program(self.specification, self.reading, scope_of(run), run.rigid, history=True)
-        (step,), shown = run.steps, cast("Breaks", run.shows)
-        before, instance = program.concrete(**run.state), (step.action, step.elements)
+        (step,) = run.steps
+        shown = cast("Breaks", run.shows)
+        before = program.concrete(**run.state)
+        instance = (step.action, step.elements)
         after = program.step(before, instance)
         invariant = find_named(shown.invariant, self.specification.invariants)
         return after is not None and Counterexample(program, before, instance, after).violates(
@@ -161,7 +163,8 @@ class Prover:
     @cached_property
     def _dependent(self) -> list[_Original]:
         """The obligations that use the action. A mark in its guard shows which proofs do."""
-        action, function = self.clause.action, self.clause.action.clause
+        action = self.clause.action
+        function = self.clause.action.clause
 
         def marked(s: Symbols, *arguments: Term) -> Transition:
             step = function(s, *arguments)

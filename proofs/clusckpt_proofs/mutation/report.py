@@ -81,7 +81,8 @@ def _count_table(title: str, findings: Iterable[Finding], key: Callable[[Finding
     table = Table(title, "mutants", *(fate.value for fate in Fate))
     table.columns[0].no_wrap = True
     for column in table.columns[1:]:
-        column.justify, column.overflow = "right", "fold"
+        column.justify = "right"
+        column.overflow = "fold"
     for name, counts in _count_by(findings, key).items():
         table.add_row(name, str(sum(counts.values())), *(str(counts[fate]) for fate in Fate))
     return table

@@ -50,7 +50,8 @@ def _assign(action: Action, clause: Callable[..., Transition]) -> None:
 
 def source_clause(original: Clause, mutant: Clause) -> Callable[..., Transition]:
     """Return a mutant as a clause over any state and sorts. It must not free a symbol."""
-    function, reader = original.action.clause, Reader()
+    function = original.action.clause
+    reader = Reader()
     pairs = zip(original.definitions, mutant.definitions, strict=True)
     edited = {old.name for old, new in pairs if old is not new}
     changed = {
@@ -58,7 +59,8 @@ def source_clause(original: Clause, mutant: Clause) -> Callable[..., Transition]
     }
 
     def clause(s: Symbols, *arguments: Term) -> Transition:
-        step, builder = function(s, *arguments), _Builder(mutant, reader, s, arguments)
+        step = function(s, *arguments)
+        builder = _Builder(mutant, reader, s, arguments)
         guard = step.guard if mutant.guard is original.guard else builder.term(mutant.guard, {})
         symbols = {symbol: builder.symbol(name) for symbol, name in changed.items()}
         return Transition(guard, step.after.updated(**symbols))
@@ -72,7 +74,8 @@ class _Builder:
     def __init__(
         self, clause: Clause, reader: Reader, s: Symbols, arguments: tuple[Term, ...]
     ) -> None:
-        self.reader, self.s = reader, s
+        self.reader = reader
+        self.s = s
         self.arguments = dict(zip(dict(clause.action.parameters), arguments, strict=True))
         self.numbers = count()
         self.updates = {

@@ -91,7 +91,8 @@ def select_mutants(task: Task, harness: Harness) -> list[Mutant]:
 def fingerprint(task: Task) -> str:
     """Return a hash that is equal for tasks with the same clause, claims and options."""
     harness = classifier_for(task).harness
-    system, clause = harness.instance.system, harness.clause
+    system = harness.instance.system
+    clause = harness.clause
     invariants = system.specification.invariants_under(system.reading)
     parts = [
         *(term.sexpr() for term in system.axioms.values()),

@@ -47,7 +47,8 @@ class _LivenessProof:
     """The WF1 premises of one liveness property, for arbitrary values of its variables."""
 
     def __init__(self, system: TransitionSystem, progress: Progress) -> None:
-        self.system, self.progress = system, progress
+        self.system = system
+        self.progress = progress
         self.elements = progress.elements(system.before)
         self.prefix = f"{system.reading.name}/{system.specification.name}/progress/{progress.name}"
 
@@ -73,7 +74,8 @@ class _LivenessProof:
         return [*self._assumptions(), Not(self._helpful_step().guard)]
 
     def _reached(self) -> list[Term]:
-        step, after = self._helpful_step(), self.system.after
+        step = self._helpful_step()
+        after = self.system.after
         transition = [step.guard, *equalities(step.after, after)]
         return [*self._assumptions(), *transition, Not(self.progress.goal(after, *self.elements))]
 

@@ -48,7 +48,8 @@ class _ScheduleProof:
     @cached_property
     def states(self) -> list[State]:
         """The symbols of each state. Those of the first state have no suffix."""
-        sorts, reading = self.collision.sorts, self.collision.reading
+        sorts = self.collision.sorts
+        reading = self.collision.reading
         numbers = range(len(self.collision.schedule) + 1)
         return [declare(State, sorts, reading, f"_{index}" if index else "") for index in numbers]
 

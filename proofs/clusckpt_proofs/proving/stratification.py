@@ -57,7 +57,8 @@ def sort_cycle(system: TransitionSystem, formula: Term) -> list[str]:
 
 def asserted_formulas(system: TransitionSystem) -> Iterator[Term]:
     """Yield every formula that an obligation asserts."""
-    specification, after = system.specification, system.after
+    specification = system.specification
+    after = system.after
     yield from system.axioms.values()
     yield system.initial
     yield from system.relations.values()

@@ -64,7 +64,9 @@ class Place:
         self, task: Task, bounds: Bounds, formula: Term, given: Constraints | None = None
     ) -> None:
         """Prepare the search. The solver is not called until `violations` is."""
-        self.task, self.bounds, self.formula = task, bounds, normalized(formula)
+        self.task = task
+        self.bounds = bounds
+        self.formula = normalized(formula)
         self.given = given or Constraints()
         self.search = task.search(bounds.scope, z3.Not(self.formula), self.given)
 
@@ -113,7 +115,9 @@ class Attempt:
 
     def __init__(self, task: Task) -> None:
         """Prepare the proof. The solver is not called until `result` is."""
-        self.task, self._query, self._system = task, task.query, task.system
+        self.task = task
+        self._query = task.query
+        self._system = task.system
         self._places: Sequence[Place] = []
         self._has_timed_out = False
         self._induction = Induction(task.system, task.effort, example=self._example)
@@ -162,7 +166,9 @@ class Attempt:
 
     def _runs_violating(self, formula: Term, share: float) -> Iterator[Violation]:
         """Yield shortest runs from the first place that has any."""
-        effort, self._places, violation = self.task.effort, [], None
+        effort = self.task.effort
+        self._places = []
+        violation = None
         deadline = effort.after(share)
         if effort.now() >= deadline or not is_finite(normalized(formula)):
             return
@@ -181,7 +187,8 @@ class Attempt:
 
     def _violation(self, share: float = 1) -> QueryResult | None:
         """Search for a run that refutes the query, or that reaches its state."""
-        found, trace = None, None
+        found = None
+        trace = None
         # Prefer a run that has a trace. If none has one, report the first run.
         for violation in self._runs_violating(self.task.formula, share):
             trace = violation.trace(self._title)
@@ -216,7 +223,8 @@ class Attempt:
         return self._result(QueryVerdict.PROVED, self.extent, warnings=(*self._vacuity(),))
 
     def _vacuity(self) -> Iterable[str]:
-        never, is_step = premise_never_met(self.task.formula), self._query.is_step
+        never = premise_never_met(self.task.formula)
+        is_step = self._query.is_step
         if never is None:
             return ()
         proved = [] if is_step else [self._for_proof(self.task.formula, self._query)]
@@ -251,7 +259,8 @@ class Attempt:
             if bounds
             else "No runs were searched."
         )
-        result, (action, _, example) = partial(self._result, warnings=(*self._warnings(),)), failure
+        result = partial(self._result, warnings=(*self._warnings(),))
+        (action, _, example) = failure
         if not failure.refuted:
             return result(QueryVerdict.UNKNOWN, f"The solver timed out. {searched}")
         if action is None or example is None:
@@ -261,7 +270,8 @@ class Attempt:
                 f"{searched} Induction fails {where}, in a cluster of a size that was not "
                 "searched.",
             )
-        system, formula = self._system, normalized(self.task.formula)
+        system = self._system
+        formula = normalized(self.task.formula)
         guard = action.clause(system.before, *action.arguments(system.sorts)).guard
         return result(
             QueryVerdict.NOT_INDUCTIVE,

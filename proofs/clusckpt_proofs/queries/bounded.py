@@ -117,7 +117,9 @@ class Encoding:
     def __init__(self, system: TransitionSystem, scope: Scope, symbols: Iterable[str]) -> None:
         """Prepare an encoding. Terms are translated when they are first needed."""
         self.constants = {**CONSTANTS}
-        self.system, self._scope, self._sizes = system, scope, sizes(scope)
+        self.system = system
+        self._scope = scope
+        self._sizes = sizes(scope)
         self._symbols = {
             *symbols,
             *(name for name, symbol in SYMBOLS.items() if symbol.role is not Role.HISTORY),
@@ -130,7 +132,8 @@ class Encoding:
     @cached_property
     def transition(self) -> Term:
         """One step of any action."""
-        before, after = self.system.before, self.system.after
+        before = self.system.before
+        after = self.system.after
         names = [symbol.name for symbol in mutable_symbols(State)]
         steps = {
             action.name: action.clause(before, *action.arguments(before.sorts))
@@ -172,7 +175,8 @@ class Encoding:
     def at_depth(self, term: Term, depth: int) -> Term:
         """Return an encoded term over the variables of a later step."""
         # `z3.substitute` compares the sorts of each pair in Python, which dominates a search.
-        size, context = len(self._bits), term.ctx
+        size = len(self._bits)
+        context = term.ctx
         old = (z3.Ast * size)(*(_bit(*entry).ast for entry in self._bits))
         new = (z3.Ast * size)(*(_bit(*entry, depth).ast for entry in self._bits))
         return z3.BoolRef(z3.Z3_substitute(context.ref(), term.ast, size, old, new), context)
@@ -226,14 +230,21 @@ class Search:
     ) -> None:
         """If `is_step`, the goal is about the last step of the run, and not its last state."""
         encoding.constants |= given.constants
-        self._encoding, self._given, self._effort = encoding, given, effort
+        self._encoding = encoding
+        self._given = given
+        self._effort = effort
         self._is_satisfiable = partial(effort.is_satisfiable, speed=BOOLEAN)
-        self._goal, self._is_step, self.searched = goal, is_step, -1
+        self._goal = goal
+        self._is_step = is_step
+        self.searched = -1
 
     def _paths(self) -> Iterator[list[Term]]:
         """Yield the conditions on a run of no steps, then on a run of one step, and so on."""
-        encoding, given, system = self._encoding, self._given, self._encoding.system
-        target, always = encoding.encode(self._goal), encoding.encode(*given.always)
+        encoding = self._encoding
+        given = self._given
+        system = self._encoding.system
+        target = encoding.encode(self._goal)
+        always = encoding.encode(*given.always)
         at_end = encoding.encode(*given.at_end)
         first = *system.axioms.values(), *given.axioms, system.initial, *given.at_start
         path = [encoding.encode(*first), always, *encoding.one_hot]
@@ -264,8 +275,10 @@ class Search:
         """
         if not (found := self.shortest(steps, deadline)):
             return
-        (solver, terms), state = found, cast("State", self._encoding.system.before)
-        (r,), (n,) = bound(state, "resource", "r"), bound(state, "node", "n")
+        (solver, terms) = found
+        state = cast("State", self._encoding.system.before)
+        (r,) = bound(state, "resource", "r")
+        (n,) = bound(state, "node", "n")
         # A run with few faults, and without restrictions on owners, is easier to read.
         plain = self._encoding.encode(z3.ForAll([r, n], state.possible(r, n)))
         usual = self._least_unusual(solver.model(), terms, deadline)
@@ -300,7 +313,8 @@ class Search:
 
     def single_step(self, action: Action, deadline: float) -> FiniteRun | None:
         """Return any state and instance of an action in which the goal holds, if there is one."""
-        encoding, given = self._encoding, self._given
+        encoding = self._encoding
+        given = self._given
         encoded = encoding.encode(self._goal, *given.always, *given.axioms)
         if self._is_satisfiable(solver := _solver(encoded, *encoding.one_hot), deadline):
             return encoding.decode(solver.model(), [action], given)

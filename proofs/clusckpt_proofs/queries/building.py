@@ -150,7 +150,9 @@ class Definition:
         self, function: Callable[..., Term], sorts: Mapping[str, str], *, is_step: bool
     ) -> None:
         """Call the function, or save its outer variables if it needs a name that comes later."""
-        self._function, self._sorts, self._is_step = function, sorts, is_step
+        self._function = function
+        self._sorts = sorts
+        self._is_step = is_step
         self._first: Evaluation | None = None
         self._error: QueryError | None = None
         try:
@@ -255,7 +257,8 @@ def _substitutions(
     arguments: Arguments, name: str, calls: int
 ) -> Iterator[tuple[Arguments, Callable[[Term], Term]]]:
     """Yield the arguments with a symbol's term or a variable replaced, and that substitution."""
-    first, variables = cast("State", arguments.states[0]), arguments.variables
+    first = cast("State", arguments.states[0])
+    variables = arguments.variables
     terms = [*_STATUSES, *variables.values(), first.absent(), first.empty()]
     terms += [z3.BoolVal(val=True), z3.BoolVal(val=False)]
     for index, state in enumerate(arguments.states if calls else ()):
@@ -322,7 +325,9 @@ class _CheckedState(_Opaque):
     """A state whose symbols explain wrong names and arguments."""
 
     def __init__(self, state: Symbols, used: Counter[str]) -> None:
-        self._state, self.sorts, self.reading = state, state.sorts, state.reading
+        self._state = state
+        self.sorts = state.sorts
+        self.reading = state.reading
         self._used = used
 
     def __getattr__(self, name: str) -> "_CheckedSymbol | _Predicate":
@@ -351,7 +356,8 @@ class _Predicate(_Opaque):
     """A predicate of the specification, such as `online`, applied to a state."""
 
     def __init__(self, name: str, state: _CheckedState) -> None:
-        self._name, self._state = name, cast("State", state)
+        self._name = name
+        self._state = cast("State", state)
         _, *self._parameters = inspect.signature(PREDICATES[name]).parameters
 
     def _refuse(self) -> NoReturn:
@@ -369,7 +375,9 @@ class _CheckedSymbol(_Opaque):
     """A symbol that can only be called, with arguments of the right sorts."""
 
     def __init__(self, symbol: Declaration, state: Symbols, used: Counter[str]) -> None:
-        self._symbol, self._state, self._used = symbol, state, used
+        self._symbol = symbol
+        self._state = state
+        self._used = used
 
     def __repr__(self) -> str:
         return f"s.{self._symbol.name}"

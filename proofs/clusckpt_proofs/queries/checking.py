@@ -66,10 +66,8 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
     """
     chosen = READINGS.get(reading) if isinstance(reading, str) else reading
     if chosen is None or chosen not in READINGS.values():
-        source, problem = (
-            "reading",
-            f"unsupported reading {getattr(reading, 'name', reading)!r}",
-        )
+        source = "reading"
+        problem = f"unsupported reading {getattr(reading, 'name', reading)!r}"
         raise UnusableInput(source, None, problem, ", ".join(READINGS), "use a built-in reading")
     first, *others = map(as_query, (query, *lemmas))
     if first.undecorated_at:
@@ -110,7 +108,8 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
 
 def _checked_names(queries: Iterable[Query], design: Design | None, reading: Reading) -> set[Name]:
     """Return the names in some queries, or reject one that the design does not have."""
-    state, found = declare(State, unbounded(), reading), set[Name]()
+    state = declare(State, unbounded(), reading)
+    found = set[Name]()
     for query in queries:
         for name in sorted(names_in(query.formula(state))):
             text = quoted(name.text)

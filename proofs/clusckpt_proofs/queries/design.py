@@ -230,7 +230,8 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
         UnusableInput: if the file is invalid, a name is unknown, the nodes or the selected
             checkpoints are not known, or the selection is too large.
     """
-    written, source = load_cluster(path), str(path)
+    written = load_cluster(path)
+    source = str(path)
     cluster = with_links_resolved(written)
     selected = _select(source, cluster, [resources] if isinstance(resources, str) else resources)
     _require_size(source, "resources", len(selected), "select some with --resource NAME")
@@ -265,8 +266,10 @@ def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member
     """Yield a member for each resource. A key that has several spellings gets the first."""
     nodes = {fold(node): node for node in cluster.nodes}
     groups = {fold(group.name): group for group in cluster.groups}
-    targets, hosts = hosts_of_groups(cluster), hosts_of_resources(cluster)
-    needs, spellings = dependency_closures(cluster), dict[tuple[Folded, ...], str]()
+    targets = hosts_of_groups(cluster)
+    hosts = hosts_of_resources(cluster)
+    needs = dependency_closures(cluster)
+    spellings = dict[tuple[Folded, ...], str]()
 
     def spelled(entry: RegistryCheckpoint) -> str:
         root = registry_checkpoint(entry, cluster.platform).root
@@ -283,7 +286,8 @@ def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member
             yield from map(join_path, (root, follow_links(root)))
 
     for resource in resources:
-        name, group = fold(resource.name), groups[fold(resource.group)]
+        name = fold(resource.name)
+        group = groups[fold(resource.group)]
         doubtful = resource.registry_checkpoints if "view" in resource.not_known else ()
         yield Member(
             resource.name,

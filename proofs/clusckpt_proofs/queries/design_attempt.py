@@ -77,14 +77,18 @@ class _PartPlace(Place):
         One follows the rules of groups and dependencies. The other ignores them, as a proof does.
         The first part of a design gets a deeper search than the later ones.
         """
-        task, self.part, self._attempt, self.written = attempt.task, part, attempt, written
+        task = attempt.task
+        self.part = part
+        self._attempt = attempt
+        self.written = written
         facts = SearchFacts(cast("State", task.system.before), attempt.design, part)
         formula = facts.translated(written, has_parameters=bool(task.query.variables))
         rules = facts.constraints(cast("State", task.system.after))
         super().__init__(task, bounds_of(part, task.steps, is_first=is_first), formula, rules)
         self._had_runs = self._breaks_a_group = False
         ungrouped = replace(rules, always=(), at_end=(), each_step=())
-        scope, goal = self.bounds.scope, z3.Not(self.formula)
+        scope = self.bounds.scope
+        goal = z3.Not(self.formula)
         self._without_groups = task.search(scope, goal, ungrouped) if rules.at_end else None
 
     @property
@@ -167,7 +171,8 @@ class DesignAttempt(Attempt):
         the actions that are assumed never to happen.
         """
         super().__init__(task)
-        self.design, self._excluded = design, excluded
+        self.design = design
+        self._excluded = excluded
         self._prepare_proof(named_part(design, names), FIRST_TRY)
 
     def _prepare_proof(self, named: Part, time_limit: float) -> None:
@@ -191,7 +196,8 @@ class DesignAttempt(Attempt):
             return self._proved()
         if (violation := self._run()) is not None:
             return violation
-        whole, places = self.design.whole, self._places
+        whole = self.design.whole
+        places = self._places
         can_name = max(len(whole.members), len(whole.roots)) <= MAX_NAMED
         needs_groups = any(place.needs_groups for place in places)
         self._prepare_proof(

@@ -22,10 +22,12 @@ def with_limits(result: QueryResult, design: Design, reading: Reading) -> QueryR
     A proved, unreachable or reachable result also lists the findings of `clusckpt review` that a
     query cannot see, such as a shared key container.
     """
-    assumptions, warnings = [*result.assumptions, *design.assumptions], [*result.warnings]
+    assumptions = [*result.assumptions, *design.assumptions]
+    warnings = [*result.warnings]
     if result.verdict in {"proved", "unreachable", "reachable"}:
         assumed, warned = _review_limits(design.written, replicates=replicates(reading))
-        assumptions, warnings = assumptions + assumed, warnings + warned
+        assumptions = assumptions + assumed
+        warnings = warnings + warned
     return replace(result, assumptions=tuple(assumptions), warnings=tuple(warnings))
 
 

@@ -104,11 +104,14 @@ class PartChooser:
         `written` is as the user wrote it, with names such as "Payroll". In `formula`, each name is
         replaced by its constant in `facts`, so that the solver can find a state that violates it.
         """
-        self._system, self._facts, self._design = system, facts, facts.design
+        self._system = system
+        self._facts = facts
+        self._design = facts.design
         self._written = written
         self._negation, self._witnesses = negation_with_witnesses(formula)
         # In the negation, a quantifier that is left needs every element of its sort.
-        self._universal, self._symbols = quantified_sorts(self._negation), state_symbols(formula)
+        self._universal = quantified_sorts(self._negation)
+        self._symbols = state_symbols(formula)
 
     def parts(self, effort: Effort) -> Iterator[Part]:
         """Yield the most likely part first. A small design is also tried as a whole."""
@@ -128,7 +131,9 @@ class PartChooser:
         The states satisfy only some of the invariants, because the solver would be too slow with
         all of them. If no state is found, the only choice is what the formula names.
         """
-        system, facts, s = self._system, self._facts, self._facts.s
+        system = self._system
+        facts = self._facts
+        s = self._facts.s
         invariants = (
             entry.formula(s) for entry in system.specification.invariants_under(s.reading)
         )
@@ -153,7 +158,9 @@ class PartChooser:
                 yield self._choice(model, self._witnesses)
 
     def _choice(self, model: z3.ModelRef, witnesses: Sequence[Term]) -> _Choice:
-        design, facts, s = self._design, self._facts, self._facts.s
+        design = self._design
+        facts = self._facts
+        s = self._facts.s
 
         def value(term: Term) -> Term:
             return model.eval(term, model_completion=True)
@@ -162,9 +169,12 @@ class PartChooser:
             return next(n for n in design.nodes if value(facts.nodes[fold(n)]).eq(value(term)))
 
         # A resource or key that is only compared, as in `r != "Pay"`, need not be in the part.
-        used, names = _arguments_in(self._written), names_in(self._written)
-        nodes, keys = design.named(names, "node"), design.named(used, "key")
-        members, spare = [design.by_name[fold(n)] for n in design.named(used, "resource")], set()
+        used = _arguments_in(self._written)
+        names = names_in(self._written)
+        nodes = design.named(names, "node")
+        keys = design.named(used, "key")
+        members = [design.by_name[fold(n)] for n in design.named(used, "resource")]
+        spare = set()
         nodes += (node(s.owner(r)) for m, r in facts.resources.items() if model and m in members)
         for term in witnesses:
             if term.sort() == s.sorts.node:
@@ -180,7 +190,8 @@ class PartChooser:
 
     def _extended(self, choice: _Choice) -> _Choice:
         """Add what can act on the chosen resources: another one, their roots, and one more key."""
-        design, members = self._design, [*self._part(choice).members]
+        design = self._design
+        members = [*self._part(choice).members]
         members = [design.by_name[fold(member.name)] for member in members]
         spreads = replicates(self._system.reading)
         pairs = ((m, other) for m in members for other, _ in design.rivals(m, replicates=spreads))
@@ -196,7 +207,8 @@ class PartChooser:
         return _Choice(choice.nodes, members, keys, max(choice.spare_keys, 1))
 
     def _part(self, choice: _Choice) -> Part:
-        design, members = self._design, [*choice.members]
+        design = self._design
+        members = [*choice.members]
         for key in choice.keys:
             if not any(key in member.roots for member in members):
                 members += islice((m for m in design.whole.members if key in m.roots), 1)

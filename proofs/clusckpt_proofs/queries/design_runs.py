@@ -142,8 +142,11 @@ class DesignRun:
         self, design: Design, part: Part, run: FiniteRun, excluded: Collection[str]
     ) -> None:
         """Prepare the start of the run on the whole design."""
-        self._design, self._part, self._run = design, part, run
-        self._tables, self._keys = run.tables(run.start), _key_paths(run, part.roots)
+        self._design = design
+        self._part = part
+        self._run = run
+        self._tables = run.tables(run.start)
+        self._keys = _key_paths(run, part.roots)
         self._elements: dict[str, Sequence[Element]] = {
             "node": [*map(fold, part.nodes)],
             "resource": [fold(member.name) for member in part.members],
@@ -162,9 +165,11 @@ class DesignRun:
     @cached_property
     def _cluster(self) -> Cluster:
         """The design, with the owners and possible owners that it omits taken from the run."""
-        part, tables = self._part, self._tables
+        part = self._part
+        tables = self._tables
         rows = zip(part.members, tables["owner"], tables["possible"], strict=True)
-        owners, chosen = {}, dict[str, list[str]]()
+        owners = {}
+        chosen = dict[str, list[str]]()
         for member, owner, possible in rows:
             owners[member.group] = part.nodes[owner]
             chosen.setdefault(member.group, []).extend(
@@ -190,7 +195,8 @@ class DesignRun:
     def _vacate(self, nodes: Collection[str]) -> None:
         """Move all other groups off some nodes, for a question such as "can all leave N4?"."""
         owners = {group.name: fold(group.owner or "") for group in self._cluster.groups}
-        inside, left = {member.group for member in self._part.members}, {*map(fold, nodes)}
+        inside = {member.group for member in self._part.members}
+        left = {*map(fold, nodes)}
         targets = [node for node in self._design.nodes if node not in nodes]
         for member in sorted(self._design.members, key=attrgetter("group")):
             if member.group not in inside and owners[member.group] in left:
@@ -205,7 +211,8 @@ class DesignRun:
         For example, before a resource starts, its dependencies start. Before it moves, the other
         members of its group stop and move.
         """
-        design, inside = self._design, self._elements["resource"]
+        design = self._design
+        inside = self._elements["resource"]
         member = design.by_name[name]
         mates = [
             m for m in design.members if m.group == member.group and fold(m.name) not in inside
@@ -251,7 +258,9 @@ class DesignRun:
             for node, can_host in enumerate(row, 1)
             if not can_host and replicates(self._run.program.reading)
         }
-        further, taken, none = iter(self._further), 0, GroupSteps(self._whole)
+        further = iter(self._further)
+        taken = 0
+        none = GroupSteps(self._whole)
         for line in (line for line in lines if line.strip() not in only_written):
             text = re.sub(r"\b[NRK]\d+\b", lambda match: names[match[0]], line)
             if line[0].isdigit():
@@ -268,7 +277,9 @@ class DesignRun:
 
     def trace(self, formula: Term, title: str, *, is_step: bool) -> Trace | None:
         """Return the run as a trace of the whole design, if the reference model accepts it."""
-        run, tables, scope = self._run, self._tables, self._run.program.scope
+        run = self._run
+        tables = self._tables
+        scope = self._run.program.scope
         pairs = product(range(scope.resource), range(scope.node))
         small = _PartCluster(
             title,
@@ -288,7 +299,8 @@ class DesignRun:
 
     def _whole_header(self, small: Header) -> Header:
         """Return the header of a part's trace, extended to the whole design."""
-        members, paths = self._design.by_name, self._elements["key"]
+        members = self._design.by_name
+        paths = self._elements["key"]
         roots = dict.fromkeys(root for member in members.values() for root in member.roots)
         registry: dict[str, WrittenTree] = {}
         for node in self._design.nodes:
@@ -305,7 +317,8 @@ class DesignRun:
 
 def _key_paths(run: FiniteRun, roots: Sequence[str]) -> tuple[str, ...]:
     """Return the roots, then a path for each other key that fits its place in the forest."""
-    under, paths = run.program.rigid["under"], dict(enumerate(roots))
+    under = run.program.rigid["under"]
+    paths = dict(enumerate(roots))
     taken = {fold(part) for root in roots for part in parse_path(root)}
     outermost_first = sorted(range(len(under)), key=lambda key: -sum(under[key]))
     for key in outermost_first:

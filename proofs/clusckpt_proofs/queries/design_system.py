@@ -96,7 +96,9 @@ class DesignTerms:
 
     def __init__(self, s: State, design: Design, part: Part) -> None:
         """Declare the constants. Each has its number in its name."""
-        self.s, self.design, self.part = s, design, part
+        self.s = s
+        self.design = design
+        self.part = part
         self._replicates = replicates(s.reading)
         self._numbers: dict[str, dict[Folded, int]] = defaultdict(dict)
         self.nodes = {fold(node): self._constant("node", node) for node in part.nodes}
@@ -114,12 +116,14 @@ class DesignTerms:
         If a query has parameters, the outermost quantifier of its formula binds them. A name that
         is not in the part gets a number that no element of the part has.
         """
-        s, design = self.s, self.design
+        s = self.s
+        design = self.design
         for name in sorted(names_in(formula)):
             constant = self._constant(name.sort, design.meanings(name)[0])
             formula = z3.substitute(formula, (name.term, constant))
         if self._replicates:
-            r, n = z3.Var(0, s.sorts.resource), z3.Var(1, s.sorts.node)
+            r = z3.Var(0, s.sorts.resource)
+            n = z3.Var(1, s.sorts.node)
             formula = z3.substitute_funs(formula, (s.possible, _hosts(s, r, n)))
         has_others = len(design.members) > design.selected or design.has_unlisted_resources
         if not (has_parameters and has_others):
@@ -130,7 +134,8 @@ class DesignTerms:
 
     def _where(self, hosts: Hosts, owners: Hosts, r: Term, n: Term) -> Term:
         """Return the bounds on whether a node can host a resource, and is a possible owner."""
-        s, can_host = self.s, _hosts(self.s, r, n)
+        s = self.s
+        can_host = _hosts(self.s, r, n)
         facts = [Implies(can_host, self._among(n, hosts.at_most))]
         if self._replicates:
             facts.append(Implies(s.possible(r, n), self._among(n, owners.at_most)))
@@ -209,7 +214,8 @@ class ProofFacts(DesignTerms):
         It holds in every state of a real cluster. It is not an invariant of the transition system,
         which moves the members one at a time.
         """
-        s, (r, q) = self.s, bound(self.s, "resource", "r q")
+        s = self.s
+        (r, q) = bound(self.s, "resource", "r q")
         return ForAll([r, q], Implies(self._are_mates(r, q), s.owner(r) == s.owner(q)))
 
     def group_moves(self, system: TransitionSystem) -> dict[str, Term]:
@@ -217,7 +223,8 @@ class ProofFacts(DesignTerms):
 
         A resource that the file does not list may be in any group.
         """
-        design, (r,) = self.design, bound(self.s, "resource", "r")
+        design = self.design
+        (r,) = bound(self.s, "resource", "r")
         if (
             len({m.group for m in design.members}) == len(design.members)
             and not design.has_unlisted_resources
@@ -263,8 +270,10 @@ class ProofFacts(DesignTerms):
         return _any(And(has_r, has_q) for (has_r, _), (has_q, _) in pairs)
 
     def _of_resources(self) -> Iterator[Term]:
-        s, design = self.s, self.design
-        (n,), (r, q) = bound(s, "node", "n"), bound(s, "resource", "r q")
+        s = self.s
+        design = self.design
+        (n,) = bound(s, "node", "n")
+        (r, q) = bound(s, "resource", "r q")
         is_listed = self._is_listed(r)
         yield ForAll([r], Or(is_listed, design.has_unlisted_resources))
         yield ForAll([r, q], Implies(And(is_listed, NUMBER(r) == NUMBER(q)), r == q))
@@ -283,8 +292,11 @@ class ProofFacts(DesignTerms):
             yield ForAll([r, q, n], Implies(self._are_mates(r, q), self._same_hosts(r, q, n)))
 
     def _of_keys(self) -> Iterator[Term]:
-        s, (r,), (p, k) = self.s, bound(self.s, "resource", "r"), bound(self.s, "key", "p k")
-        above, below = NEAREST_ROOT(p), NEAREST_ROOT(k)
+        s = self.s
+        (r,) = bound(self.s, "resource", "r")
+        (p, k) = bound(self.s, "key", "p k")
+        above = NEAREST_ROOT(p)
+        below = NEAREST_ROOT(k)
         yield ForAll([k], And(below >= If(IS_ROOT(k), 0, -1), below < len(self.roots)))
         yield ForAll([p, k], Implies(And(IS_ROOT(p), IS_ROOT(k), above == below), p == k))
         ends = (
@@ -320,7 +332,8 @@ class SearchFacts(DesignTerms):
         They exclude most runs that the whole design does not allow. `whole_design` rejects the
         rest.
         """
-        s, mates = self.s, [*self._mates()]
+        s = self.s
+        mates = [*self._mates()]
         return Constraints(
             {
                 f"design_{sort}_{number}": number
@@ -339,8 +352,11 @@ class SearchFacts(DesignTerms):
         )
 
     def _structure(self) -> Iterator[Term]:
-        s, keys, design = self.s, self.keys, self.design
-        (n,), (k,) = bound(s, "node", "n"), bound(s, "key", "k")
+        s = self.s
+        keys = self.keys
+        design = self.design
+        (n,) = bound(s, "node", "n")
+        (k,) = bound(s, "key", "k")
         for above, below in product(keys, repeat=2):
             is_under = lies_under(folded_path(above), folded_path(below))
             yield s.under(keys[above], keys[below]) == is_under
@@ -416,7 +432,9 @@ def _meet(s: State, r: Term, q: Term, n: Term) -> Term:
 def _axioms(s: State) -> Mapping[str, Term]:
     if not replicates(s.reading):
         return axioms(s)
-    (r, q), (k,), (n,) = bound(s, "resource", "r q"), bound(s, "key", "k"), bound(s, "node", "n")
+    (r, q) = bound(s, "resource", "r q")
+    (k,) = bound(s, "key", "k")
+    (n,) = bound(s, "node", "n")
     conflict = And(r != q, s.covers(r, k), s.covers(q, k), _meet(s, r, q, n))
     no_conflict = ForAll([r, q, k, n], Implies(s.alone(r), Not(conflict)))
     return {**axioms(s), "alone means no conflict": no_conflict}
@@ -438,8 +456,10 @@ def _only_on_hosts(action: Action) -> Action:
 
 
 def _initial(s: State) -> Mapping[str, Term]:
-    (r,), (p, k) = bound(s, "resource", "r"), bound(s, "key", "p k")
-    listed, tree = s.claims(r, p), s.registry(s.owner(r), k)
+    (r,) = bound(s, "resource", "r")
+    (p, k) = bound(s, "key", "p k")
+    listed = s.claims(r, p)
+    tree = s.registry(s.owner(r), k)
     copied = And(listed, s.under(p, k))
     # The other initial conditions are those of a cluster that has none of the checkpoints yet.
     without_checkpoints = s.updated(

@@ -24,7 +24,8 @@ class Effort:
 
     def __init__(self, timeout: float | None) -> None:
         """Start the clock."""
-        self._counts_work, self._worked = timeout is None, 0.0
+        self._counts_work = timeout is None
+        self._worked = 0.0
         self.deadline = self.now() + (DEFAULT_SECONDS if timeout is None else timeout)
 
     def now(self) -> float:

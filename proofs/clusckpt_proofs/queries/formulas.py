@@ -88,7 +88,8 @@ def negation_with_witnesses(formula: Term) -> tuple[Term, list[Term]]:
 
     For example, "every resource is offline" gives "w is not offline" and the constant w.
     """
-    negation, old = z3.Tactic("nnf")(z3.Not(formula)).as_expr(), _constants(formula)
+    negation = z3.Tactic("nnf")(z3.Not(formula)).as_expr()
+    old = _constants(formula)
     # Z3 leaves the constants that it has made itself out of its models.
     made = [term for number, term in _constants(negation).items() if number not in old]
     witnesses = [z3.Const(f"witness {number}", term.sort()) for number, term in enumerate(made)]

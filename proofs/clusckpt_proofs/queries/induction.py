@@ -62,7 +62,8 @@ class Induction:
         if not (failure := self.assuming(formula, [], is_step=is_step)) or not lemmas:
             return failure
         # An invariant may be assumed before a step. Assuming a step property would be circular.
-        kept, hypothesis = [*lemmas], [] if is_step else [formula]
+        kept = [*lemmas]
+        hypothesis = [] if is_step else [formula]
         while True:
             assumed = [*hypothesis, *(lemma for _, lemma in kept)]
             if failure := self.assuming(formula, assumed, is_step=is_step):
@@ -86,7 +87,8 @@ class Induction:
         *,
         is_step: bool = False,
     ) -> Failure | None:
-        system, negation = self.system, z3.Not(formula)
+        system = self.system
+        negation = z3.Not(formula)
         axioms = [*system.axioms.values()]
         # If the shipped invariants already imply the formula, no induction is needed.
         at_once = [*axioms, system.invariant, *between_moves, negation]
@@ -103,7 +105,8 @@ class Induction:
             terms = [*after_action(system, action, claim), *hypothesis, *assumed]
             is_small = all(map(is_finite, (formula, *assumed)))
             if is_step and action.name in self.group_moves:
-                relation, is_small = self.group_moves[action.name], False
+                relation = self.group_moves[action.name]
+                is_small = False
                 terms = [*axioms, system.invariant, relation, negation, *assumed]
             # A finite scope has none of the tables of a design, so its example does without them.
             known = [*terms, *between_moves] if is_step else terms
@@ -121,7 +124,8 @@ class Induction:
 
         One call uses at most half of the remaining effort, so that some is left for the search.
         """
-        solver, effort = z3.Solver(), self.effort
+        solver = z3.Solver()
+        effort = self.effort
         solver.add(*self.facts, *terms)
         with suppress(TimeoutError):
             return effort.is_satisfiable(solver, min(effort.now() + seconds, effort.after(0.5)))

@@ -86,7 +86,8 @@ def located(path: str, line: int | None) -> Iterator[None]:
             if frame.filename == path
         ]
         line = lines[-1] if lines else getattr(error, "lineno", line)
-        problem, advice = f"{type(error).__name__}: {error}", ""
+        problem = f"{type(error).__name__}: {error}"
+        advice = ""
         if isinstance(error, _Mistake):
             problem, advice = error.args
         elif isinstance(error, z3.Z3Exception):

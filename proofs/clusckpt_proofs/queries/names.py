@@ -34,7 +34,8 @@ def as_term(given: object, sort: str) -> Term:
 def names_in(formula: Term) -> frozenset[Name]:
     """Return the names that a formula has."""
     if z3.is_const(formula) and z3.is_app_of(formula, z3.Z3_OP_UNINTERPRETED):
-        sort, text = formula.sort().name().lower(), formula.decl().name()
+        sort = formula.sort().name().lower()
+        text = formula.decl().name()
         return frozenset(
             [Name(sort, text[1:-1])] if text[:1] == '"' and sort in NAMED_SORTS else ()
         )

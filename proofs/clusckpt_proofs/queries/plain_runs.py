@@ -37,7 +37,9 @@ class PlainRun:
 
     def __init__(self, design: Design, task: Task, excluded: Collection[str]) -> None:
         """Start a run without steps."""
-        self._design, self._task, self._cluster = design, task, completed_cluster(design, {}, {})
+        self._design = design
+        self._task = task
+        self._cluster = completed_cluster(design, {}, {})
         self._whole = WholeDesign(self._cluster, task.system.reading, excluded, {})
         self._steps = GroupSteps(self._whole)
         self._calls: list[tuple[events.AnyEvent, Observation]] = []
@@ -70,7 +72,8 @@ class PlainRun:
         return self._steps.take("complete_online", member)
 
     def _is_violated(self) -> bool:
-        query, formula = self._task.query, self._task.formula
+        query = self._task.query
+        formula = self._task.formula
         return is_violated(self._design, self._whole, query, formula, _elements(self._design))
 
     @property

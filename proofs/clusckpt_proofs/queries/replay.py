@@ -97,7 +97,8 @@ def describe(run: FiniteRun, symbols: frozenset[str]) -> Iterator[str]:
 
 def trace_of(run: FiniteRun, formula: Term, title: str, *, is_step: bool = False) -> Trace | None:
     """Return the run as a trace of the reference model, if that violates the formula too."""
-    tables, scope = run.tables(run.start), run.program.scope
+    tables = run.tables(run.start)
+    scope = run.program.scope
     under = tables["under"]
     outermost_first = sorted(range(scope.key), key=lambda key: -sum(under[key]))
     keys = tuple(

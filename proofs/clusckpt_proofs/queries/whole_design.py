@@ -43,7 +43,8 @@ _UNUSED: Final = Folded("\0")
 
 _MAX_INSTANCES: Final = 500_000
 _SYMBOLS: Final = {symbol.name: symbol for symbol in declarations(State)}
-_ONLINE, _DELETED = element_number(ONLINE), element_number(DELETED)
+_ONLINE = element_number(ONLINE)
+_DELETED = element_number(DELETED)
 _RUNNING: Final = {*map(element_number, (ONLINE_PENDING, ONLINE, OFFLINE_PENDING))}
 _MOVES: Final = "move", "failover"
 _READER: Final = Reader()
@@ -67,7 +68,8 @@ class WholeDesign:
         Every group of `cluster` must have an owner. `data` has the initial data of some keys, by
         node and path. The other keys start empty.
         """
-        self._reading, self._data = reading, data
+        self._reading = reading
+        self._data = data
         self._actions = {a.name for a in CHECKPOINTS.actions_under(reading)} - {*excluded}
         resources = {fold(resource.name): resource for resource in cluster.resources}
         first_owners = {fold(group.name): fold(group.owner or "") for group in cluster.groups}
@@ -96,11 +98,13 @@ class WholeDesign:
         self.steps: list[Step] = []
         self._times = [0]  # the step counts at which no group is halfway through a move
         self._entries: dict[tuple[str, tuple[Element, ...]], list[Element]] = {}
-        self._rigid, self._mates = cache(self._rigid_entry), cache(self._members_of_group)
+        self._rigid = cache(self._rigid_entry)
+        self._mates = cache(self._members_of_group)
 
     def take(self, action: str, *arguments: Element) -> bool:
         """Append a step if the design allows it, and return whether it does."""
-        time, step = len(self.steps), (action, arguments)
+        time = len(self.steps)
+        step = (action, arguments)
         is_split = self._times[-1] < time
         if action not in self._actions or not self._respects_groups(step, is_split=is_split):
             return False
@@ -138,7 +142,8 @@ class WholeDesign:
         if not is_rooted or self._times[-1] < len(self.steps) or len(self._times) <= is_step:
             return False
         self._likely = self._elements | {**likely}
-        node, times = _READER.read(formula), (self._times[-1 - is_step], self._times[-1])
+        node = _READER.read(formula)
+        times = (self._times[-1 - is_step], self._times[-1])
         choices = (dict(zip(parameters, c, strict=True)) for c in product(*parameters.values()))
         try:
             return any(
@@ -153,7 +158,8 @@ class WholeDesign:
 
         `is_split` means that a group is halfway through a move, which must then be continued.
         """
-        action, (name, *rest) = step[0], step[1] or (None,)
+        action = step[0]
+        (name, *rest) = step[1] or (None,)
         if is_split:
             last, (mover, target) = self.steps[-1]
             return action == last and rest == [target] and name in self._mates(mover)
@@ -248,7 +254,8 @@ class WholeDesign:
         def value(part: Node, more: tuple[Element, ...] = ()) -> Element:
             return self._value(part, local, bound + more, times, is_query=is_query)
 
-        parts, name = node.parts, node.name.removesuffix("_next")
+        parts = node.parts
+        name = node.name.removesuffix("_next")
         match node.kind:
             case "apply" if node.name in local and not parts:
                 return local[node.name]

@@ -80,7 +80,8 @@ def excluded_actions(names: str | Iterable[str]) -> tuple[str, ...]:
     excluded: set[str] = set()
     for name in [names] if isinstance(names, str) else names:
         if name not in choices:
-            source, problem = "--without", f"unknown action {quoted(name)}"
+            source = "--without"
+            problem = f"unknown action {quoted(name)}"
             advice = did_you_mean(name, choices, "use one of these names")
             raise UnusableInput(source, None, problem, ", ".join(choices), advice)
         excluded.update(choices[name])

@@ -121,7 +121,8 @@ class Execution:
 
     def action(self, name: str) -> Action:
         """Return the named action of the run's reading."""
-        specification, reading = self.program.specification, self.program.reading
+        specification = self.program.specification
+        reading = self.program.reading
         return find_named(name, specification.actions_under(reading))
 
     def elements(
@@ -141,7 +142,8 @@ class Execution:
 
     def _check_first_state(self) -> None:
         """Raise unless the first state meets the axioms and the run's start condition."""
-        specification, symbols = self.program.specification, self.program.state
+        specification = self.program.specification
+        symbols = self.program.state
         claimed = specification.invariants_under(self.program.reading)
         initial = specification.initial(symbols)
         invariants = {invariant.name: invariant.formula(symbols) for invariant in claimed}
@@ -227,7 +229,8 @@ def _executes_action(execution: Execution, shown: Happens) -> bool:
 
 
 def _meets_invariant_premises(execution: Execution, shown: Met) -> bool:
-    specification, reading = execution.program.specification, execution.program.reading
+    specification = execution.program.specification
+    reading = execution.program.reading
     claim = find_named(shown.invariant, specification.invariants_under(reading))
     chosen = execution.elements(claim.variables, shown.elements)
     premises = z3.And(*claim.claim(execution.program.state).premises.values())
@@ -237,7 +240,8 @@ def _meets_invariant_premises(execution: Execution, shown: Met) -> bool:
 
 def _meets_theorem_premises(execution: Execution, shown: Applies) -> bool:
     program = execution.program
-    specification, reading = program.specification, program.reading
+    specification = program.specification
+    reading = program.reading
     theorems: tuple[ActionTheorem | StepTheorem, ...] = (
         *specification.theorems_under(reading),
         *specification.step_theorems_under(reading),
@@ -282,6 +286,7 @@ def _violates_invariant(execution: Execution, shown: Breaks) -> bool:
 
 def _violates_published_rule(execution: Execution, claim: Invariant) -> bool:
     """Return whether the final state violates an invariant as stated for `mscs-page`."""
-    specification, sorts = execution.program.specification, execution.program.state.sorts
+    specification = execution.program.specification
+    sorts = execution.program.state.sorts
     page = declare(specification.state_type, sorts, MSCS_PAGE)
     return claim.when(MSCS_PAGE) and not execution.holds(claim.formula(page), execution.states[-1])

@@ -115,7 +115,8 @@ def _theorem_obligations(system: TransitionSystem) -> Iterator[tuple[str, Requir
 
 
 def _witness_obligations(system: TransitionSystem) -> Iterator[tuple[str, RequiredObligation]]:
-    specification, reading = system.specification, system.reading
+    specification = system.specification
+    reading = system.reading
     clauses: tuple[Action | Invariant | ActionTheorem | StepTheorem, ...] = (
         *specification.actions_under(reading),
         *specification.invariants_under(reading),

@@ -130,7 +130,8 @@ def _states(collision: Collision) -> list[State]:
 
 @cache
 def _steps(collision: Collision) -> list[Transition]:
-    given, states = collision.elements, _states(collision)
+    given = collision.elements
+    states = _states(collision)
     return [
         planned.action.clause(state, *(given[name] for name in planned.arguments))
         for planned, state in zip(collision.schedule, states, strict=False)

@@ -143,7 +143,8 @@ def _matches(
         return bool(pattern.eq(term))
     if _root(pattern) != _root(term) or _binder(pattern) != _binder(term):
         return False
-    expected, actual = _children(pattern), _children(term)
+    expected = _children(pattern)
+    actual = _children(term)
     return len(expected) == len(actual) and all(
         _matches(left, right, parameters, bindings)
         for left, right in zip(expected, actual, strict=True)

@@ -100,8 +100,12 @@ def kind(effect: Effect) -> str:
     return effect.replace(" ", "-")
 
 
-OFFLINE, PENDING, ONLINE = "offline", "online pending", "online"
-STOPPING, FAILED, DELETED = "offline pending", "failed", "deleted"
+OFFLINE = "offline"
+PENDING = "online pending"
+ONLINE = "online"
+STOPPING = "offline pending"
+FAILED = "failed"
+DELETED = "deleted"
 _REST: Final = Box("stopped", (OFFLINE, FAILED))
 _RUNNING: Final = Box("running", (PENDING, ONLINE, STOPPING))
 _EXISTING: Final = (OFFLINE, PENDING, ONLINE, STOPPING, FAILED)
@@ -158,8 +162,11 @@ RESOURCE: Final = Lane(
 )
 """The states of a resource."""
 
-UNLISTED, STORED, RESTORED = "not listed", "stored", "restored"
-FOLLOWED, CHANGED = "monitored", "changed"
+UNLISTED = "not listed"
+STORED = "stored"
+RESTORED = "restored"
+FOLLOWED = "monitored"
+CHANGED = "changed"
 _CHANGES: Final = ("write", "delete_tree", "restore")
 _TO_DATABASE: Final = (
     ("database", STORED, "listed in the backup", Effect.AS_BACKED_UP),

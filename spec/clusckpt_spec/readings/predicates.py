@@ -16,7 +16,8 @@ class _Chooses:
         if choice not in {known.name for known in AMBIGUITIES[ambiguity].choices}:
             message = f"{ambiguity} has no choice {choice!r}"
             raise ValueError(message)
-        self._ambiguity, self._choice = ambiguity, choice
+        self._ambiguity = ambiguity
+        self._choice = choice
 
     def __get__(self, reading: "ChoicePredicates | None", _owner: type) -> bool:
         if reading is None:

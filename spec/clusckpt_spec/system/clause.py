@@ -179,7 +179,8 @@ class StepTheorem:
 
     def goal(self, before: Symbols, after: Symbols) -> Term:
         """Return the formula to prove for each action: the lemmas imply the claim."""
-        formula, lemmas = self.claim(before, after).formula(), self.lemmas(before)
+        formula = self.claim(before, after).formula()
+        lemmas = self.lemmas(before)
         return z3.Implies(z3.And(*lemmas), formula) if lemmas else formula
 
 

@@ -85,10 +85,8 @@ class Collision:
         )
 
     def _online(self) -> tuple[PlannedStep, ...]:
-        begin, complete = (
-            PlannedStep(begin_online, ("loser",)),
-            PlannedStep(complete_online, ("loser",)),
-        )
+        begin = PlannedStep(begin_online, ("loser",))
+        complete = PlannedStep(complete_online, ("loser",))
         if not restores(self.reading):
             return (begin, complete, PlannedStep(replicate, ("winner", "other_root", "shared")))
         return (

@@ -72,7 +72,8 @@ def in_step_of(action: Action, s: Symbols, formula: Term) -> Term:
     if not isinstance(s, State) or mentioned(formula).isdisjoint(_NAMES):
         return formula
     defined = _definitions(action.name, s, *action.arguments(s.sorts))
-    symbols, pairs = event(s), []
+    symbols = event(s)
+    pairs = []
     for entry in declarations(Event):
         places = [z3.Var(index, s.sorts.named(sort)) for index, sort in enumerate(entry.domain)]
         default = NEVER if entry.range == "bool" else s.absent()

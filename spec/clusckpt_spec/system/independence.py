@@ -23,7 +23,8 @@ RULES = (RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_AT_ADD, RuleID.KB_SAVE_AT_OFFL
 
 def twin(s: State) -> State:
     """Return the same state with fresh symbols for the registries and blocked keys."""
-    node, key = s.sorts.node, s.sorts.key
+    node = s.sorts.node
+    key = s.sorts.key
     return s.updated(
         registry=z3.Function("registry_twin", node, key, s.sorts.data),
         blocked=z3.Function("blocked_twin", node, key, z3.BoolSort()),
@@ -46,7 +47,8 @@ def independent(s: State, other: State, action: Action) -> Term:
     """
     r, p, k = _elements(s)
     arguments = action.arguments(s.sorts)
-    step, twin_step = action.clause(s, *arguments), action.clause(other, *arguments)
+    step = action.clause(s, *arguments)
+    twin_step = action.clause(other, *arguments)
     n = s.owner(r)
     compared = {
         "copy": (r, p, k),

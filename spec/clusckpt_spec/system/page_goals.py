@@ -23,7 +23,8 @@ def page_goals(
     system: TransitionSystem,
 ) -> Iterator[tuple[str, tuple[RuleID, ...], Callable[[], list[Term]]]]:
     """Yield the name and rules of each goal, and a function for the terms that must be unsat."""
-    s, t = cast("State", system.before), cast("State", system.after)
+    s = cast("State", system.before)
+    t = cast("State", system.after)
 
     def initially(claim: Callable[[], Term]) -> list[Term]:
         return [*system.axioms.values(), system.initial, Not(claim())]

@@ -28,7 +28,8 @@ def restored_key_is_the_copy(s: State, r: Term, q: Term, p: Term, k: Term) -> Te
     over `k`, its inner quantifiers would put a cycle in the sort graph. It is proved by its own
     induction, for one arbitrary `r`, `q`, `p` and `k`.
     """
-    n, (i,) = s.owner(r), bound(s, "key", "i")
+    n = s.owner(r)
+    (i,) = bound(s, "key", "i")
     all_restored = ForAll([i], Implies(And(s.stored(r, i), s.under(i, k)), s.restored(r, i)))
     is_decided = And(pending(s, r), seven_rules.has_copy(s, r, p, k), all_restored)
     is_covered = And(pending(s, r), s.stored(r, p), s.under(p, k), all_restored)

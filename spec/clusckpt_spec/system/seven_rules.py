@@ -30,7 +30,8 @@ from clusckpt_spec.system.terms import Term
 
 def initial(s: State) -> Term:
     """Every resource is offline, there is no checkpoint or backup, and registries hold anything."""
-    (r,), (p, k) = bound(s, "resource", "r"), bound(s, "key", "p k")
+    (r,) = bound(s, "resource", "r")
+    (p, k) = bound(s, "key", "p k")
     nothing = Not(Or(s.checkpoint(r, p), s.stored(r, p), s.backed_up()))
     return ForAll([r, p, k], And(s.status(r) == OFFLINE, nothing, s.copy(r, p, k) == s.absent()))
 
@@ -75,14 +76,16 @@ def restorable(s: State, r: Term, k: Term, d: Term) -> Term:
 
 def in_use(s: State, n: Term, k: Term) -> Term:
     """A resource that is online or offline pending on node `n` has a checkpoint on key `k`."""
-    (x,), (i,) = bound(s, "resource", "x"), bound(s, "key", "i")
+    (x,) = bound(s, "resource", "x")
+    (i,) = bound(s, "key", "i")
     is_up = And(Or(online(s, x), stopping(s, x)), s.owner(x) == n)
     return Exists([x, i], And(is_up, s.checkpoint(x, i), s.under(i, k)))
 
 
 def collides(s: State, r: Term, k: Term) -> Term:
     """Another resource is coming online on the node of `r`, with a root at, above or below `k`."""
-    (x,), (i,) = bound(s, "resource", "x"), bound(s, "key", "i")
+    (x,) = bound(s, "resource", "x")
+    (i,) = bound(s, "key", "i")
     arrives = And(x != r, pending(s, x), s.owner(x) == s.owner(r))
     return Exists([x, i], And(arrives, s.stored(x, i), overlap(s, i, k)))
 
@@ -119,7 +122,8 @@ def captures_tree(s: State, t: State, r: Term, p: Term) -> Term:
 def captures_edit(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
     """One edit of key `k` is captured while `r` is online pending."""
     # Not the whole tree: before its restore, that is whatever the node happened to have.
-    e, n = event(s), s.owner(r)
+    e = event(s)
+    n = s.owner(r)
     edited = And(pending(s, r), e.edits(n, k), s.under(p, k), s.stored(r, p), t.stored(r, p))
     return And(edited, t.copy(r, p, k) == e.written())
 
@@ -169,10 +173,8 @@ def tree_is_restored_before_online(s: State, t: State, r: Term, p: Term, k: Term
 
     If nested copies differ at a key, the key comes from one of them.
     """
-    starts, there = (
-        And(comes_online(s, t, r), s.stored(r, p), s.under(p, k)),
-        s.registry(t.owner(r), k),
-    )
+    starts = And(comes_online(s, t, r), s.stored(r, p), s.under(p, k))
+    there = s.registry(t.owner(r), k)
     from_another = And(contested(s, r, p, k), restorable(s, r, k, there))
     return And(
         Implies(t.owner(r) != s.owner(r), And(Not(running(t, r)), keeps_copy(s, t, r, p, k))),
@@ -241,7 +243,9 @@ def registry_otherwise_stays(s: State, t: State, n: Term, k: Term) -> Term:
     resource uses the key, it may begin as soon as the node is the owner, and may delete the old
     tree while online pending.
     """
-    e, (r,), (p,) = event(s), bound(s, "resource", "r"), bound(s, "key", "p")
+    e = event(s)
+    (r,) = bound(s, "resource", "r")
+    (p,) = bound(s, "key", "p")
     new = t.registry(n, k)
     by_restore = Or(restores_key(s, t, r, p, n, k), clears_key(s, t, r, p, n, k))
     restored = Exists([r, p], And(s.stored(r, p), by_restore))
@@ -266,7 +270,8 @@ def copy_otherwise_stays(s: State, t: State, r: Term, p: Term, k: Term) -> Term:
     An edit while online pending may be captured in its own step. So may the tree while offline
     pending.
     """
-    e, n = event(s), s.owner(r)
+    e = event(s)
+    n = s.owner(r)
     drops = drops_copy(s, r, p)
     deleted = And(Not(t.stored(r, p)), t.copy(r, p, k) == s.absent())
     by_capture = Or(captures_tree(s, t, r, p), captures_edit(s, t, r, p, k))
@@ -319,7 +324,8 @@ def setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> 
     **What is written while online pending or offline pending may be kept or lost.** It is not
     a setting, and it ends the guarantee for the earlier one.
     """
-    e, n = event(s), s.owner(r)
+    e = event(s)
+    n = s.owner(r)
     changed = And(online(s, r), e.edits(n, k), s.registry(n, k) != d)
     written = And(changed, s.checkpoint(r, p), exists(t, n, p))
     return Guarantee(

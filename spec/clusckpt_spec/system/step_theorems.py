@@ -171,7 +171,8 @@ def restored_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
     """
     stays = And(s.restored(r, p), Or(pending(t, r), online(t, r)), t.stored(r, p))
     if not s.reading.may_capture_pending_changes:
-        e, (i,) = event(s), bound(s, "key", "i")
+        e = event(s)
+        (i,) = bound(s, "key", "i")
         dropped = Exists([i], And(Or(e.removes(r, i), e.loses(r, i)), overlap(s, p, i)))
         stays = And(stays, Not(And(pending(s, r), dropped)))
     return Claim({}, t.restored(r, p) == stays)
@@ -195,7 +196,8 @@ def saved_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
 )
 def states_follow_one_another(s: State, t: State, r: Term) -> Claim:
     """A resource changes state only by a documented transition; a crash takes it offline."""
-    old, new = s.status(r), t.status(r)
+    old = s.status(r)
+    new = t.status(r)
     transitions = Or(
         And(resting(s, r), Or(new == ONLINE_PENDING, new == DELETED)),
         And(pending(s, r), Or(new == ONLINE, new == FAILED)),

@@ -95,7 +95,9 @@ def collision_needs_a_key_collision(s: State, t: State) -> Term:
     In a key collision, two resources list overlapping roots and have a possible owner in common.
     """
     r, p, k, d = elements(s)
-    (x,), (i,), (n,) = bound(s, "resource", "x"), bound(s, "key", "i"), bound(s, "node", "n")
+    (x,) = bound(s, "resource", "x")
+    (i,) = bound(s, "key", "i")
+    (n,) = bound(s, "node", "n")
 
     def is_well_formed(state: State, resource: Term, root: Term) -> Term:
         in_backup = And(state.backed_up(), state.backup_stored(resource, root))
@@ -125,7 +127,9 @@ def _goes_on(guarantee: Guarantee) -> Term:
 
 def delayed_guarantee(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> Guarantee:
     """Return the statement of `captured_setting_survives`."""
-    e, n, main = event(s), s.owner(r), setting_survives(s, t, r, p, k, d)
+    e = event(s)
+    n = s.owner(r)
+    main = setting_survives(s, t, r, p, k, d)
     saves = saves_while_pending(s.reading)
     in_order = e.completes_offline(r) if saves else NEVER
     exceptions = {

@@ -60,7 +60,9 @@ def _disturbs_start(s: State, t: State, r: Term, _root: Term) -> Term:
 
     Two colliding resources that start together can undo each other's restores forever (A3).
     """
-    e, n, (i, k) = event(s), s.owner(r), bound(s, "key", "i k")
+    e = event(s)
+    n = s.owner(r)
+    (i, k) = bound(s, "key", "i k")
     changed = Or(And(e.edits(n, k), overlap(s, i, k)), collides(s, r, i))
     undone = Or(e.adds(r, i), e.removes(r, i), e.loses(r, i), And(s.checkpoint(r, i), changed))
     return Or(Not(t.up(n)), e.restores_database(), Exists([i, k], undone))
@@ -91,7 +93,8 @@ def _capture_tasks(s: State, r: Term, p: Term, _key: Term) -> list[Term]:
 
 
 def _tree_changes(s: State, t: State, r: Term, p: Term) -> Term:
-    n, (k,) = s.owner(r), bound(s, "key", "k")
+    n = s.owner(r)
+    (k,) = bound(s, "key", "k")
     return Exists([k], And(s.under(p, k), t.registry(n, k) != s.registry(n, k)))
 
 
@@ -115,8 +118,10 @@ class _RankingProof:
     """The premises of one property, for an arbitrary resource and root."""
 
     def __init__(self, system: TransitionSystem, claim: Termination) -> None:
-        self.system, self.claim = system, claim
-        self.s, self.t = cast("State", system.before), cast("State", system.after)
+        self.system = system
+        self.claim = claim
+        self.s = cast("State", system.before)
+        self.t = cast("State", system.after)
         self.elements = bound(self.s, "resource", "r")[0], bound(self.s, "key", "p")[0]
         self.actions = system.specification.actions_under(system.reading)
         self.helpful = [action for action in self.actions if action.name in claim.helpful]
@@ -168,7 +173,9 @@ def termination_goals(
     for claim in TERMINATIONS:
         if not claim.when(system.reading):
             continue
-        proof, name, rules = _RankingProof(system, claim), claim.name, claim.rules
+        proof = _RankingProof(system, claim)
+        name = claim.name
+        rules = claim.rules
         yield f"{name}/enabled", rules, proof.enabled
         for action in proof.helpful:
             yield f"{name}/decreases/{action.name}", rules, partial(proof.decreases, action)

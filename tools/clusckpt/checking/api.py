@@ -50,12 +50,14 @@ def check(
     sources = [source for source in given if isinstance(source, Source)]
     if not sources or len(sources) != len(given):
         wrong = next((source for source in given if not isinstance(source, Source)), given)
-        place, allowed = "check", "Trace objects or file paths"
+        place = "check"
+        allowed = "Trace objects or file paths"
         raise UnusableInput(place, None, invalid(wrong), allowed, 'use check("trace.jsonl")')
     flags: tuple[object, ...] = (assume_failures, evidence, other_readings, strict)
     for flag in flags:
         if not isinstance(flag, bool | None):
-            place, allowed = "check", "True or False"
+            place = "check"
+            allowed = "True or False"
             raise UnusableInput(place, None, invalid(flag), allowed, "pass a bool")
     chosen = None if reading is None or reading == ALL else named_reading("check", reading)
     options = CheckOptions(
@@ -68,7 +70,8 @@ def check(
         strict=bool(strict),
         budget=checked_budget("check", budget),
     )
-    checked, unreadable = [], []
+    checked = []
+    unreadable = []
     logs = {n: Log(Path(path)) for n, path in enumerate(sources, 1) if not isinstance(path, Trace)}
     groups = {group[0]: group for group in grouped([*logs.values()])}
     for number, source in enumerate(sources, 1):

@@ -51,7 +51,9 @@ class _MayExplain(Exception):
 def decide_with_cuts(trace: TraceFile, options: CheckOptions) -> tuple[TraceFile, Decision]:
     """Return the trace with what its cut lines were read as, and its verdict."""
     search = _Completions(trace, options)
-    added, unknown, warnings = list[TraceLine](), [], {}
+    added = list[TraceLine]()
+    unknown = []
+    warnings = {}
     for cut in trace.cuts:
         if line := search.whole_line(cut):
             added.append(line)
@@ -106,8 +108,10 @@ class _Completions:
     """Completes the cut lines of one trace."""
 
     def __init__(self, trace: TraceFile, options: CheckOptions) -> None:
-        self._trace, self._lines = trace, tuple(trace.lines)
-        self._names, self._trials = ClusterNames.of(trace.header.cluster), 0
+        self._trace = trace
+        self._lines = tuple(trace.lines)
+        self._names = ClusterNames.of(trace.header.cluster)
+        self._trials = 0
         reading = None if options.by_all else options.deciding[0]
         self._quick = replace(options, reading=reading, other_readings=False, evidence=False)
         resources = trace.header.cluster.resources
@@ -152,7 +156,8 @@ class _Completions:
     ) -> tuple[int, list[TraceLine]]:
         """Return how many lines the best completions explain, and those completions."""
         report = done.judgement.deciding_report
-        violation, best = report.violations[0], (report.explained - len(added), added)
+        violation = report.violations[0]
+        best = (report.explained - len(added), added)
         wrong = [line for line in self.merged(added) if line.number == violation.line][-1]
         for cut in cuts:
             for line in self._candidates(cut, wrong, violation):
@@ -222,7 +227,8 @@ class _Completions:
 
     def _writes(self, wrong: TraceLine) -> Iterator[_Fields]:
         """Yield each write that could cause a part of a line's observation, or its status."""
-        seen, event = wrong.observed or Observation(), wrong.event
+        seen = wrong.observed or Observation()
+        event = wrong.event
         copies = [
             copy or {root: None} for own in seen.stored.values() for root, copy in own.items()
         ]

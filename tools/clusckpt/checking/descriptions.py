@@ -119,7 +119,8 @@ def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
 
 
 def _lines_around(found: InferenceRecord, files: Sequence[LogFile]) -> str:
-    after, before = describe_line(found.after, files), describe_line(found.before, files)
+    after = describe_line(found.after, files)
+    before = describe_line(found.before, files)
     if found.after == found.before:
         return before
     return f"before {before}" if found.after == 1 else f"between {after} and {before}"

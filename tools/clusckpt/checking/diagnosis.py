@@ -29,7 +29,8 @@ def with_diagnoses(checked: Sequence[CheckedTrace]) -> list[CheckedTrace]:
 
 
 def _diagnosed(checked: CheckedTrace, *, with_recovery: bool) -> CheckedTrace:
-    incident, recovery = None, ""
+    incident = None
+    recovery = ""
     with failed_outputs() as errors:
         with (
             secondary_output(f"look for a lost setting for {checked.path}", requested=False),
@@ -55,7 +56,8 @@ def _diagnosed(checked: CheckedTrace, *, with_recovery: bool) -> CheckedTrace:
 
 def _lost_setting(checked: CheckedTrace) -> Incident | None:
     """Return the last lost setting of the run that the verdict is about."""
-    found, report = checked.findings, checked.judgement.deciding_report
+    found = checked.findings
+    report = checked.judgement.deciding_report
     if found is None or checked.options.deciding != (WINDOWS_OBSERVED,):
         return None
     if checked.judgement.kind not in {JudgementKind.CONFORMS, JudgementKind.VIOLATES}:

@@ -126,7 +126,8 @@ def _violation(violation: Violation, files: Sequence[doc.LogFile]) -> doc.Violat
     def name_line(line: TraceLine) -> str:
         return with_time(describe_line(line.number, files), line)
 
-    broken, other = rule(violation.rule), violation.or_else
+    broken = rule(violation.rule)
+    other = violation.or_else
     return doc.ViolationRecord(
         violation.rule.value,
         violation.line,

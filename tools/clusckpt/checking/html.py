@@ -51,10 +51,12 @@ class Drawing:
 
 def draw_trace(checked: CheckedTrace) -> Drawing:
     """Draw the run that the oracle accepted. If it is too large, draw its slice or first steps."""
-    header, report = checked.header, checked.judgement.deciding_report
+    header = checked.header
+    report = checked.judgement.deciding_report
     # A pass is drawn with every state that the rules allow, also in strict mode. A long or
     # planned history has too many, and is drawn as it was followed.
-    follower, run = checked.follower if report.violation else follower_for, report.run or ()
+    follower = checked.follower if report.violation else follower_for
+    run = report.run or ()
     if checked.findings and (len(run) > MAX_STEPS // 4 or any(map(is_planned, run))):
         follower = checked.findings.follower
     shown = filter(_is_drawn(report.run or ()), accepted_lines(checked.lines, report))
@@ -98,7 +100,8 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
 
 
 def _template_context(name: str, trace: TraceReport, drawing: Drawing) -> Mapping[str, object]:
-    deciding, readings = descriptions.deciding_report(trace), descriptions.reading_reports(trace)
+    deciding = descriptions.deciding_report(trace)
+    readings = descriptions.reading_reports(trace)
     others = [report for report in readings if report.violations not in ((), deciding.violations)]
     return {
         "id": name,

@@ -80,7 +80,8 @@ def _is_run_event(line: TraceLine) -> bool:
 
 def _mixed_times(lines: Sequence[TraceLine]) -> Iterator[LogWarning]:
     times = [(line.at, line.number) for line in lines if line.at is not None]
-    (first, early), (last, late) = min(times, default=(0, 0)), max(times, default=(0, 0))
+    (first, early) = min(times, default=(0, 0))
+    (last, late) = max(times, default=(0, 0))
     if last >= _MAX_SECONDS:
         text = f"the time {last:g} has no known unit and was read as seconds"
         yield LogWarning("times", late, text)
@@ -108,7 +109,8 @@ def _several_clocks(lines: Sequence[TraceLine]) -> Iterator[LogWarning]:
 
 def _without_repeats(lines: Sequence[TraceLine]) -> tuple[list[TraceLine], list[LogWarning]]:
     seen: dict[object, TraceLine] = {}
-    unique, repeats = [], []
+    unique = []
+    repeats = []
     for line in lines:
         first = seen.setdefault((line.at, line.done, line.event), line)
         if first is line or line.at is None or replace(line, number=first.number) != first:
@@ -143,7 +145,8 @@ def _missing_starts(
     is_starting: dict[Folded, bool] = {}
     for line in sorted(lines, key=lambda line: line.at or 0):
         for name in resources_of(line.event):
-            run, is_start = (node_of(line), name), isinstance(line.event, events.Started)
+            run = (node_of(line), name)
+            is_start = isinstance(line.event, events.Started)
             # An application can still write after `Stopped`, and any instance may be the writer.
             has_writer = any(
                 (run[0], user) in is_running or is_starting.get(user)
@@ -188,7 +191,8 @@ def _missing_targets(trace: TraceFile, violation: Violation) -> Iterator[LogWarn
 
 def _missing_logs(trace: TraceFile, violation: Violation) -> Iterator[LogWarning]:
     """A node without lines may just have been idle, so a second sign is needed."""
-    header, logged = trace.header, {*map(node_of, trace.lines)}
+    header = trace.header
+    logged = {*map(node_of, trace.lines)}
     silent = [node for node in header.cluster.nodes if fold(node) not in logged]
     unwritten = _unwritten_value(trace, violation)
     has_sign = (

@@ -87,7 +87,8 @@ class _Start:
 
     def describe(self, trace: TraceFile) -> str:
         victim, starter, node = self.parties
-        named, others = self.lost[:MAX_NAMED_VALUES], self.lost[MAX_NAMED_VALUES:]
+        named = self.lost[:MAX_NAMED_VALUES]
+        others = self.lost[MAX_NAMED_VALUES:]
         more = f" and {counted(len(others), 'other value')}" if others else ""
         return escaped(
             f"{victim} lost {', '.join(named)}{more} on {node} at "
@@ -100,7 +101,8 @@ class _OverwriteWatcher:
     """Compares the data of each online resource before and after the whole start of another."""
 
     def __init__(self, platform: Platform) -> None:
-        self.is_done, self._platform = False, platform
+        self.is_done = False
+        self._platform = platform
         self.found: list[_Start] = []
         self._latest: dict[_Parties, _Start] = {}
         self._before: ClusterState | None = None
@@ -110,7 +112,8 @@ class _OverwriteWatcher:
         self._before = position.sample() if is_needed and position.may_restore else None
 
     def after(self, position: Position) -> None:
-        line, event = position.line, position.line.event
+        line = position.line
+        event = position.line.event
         if self._before is not None:
             self._compare(self._before, position.sample(), line)
         elif isinstance(event, events.RegistryWrite):
@@ -125,7 +128,8 @@ class _OverwriteWatcher:
         logged = (getattr(line, "source", None) or line).event
         started = fold(logged.resource) if isinstance(logged, events.Started) else None
         for parties, entries in _sharers(before, after, started):
-            node, is_logged = fold(parties[2]), fold(parties[1]) == started
+            node = fold(parties[2])
+            is_logged = fold(parties[1]) == started
             start = self._latest.get(parties)
             # A start goes on while its line does, or until the `Started` that it leads to.
             if not start or (start.line != line.number and (start.is_logged or not is_logged)):
@@ -135,7 +139,8 @@ class _OverwriteWatcher:
             start.lost = tuple(
                 text for at, (data, text) in start.undisturbed.items() if (at, data) not in kept
             )
-            start.line, start.is_logged = line.number, start.is_logged or is_logged
+            start.line = line.number
+            start.is_logged = start.is_logged or is_logged
             self._latest[parties] = start
             self.found = [other for other in self.found if other is not start]
             self.found += [start] if start.lost else []
@@ -151,7 +156,8 @@ def _sharers(
     The resource of a `Started` line is starting in each step of that line, whatever its state.
     """
     for name in sorted({*before.resources} & {*after.resources}):
-        resource, node = after.resources[name], after.owner_of(name)
+        resource = after.resources[name]
+        node = after.owner_of(name)
         if before.owner_of(name) != node or not _is_online(name, before, after):
             continue
         for key, other in after.hosted_on(node):

@@ -60,7 +60,8 @@ def reject_overwriting_traces(traces: Sequence[Path], folder: Path) -> None:
     written = [folder / file for name in _unique_stems(traces) for file in slice_file_names(name)]
     for path in filter(Path.exists, written):
         if any(trace.exists() and trace.samefile(path) for trace in traces):
-            problem, allowed = "an input trace that a slice would overwrite", "a separate folder"
+            problem = "an input trace that a slice would overwrite"
+            allowed = "a separate folder"
             raise UnusableInput(
                 str(path), None, problem, allowed, "choose another folder for --slice"
             )
@@ -70,7 +71,8 @@ def _unique_stems(traces: Sequence[str | Path]) -> Iterator[str]:
     """Yield the stem of each file name, with a number appended to duplicates."""
     taken: set[str] = set()
     for path in traces:
-        stem, number = "stdin" if str(path) == "-" else Path(path).stem, 1
+        stem = "stdin" if str(path) == "-" else Path(path).stem
+        number = 1
         name = stem
         while normcase(name) in taken:
             number += 1

@@ -127,7 +127,9 @@ def _print_recovery_steps(console: Console, trace: TraceReport) -> None:
 
 def show_verdict(console: Console, trace: TraceReport) -> None:
     """Print the verdict on one trace, and the defects of its log. Scripts read the first line."""
-    name, deciding, but = _literal(trace.trace), deciding_report(trace), qualification(trace)
+    name = _literal(trace.trace)
+    deciding = deciding_report(trace)
+    but = qualification(trace)
     extent = f"{deciding.explained} {'event' if deciding.explained == 1 else 'events'}"
     match trace.verdict:
         case "conforms":

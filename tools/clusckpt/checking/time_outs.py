@@ -12,7 +12,9 @@ from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 
 def time_out_advice(trace: TraceFile, violation: Violation) -> list[str]:
     """Return advice for a status that no source names, such as that of a time-out."""
-    number, is_timed, named = None, False, {*Status}
+    number = None
+    is_timed = False
+    named = {*Status}
     for line in trace.lines:
         # In a timed trace, a line further down can have come first.
         if line.number > violation.line and (number or not is_timed):
@@ -28,7 +30,8 @@ def time_out_advice(trace: TraceFile, violation: Violation) -> list[str]:
 
 def _could_explain(line: TraceLine, violation: Violation) -> bool:
     """Return whether a line is a failed write to the key or value that was observed to be wrong."""
-    event, mismatch = line.event, violation.mismatch
+    event = line.event
+    mismatch = violation.mismatch
     if mismatch is None or not is_refused_write(line):
         return False
     if not isinstance(event, events.RegistryWrite):

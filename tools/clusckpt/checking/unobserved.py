@@ -33,7 +33,8 @@ class WriteCoverage:
 
     def __init__(self, header: Header, lines: Iterable[TraceLine]) -> None:
         """Read nothing yet. The check should read `lines` from this object."""
-        self._header, self._given = header, lines
+        self._header = header
+        self._given = lines
         self._finished: _Scan | None = None
         self.lines = lines if isinstance(lines, Sequence) or header.skew is not None else self
 
@@ -75,7 +76,8 @@ class _Scan:
     """The indexes of the lines at which each key was created, deleted, restored and observed."""
 
     def __init__(self, header: Header) -> None:
-        self._platform, resources = header.cluster.platform, header.cluster.resources
+        self._platform = header.cluster.platform
+        resources = header.cluster.resources
         self._groups = {fold(resource.name): fold(resource.group) for resource in resources}
         self._roots: dict[FoldedPath, set[Folded]] = defaultdict(set)
         for resource in resources:
@@ -99,7 +101,8 @@ class _Scan:
             if (event.key, event.view) not in self._recent:
                 self._create(index, event.key, event.view)
         elif event.traits.starts != "none":
-            resource, group = fold(getattr(event, "resource", "")), getattr(event, "group", "")
+            resource = fold(getattr(event, "resource", ""))
+            group = getattr(event, "group", "")
             self._restores[resource, fold(group)].append(index)
             if isinstance(event, events.Started):
                 self._started[resource] = index

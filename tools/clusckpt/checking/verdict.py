@@ -74,7 +74,10 @@ class _Additions:
     def __init__(
         self, trace: TraceFile, lines: BudgetedLines, done: Decision, options: CheckOptions
     ) -> None:
-        self._trace, self._lines, self._done, self._options = trace, lines, done, options
+        self._trace = trace
+        self._lines = lines
+        self._done = done
+        self._options = options
 
     @contextmanager
     def _part(self, action: str, *, requested: bool = False) -> Iterator[None]:
@@ -89,7 +92,9 @@ class _Additions:
             yield
 
     def added(self, progress: Callable[[int, int], None] | None) -> CheckedTrace:
-        trace, done, options = self._trace, self._done, self._options
+        trace = self._trace
+        done = self._done
+        options = self._options
         checked = CheckedTrace(
             trace.path,
             trace.header,
@@ -122,7 +127,9 @@ class _Additions:
         return checked
 
     def _advice(self, checked: CheckedTrace) -> list[str]:
-        trace, report, advice = self._trace, checked.judgement.deciding_report, []
+        trace = self._trace
+        report = checked.judgement.deciding_report
+        advice = []
         with self._part("try a resource failure"):
             if line := self._rejected_failure():
                 advice.append(
@@ -158,7 +165,8 @@ class _Additions:
 
     def _rejected_failure(self) -> int | None:
         """Return the violating line, if an assumed resource failure would explain it."""
-        header, judgement = self._trace.header, self._done.judgement
+        header = self._trace.header
+        judgement = self._done.judgement
         violation = judgement.deciding_report.violation
         if judgement.kind not in additions.SLICEABLE or violation is None:
             return None

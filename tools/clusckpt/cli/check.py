@@ -171,7 +171,9 @@ def check(  # noqa: PLR0913 - each parameter is an option
         strict=strict,
         budget=checked_budget("--budget", budget),
     )
-    checked, unreadable, pseudonyms = [], [], open_pseudonyms(stand_ins)
+    checked = []
+    unreadable = []
+    pseudonyms = open_pseudonyms(stand_ins)
     for logs in grouped([*map(Log, traces)]):
         try:
             trace = read_trace(logs) if pseudonyms is None else pseudonyms.trace(read_trace(logs))

@@ -183,7 +183,9 @@ def _note_unused_options(options: ConformOptions) -> None:
 
 def _dry_run(plan: Plan, quick: QuickOptions | None) -> Iterator[str]:
     """Yield the lines that describe what a real run may change."""
-    keys, containers, disruptive = plan.sandbox.keys, TEST_CONTAINERS, list(_DISRUPTIVE)
+    keys = plan.sandbox.keys
+    containers = TEST_CONTAINERS
+    disruptive = list(_DISRUPTIVE)
     yield "Dry run: nothing was changed. A real run sends only calls that the adapter declares."
     cases = [case for case in CASES if quick and not quick.why_left_out(case)]
     if quick:
@@ -255,7 +257,8 @@ def _budget(texts: Sequence[str]) -> Budget:
 
 def _run_suite(system: SystemUnderTest, plan: Plan, quick: QuickOptions | None) -> Result:
     """Run the tests, and close the implementation even if they fail."""
-    log, result = stderr_console().print, None
+    log = stderr_console().print
+    result = None
     try:
         capabilities = _initialize(system)
         with temporary_hypothesis_home(), ExitStack() as stack:

@@ -67,7 +67,8 @@ def _review(console: Console) -> bool:
     with resources.as_file(resources.files("clusckpt") / "data" / "clusters" / DESIGN) as path:
         document = review(path, witness=True)
     for finding in document.findings:
-        names, nodes = " and ".join(finding.resources), " or ".join(finding.nodes)
+        names = " and ".join(finding.resources)
+        nodes = " or ".join(finding.nodes)
         _print(console, f"   {names} both checkpoint {finding.roots[0]}, and can run on {nodes}.")
         if witness := finding.witness:
             _print(console, f"   This key collision {SEVERITY_TEXT[finding.severity]}. Example:")

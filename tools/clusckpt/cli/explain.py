@@ -291,7 +291,8 @@ def write_answer(
     """Write the report and return the exit status: 3 if the cause is undecided, else 0."""
     answer = explain_incident(incident)
     files = inputs.facts if inputs else ()
-    compared, logs = comparisons(files), log_messages(files)
+    compared = comparisons(files)
+    logs = log_messages(files)
     with open_report(output) as console:
         if form is Format.JSON:
             more = {"compared": msgspec.to_builtins(compared), "logs": list(logs)}

@@ -51,7 +51,8 @@ def read_typed_key(text: str) -> WrittenKey:
 
 def ask_names(incident: Incident) -> Names:
     """Ask for the setting, the key and the resource, unless options gave them."""
-    names, design = incident.names, incident.topology.design
+    names = incident.names
+    design = incident.topology.design
     setting = names.setting or _ask_name("What is the name of the setting (the registry value)?")
     key = names.key or _ask_key(r"Which registry key holds it, such as HKLM\SOFTWARE\Acme?")
     service = names.service

@@ -248,7 +248,8 @@ def _prove(
 ) -> int:
     """Print each result as it arrives, the totals and the rules' verdicts; return the status."""
     began = perf_counter()
-    verdicts, listed = [], []
+    verdicts = []
+    listed = []
     is_terminal = console.file.isatty()
     shortened = is_terminal and only is None and not summary
     summary = summary or shortened
@@ -414,7 +415,8 @@ def check_queries(
     except ValueError as error:
         raise typer.BadParameter(str(error), param_hint="--scope") from error
     queries = load_queries(path)
-    records, statuses = [], set()
+    records = []
+    statuses = set()
     for query, reading in product(queries, readings):
         lemmas = [other for other in queries if other is not query and not other.asks_reachable]
         result = check_invariant(

@@ -237,7 +237,8 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
 
         options = FleetOptions(fleet, glob, jobs, timeout, scheduler, parquet, form, output)
         raise typer.Exit(run_fleet_review(options, Task(repair, fail_on, accepted)))
-    given, pseudonyms = read_design(files or ()), open_pseudonyms(stand_ins)
+    given = read_design(files or ())
+    pseudonyms = open_pseudonyms(stand_ins)
     if pseudonyms is not None:
         given = with_pseudonyms(given, pseudonyms)
         fail = [pseudonyms.node(node) for node in fail]

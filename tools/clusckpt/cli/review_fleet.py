@@ -112,7 +112,8 @@ def require_package(package: str, option: str) -> None:
         UnusableInput: The package is missing.
     """
     if find_spec(package) is None:
-        problem, allowed = f"missing Python package {package}", 'the optional "fleet" dependencies'
+        problem = f"missing Python package {package}"
+        allowed = 'the optional "fleet" dependencies'
         raise UnusableInput(option, None, problem, allowed, f"run: pip install {package}")
 
 

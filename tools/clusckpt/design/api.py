@@ -85,7 +85,8 @@ def review_html(
     """
     from clusckpt.design.review.formats.page import page  # noqa: PLC0415 - slow to import
 
-    place, advice = "review_html", "use review_html(review(design, witness=True), design)"
+    place = "review_html"
+    advice = "use review_html(review(design, witness=True), design)"
     given = _read(place, design, more)
     if not _is_review_of(document, given.cluster):
         came = "a first argument that is not a review of this design"
@@ -159,7 +160,8 @@ def _read(place: str, design: Design, more: Sequence[str | Path]) -> ReviewInput
     )
     files = [path for path in paths if isinstance(path, str | Path)]
     if not files or files != paths:
-        allowed, advice = "one Cluster, or file paths", 'pass a path, such as "cluster.yaml"'
+        allowed = "one Cluster, or file paths"
+        advice = 'pass a path, such as "cluster.yaml"'
         raise UnusableInput(place, None, format_value(design), allowed, advice)
     return read_design(files)
 

@@ -80,7 +80,8 @@ _DO_NOTHING: Final = Instruction(
 
 def explain(incident: Incident) -> Answer:
     """Explain an incident. Free text is read only if the confirmed facts do not decide."""
-    diagnosis, lookalike = diagnose(incident, incident.facts), None
+    diagnosis = diagnose(incident, incident.facts)
+    lookalike = None
     confirmed = diagnosis.is_decided or not incident.text.strip()
     if not confirmed:
         names = incident.names
@@ -135,7 +136,8 @@ def _outside_model(found: Lookalike, understood: tuple[str, ...], *, confirmed: 
 
 
 def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
-    observed, facts = incident.observed, diagnosis.facts
+    observed = incident.observed
+    facts = diagnosis.facts
     causes = diagnosis.possible if facts.lost else ()
     if observed and observed.violated:
         first = f"The trace violates {observed.violated}, so it omits an event or shows a bug."
@@ -186,9 +188,11 @@ def _unlisted(incident: Incident) -> str:
 
 
 def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> Answer:
-    cause, observed = diagnosis.cause, incident.observed
+    cause = diagnosis.cause
+    observed = incident.observed
     assert cause is not None  # noqa: S101 - narrows the type
-    hypothesis, setting = HYPOTHESES[cause], observed.setting if observed else diagnosis.setting
+    hypothesis = HYPOTHESES[cause]
+    setting = observed.setting if observed else diagnosis.setting
     states: Collection[ClusterState] = {s for found in diagnosis.scenarios for s in found.states}
     if observed is not None:
         states = observed.states
@@ -256,7 +260,8 @@ def _repair(
 
 def _confirmation(incident: Incident, diagnosis: Diagnosis) -> Instruction:
     """Return the command line that states the facts, so that the next answer can have a plan."""
-    names, words = incident.names, ["clusckpt", "explain"]
+    names = incident.names
+    words = ["clusckpt", "explain"]
     named = {
         "--setting": names.setting,
         "--key": names.key and f"HKLM\\{names.key}",
@@ -317,7 +322,8 @@ def _steps(facts: Facts, cause: Cause, setting: Setting) -> Iterator[str]:
     """Describe the incident, as far as the facts give its steps."""
     if cause is Cause.MACHINE_BOUND or facts.then is None:
         return
-    first, second = _node(setting.first), _node(setting.second)
+    first = _node(setting.first)
+    second = _node(setting.second)
     state = {True: " while the service runs", False: " while the service is stopped", None: ""}
     changed_on = second if facts.on_owner is False else first
     yield f"The setting is changed on {changed_on}{state[facts.online]}."

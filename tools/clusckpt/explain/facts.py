@@ -172,7 +172,8 @@ def from_nodes(given: Facts, names: Names, now: Mapping[str, str], owner: str = 
     Without `should_be`, the changed node has the right value, unless all nodes agree. `owner` is
     the current owner, if a file shows it.
     """
-    changed, earlier = fold(names.changed_on), fold(names.running_on)
+    changed = fold(names.changed_on)
+    earlier = fold(names.running_on)
     on_owner = changed == earlier if changed and earlier else None
     lost = given.then or given.alternates or given.owner_right or on_owner is False
     facts = Facts(on_owner=on_owner, lost=True if lost else None)

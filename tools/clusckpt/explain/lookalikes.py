@@ -115,7 +115,8 @@ def find_lookalike(report: Report) -> Lookalike | None:
     def has(*patterns: str) -> bool:
         return all(re.search(rf"\b(?:{pattern})\b", report.affirmed) for pattern in patterns)
 
-    moved, reverted = Mark.MOVE in report.marks, Mark.WRONG in report.marks
+    moved = Mark.MOVE in report.marks
+    reverted = Mark.WRONG in report.marks
     if has("msdtc|dtc|transaction coordinator"):
         return _COORDINATOR
     if has(r"(?:the cluster service|clussvc)[^.]*(?:\. )?[^.]*disabled"):

@@ -51,13 +51,15 @@ def find_plan(
     """Return the least disruptive plan that is verified and that `review` accepts."""
     if reason := _objection(cause, facts, setting):
         return NoRepair(reason)
-    topology, add = setting.topology, _add(setting)
+    topology = setting.topology
+    add = _add(setting)
     warning = warning_against(topology, add=topology.holders, remove=topology.holders)
     notes = []
     if warning and warning not in NEVER_CHECKPOINTED:
         # The checkpoint stays as it was found, because the application may need it.
         text = f"The checkpoint is back as it was. clusckpt review warns of it: {describe(warning)}"
-        notes, warning = [PlanStep(None, text)], None
+        notes = [PlanStep(None, text)]
+        warning = None
     candidates = [
         (steps + notes * (add[0] in steps), cause is not Cause.MACHINE_BOUND)
         for steps in _candidates(cause, facts, setting)
@@ -127,7 +129,9 @@ def _objection_to_removal(facts: Facts, setting: Setting) -> str:
 
 
 def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[PlanStep]]:
-    correct, remove, add = _correct(facts, setting), _remove(setting), _add(setting)
+    correct = _correct(facts, setting)
+    remove = _remove(setting)
+    add = _add(setting)
     topology = setting.topology
     changed_on = setting.second if facts.on_owner is False else setting.first
     go_back = [
@@ -173,7 +177,8 @@ def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[P
 
 
 def _correct(facts: Facts, setting: Setting) -> list[PlanStep]:
-    owner, key = OwnerOf(setting.topology.service), setting.topology.key
+    owner = OwnerOf(setting.topology.service)
+    key = setting.topology.key
     where = "on the node that owns the service (Get-ClusterGroup shows it)"
     if setting.value is None:
         delete = events.RegDeleteValue(owner, key, setting.name)

@@ -107,7 +107,8 @@ def _variants(cause: Cause, facts: Facts) -> Iterator[Facts]:
 
 
 def _end_states(cause: Cause, facts: Facts, setting: Setting) -> frozenset[ClusterState]:
-    goal, changed = setting.goal, setting.second if facts.on_owner is False else setting.first
+    goal = setting.goal
+    changed = setting.second if facts.on_owner is False else setting.first
 
     def fits(state: ClusterState) -> bool:
         right = {name: goal.is_on(node) for name, node in state.nodes.items()}
@@ -142,7 +143,9 @@ def _simulate(
     cause: Cause, facts: Facts, setting: Setting, first: WrittenKey, second: WrittenKey
 ) -> set[ClusterState]:
     """Run the incident, from the given contents of the key on the two nodes."""
-    topology, here, there = setting.topology, setting.first, setting.second
+    topology = setting.topology
+    here = setting.first
+    there = setting.second
     guest = cause is Cause.SHARED_KEY or bool(facts.shared and facts.copy_differs and facts.listed)
     cluster = _cluster(topology, here, there, listed=facts.listed is not False, guest=guest)
     registry = {here: {topology.key: first}, there: {topology.key: second}}

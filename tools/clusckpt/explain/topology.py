@@ -71,7 +71,8 @@ def locate(names: Names, cluster: Cluster | None = None) -> Topology:
     """
     if cluster is None:
         return _without_design(names)
-    key, platform = names.key and as_listed(names.key, cluster), cluster.platform
+    key = names.key and as_listed(names.key, cluster)
+    platform = cluster.platform
     unknown = replace(_without_design(replace(names, key=key)), platform=platform, design=cluster)
     found = [
         (resource, entry)
@@ -116,7 +117,8 @@ def listed_as(root: str, key: str) -> RegistryCheckpoint | None:
 
 def _without_design(names: Names) -> Topology:
     """The checkpoint may belong to another resource of the group, such as the network name."""
-    key, group = names.key or _ANY_KEY, names.group or Placeholder("GROUP")
+    key = names.key or _ANY_KEY
+    group = names.group or Placeholder("GROUP")
     service = names.service or Placeholder("RESOURCE")
     holder = names.holder or Placeholder("RESOURCE THAT LISTS THE KEY")
     members: tuple[Resource, ...] = (
@@ -124,7 +126,8 @@ def _without_design(names: Names) -> Topology:
         Resource(service, group, dependencies=(holder,)),
     )
     if fold(holder) == fold(service):
-        holder, members = service, (Resource(service, group),)
+        holder = service
+        members = (Resource(service, group),)
     entry = listed_as(names.root, key) if names.root else None
     entry = entry or RegistryCheckpoint(Placeholder("KEY AS IT IS LISTED", key))
     guests = (names.guest,) if names.guest and fold(names.guest) != fold(group) else ()

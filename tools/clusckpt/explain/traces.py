@@ -111,7 +111,8 @@ def incident_in_trace(
 
     The facts come from a run that the oracle accepts, in view of the later lines too.
     """
-    rules, rest = rulebook_for(header, WINDOWS_OBSERVED), iter(lines)
+    rules = rulebook_for(header, WINDOWS_OBSERVED)
+    rest = iter(lines)
     first = list(islice(rest, limit + 1))
     first = list(without_refused_writes(header, first))
     report = None
@@ -139,7 +140,8 @@ def incident_in_run(
     create: FollowerFactory = follower_for,
 ) -> Incident | None:
     """Return the last loss in the run that a report accepted, unless it contradicts the report."""
-    header, recorded = exact_header(header), list(islice(lines, limit + 1))
+    header = exact_header(header)
+    recorded = list(islice(lines, limit + 1))
     run = recorded if report is None else accepted_lines(recorded, report)
     assumed = (
         {(item.line, event) for item in report.assumed for event in item.events}
@@ -169,7 +171,10 @@ class _LossWatcher:
     ) -> None:
         """`assumed` has the events that the trace does not record, by line. They lose nothing."""
         self.is_done = False
-        self._header, self._rules, self._limit, self._assumed = header, rules, limit, assumed
+        self._header = header
+        self._rules = rules
+        self._limit = limit
+        self._assumed = assumed
         self._losses: _Losses | None = None
         self._lines: list[TraceLine] = []
         self._accepted = 0
@@ -199,7 +204,8 @@ class _LossWatcher:
         """Return the last loss, if there is one."""
         if self._losses is None or self._losses.last is None:
             return None
-        loss, state = self._losses.last, None
+        loss = self._losses.last
+        state = None
         if loss.write.possible:
             accepted = self._lines[: self._accepted]
             state = _state_at_write(self._header, accepted, self._rules, loss.write)
@@ -214,7 +220,8 @@ def _incident(
     states: Sequence[ClusterState],
 ) -> Incident:
     """Describe a loss. `state` is that of the resource at the write, if it had to be inferred."""
-    write, facts = loss.write, loss.facts
+    write = loss.write
+    facts = loss.facts
     assumed = set() if losses.has_log else {"restore_failed"}
     if write.possible:
         facts = replace(facts, online=None if state is None else state is ResourceState.ONLINE)
@@ -224,7 +231,8 @@ def _incident(
         facts = replace(facts, starts=False)
     elif running and all(found and found.state is ResourceState.ONLINE for found in running):
         facts = replace(facts, starts=True)
-    event, before = write.event, write.before
+    event = write.event
+    before = write.before
     key = physical_key(event.key, event.view, header.cluster.platform)
     service = before.resources[write.resource].name
     names = Names(event.name or "(default)", key, service, event.node, before.owner(service))
@@ -308,7 +316,8 @@ class _Losses:
             self._written[place[2:]][place] = write
 
     def before(self, position: Position, *, is_assumed: bool) -> None:
-        line, event = position.line, position.line.event
+        line = position.line
+        event = position.line.event
         self.has_log |= line.observed is not None and line.observed.logged is not None
         self._crashed = isinstance(event, NodeCrash | Died) or (
             self._crashed and _continues_failover(event)
@@ -464,7 +473,8 @@ def _is_kept(possible: Iterable[ClusterState], write: _Write, *, or_stored: bool
 
 def _awaits_restore(state: ClusterState, write: _Write) -> bool:
     """Return whether a resource is not online, and a stored copy of it has the written value."""
-    resource, path = state.resources[write.resource], _path(state, write.event)
+    resource = state.resources[write.resource]
+    path = _path(state, write.event)
     if write.is_elsewhere or resource.state is ResourceState.ONLINE:
         return False
     return any(

@@ -112,7 +112,9 @@ def joined_calls(
 
 def _halves(lines: Sequence[TraceLine]) -> Iterator[_Half]:
     """Yield the halves by time, because the files of a rotated log can be given in any order."""
-    starts, uses, previous = Counter[object](), defaultdict[object, set[object]](set), None
+    starts = Counter[object]()
+    uses = defaultdict[object, set[object]](set)
+    previous = None
     for index, line in sorted(enumerate(lines), key=lambda entry: entry[1].at or 0):
         node = getattr(line.event, "node", None)
         # A restarted process can count from 1 again without ever reusing an ID of its own.
@@ -131,12 +133,15 @@ def _repeats(halves: Sequence[_Half]) -> set[int]:
     On a coarse clock, a real call that reuses an ID can have such lines too. So an `end` counts if
     its call is in progress. A `begin` counts if it may be new, or if a new `end` needs it.
     """
-    repeats, seen, running = set[int](), set[object](), set[object]()
+    repeats = set[int]()
+    seen = set[object]()
+    running = set[object]()
     # For each call, the last decision that a new `end` would show to be wrong.
     doubtful: dict[object, int] = {}
     unmatched: dict[object, int] = {}
     for index, line, may_be_new in halves:
-        call, is_end = (line.id, line.clock, line.event), line.field == "end"
+        call = (line.id, line.clock, line.event)
+        is_end = line.field == "end"
         content = call, is_end, line.at, line.returned, repr(line.observed)
         is_expected = is_end == (call in running)
         if content not in seen:

@@ -35,7 +35,9 @@ def split_glued(text: str) -> list[str]:
     >>> split_glued('{"call": "Sto{"call": "Observe"}')
     ['{"call": "Sto', '{"call": "Observe"}']
     """
-    parts, depth, end = [], 0, len(text)
+    parts = []
+    depth = 0
+    end = len(text)
     for token in _REVERSED_TOKEN.finditer(text[::-1]):
         depth += (token[0] == "}") - (token[0] == "{")
         if depth <= 0:
@@ -53,7 +55,10 @@ def cut_object(text: str) -> CutObject | None:
     >>> cut_object('{"name": "Port", "value": 14'), cut_object('{"name" "Port"')
     (CutObject(whole={'name': 'Port'}, field='value', start='14'), None)
     """
-    closers, comma, colon, last = list[str](), 0, 0, None
+    closers = list[str]()
+    comma = 0
+    colon = 0
+    last = None
     for last in _TOKEN.finditer(text):
         if last[0] in "{[":
             closers.append("}" if last[0] == "{" else "]")
@@ -64,7 +69,8 @@ def cut_object(text: str) -> CutObject | None:
     if last is None or not closers:
         return None
     # The text is a valid start if one of these endings completes it.
-    closed, closing = text, "".join(reversed(closers))
+    closed = text
+    closing = "".join(reversed(closers))
     if last[0].startswith('"') and not last["closed"]:
         closed = text[: last.start()] + _CUT_ESCAPE.sub("", last[0].replace("\\\\", "/")) + '…"'
     words = (word.removeprefix(last[0]) for word in ("true", "false", "null"))

@@ -94,7 +94,8 @@ def parse_documents(text: str, path: str) -> list[tuple[int, object]]:
 
 def json_tokens(text: str, path: str, first_line: int = 1) -> Iterator[Token]:
     """Yield the tokens of a document, which must be valid JSON up to the first disallowed value."""
-    line, counted = first_line, 0
+    line = first_line
+    counted = 0
     for match in _TOKEN.finditer(text):
         line += text.count("\n", counted, match.start())
         counted = match.start()
@@ -125,7 +126,9 @@ def _scalar(lexeme: str, path: str, line: int) -> Scalar:
 
 def _split_documents(text: str) -> Iterator[tuple[int, str]]:
     """Split text after each top-level closing bracket, and yield each part with its first line."""
-    depth, start, line = 0, 0, 1
+    depth = 0
+    start = 0
+    line = 1
     for match in _BRACKET.finditer(text):
         lexeme = match.group()
         depth += (lexeme in {"[", "{"}) - (lexeme in {"]", "}"})
@@ -133,7 +136,8 @@ def _split_documents(text: str) -> Iterator[tuple[int, str]]:
             part = text[start : match.end()]
             blank = len(part) - len(part.lstrip())
             yield line + part.count("\n", 0, blank), part[blank:]
-            start, line = match.end(), line + part.count("\n")
+            start = match.end()
+            line = line + part.count("\n")
     if text[start:].strip() or not start:
         yield line, text[start:]
 

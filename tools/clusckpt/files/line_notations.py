@@ -35,7 +35,8 @@ def times_of(moment: Moment, source: FileLine) -> tuple[float | None, float | No
     Raises:
         UnusableInput: A time is invalid, or the call returned without or before its beginning.
     """
-    at, done = seconds_of(moment.at, source), seconds_of(moment.done, source, "done")
+    at = seconds_of(moment.at, source)
+    done = seconds_of(moment.done, source, "done")
     if done is not None and (at is None or done < at):
         problem = '"done" without "at"' if at is None else '"done" before "at"'
         advice = 'write when the call began as "at", and when it returned as "done"'

@@ -119,7 +119,8 @@ def line_at(tokens: Iterable[Token], location: Location) -> int | None:
                 return line
             continue
         if stack and stack[-1].awaits_key():
-            stack[-1].position, stack[-1].key_line = token.value, token.line
+            stack[-1].position = token.value
+            stack[-1].key_line = token.line
             continue
         if _is_next(stack, matched, location):
             matched = len(stack)
@@ -147,7 +148,8 @@ def scalars(tokens: Iterable[Token]) -> Iterator[tuple[Location, Token]]:
         if token.kind == "end":
             stack.pop()
         elif stack and stack[-1].awaits_key():
-            stack[-1].position, stack[-1].key_line = token.value, token.line
+            stack[-1].position = token.value
+            stack[-1].key_line = token.line
             continue
         elif token.kind != "scalar":
             stack.append(_Frame(token.kind == "mapping", 0 if token.kind == "sequence" else None))

@@ -66,7 +66,8 @@ def without_logger_fields(fields: dict[str, object]) -> dict[str, object]:
 
     Python's `logging` reserves `name` for the logger, so a value can be named in `value_name`.
     """
-    call, fields = fields.get("call"), dict(fields)
+    call = fields.get("call")
+    fields = dict(fields)
     if call in _VALUE_CALLS and "value_name" in fields:
         fields["name"] = fields.pop("value_name")
     elif call in _NAMELESS_CALLS and (call != "RegDeleteTree" or any(map(required_beside, fields))):

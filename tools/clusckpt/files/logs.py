@@ -60,7 +60,8 @@ class Log:
         """Nothing is opened yet."""
         self.path = str(path)
         self.is_file = self.path != STANDARD_INPUT and isfile(path)  # noqa: PTH113 - never raises
-        self._pipe, self._kept = self._read(), list[tuple[int, str]]()
+        self._pipe = self._read()
+        self._kept = list[tuple[int, str]]()
         self._error: UnusableInput | None = None
 
     def __iter__(self) -> Iterator[tuple[int, str]]:
@@ -158,7 +159,8 @@ class _Reader:
     """Collects the lines and the damage of the files of one trace."""
 
     def __init__(self, header: Header) -> None:
-        self.header, self._names = header, ClusterNames.of(header.cluster)
+        self.header = header
+        self._names = ClusterNames.of(header.cluster)
         self.lines: list[TraceLine] = []
         self.files: list[LogFile] = []
         self.cuts: list[CutLine] = []
@@ -169,7 +171,9 @@ class _Reader:
         self._offset = 0
 
     def read(self, log: Log, skipped: int) -> None:
-        path, offset, number = log.path, self._offset, skipped
+        path = log.path
+        offset = self._offset
+        number = skipped
         parser = CachingLineParser(path, self._names, is_log=self.header.conform is None)
         try:
             for number, text in islice(log, skipped, None):
@@ -225,7 +229,8 @@ class _Reader:
     def join_calls(self) -> None:
         """Join the calls that have two lines. If one of these is cut, it needs no completion."""
         joined, repeats = joined_calls(self.lines, self._source_of)
-        cuts, self.cuts = self.cuts, []
+        cuts = self.cuts
+        self.cuts = []
         if repeats:
             text = (
                 f'skipped {counted(len(repeats), "repeat")} of a "begin" or "end" line, from this '

@@ -167,7 +167,8 @@ class Pseudonyms:
     def trace(self, trace: TraceFile) -> TraceFile:
         """Return a trace whose lines get their pseudonyms as they are read."""
         path = self.of("files", Path(trace.path).name)
-        header, lines = self.header(trace.header), _PseudonymizedLines(trace, self)
+        header = self.header(trace.header)
+        lines = _PseudonymizedLines(trace, self)
         files = tuple(
             msgspec.structs.replace(file, path=self.of("files", Path(file.path).name))
             for file in trace.files

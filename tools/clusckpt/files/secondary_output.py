@@ -56,7 +56,8 @@ def secondary_output(
         is_internal = not isinstance(error, UnusableInput | OSError | MemoryError)
         if is_internal and os.environ.get(RAISE_VARIABLE):
             raise
-        attempt.failed, attempt.error = True, escaped(f"could not {action}: {_cause(error)}")
+        attempt.failed = True
+        attempt.error = escaped(f"could not {action}: {_cause(error)}")
         _FAILED.get([]).append(attempt.error)
         if requested:
             _MISSING.get([]).append(action)

@@ -49,11 +49,14 @@ def opened(path: str | Path) -> BufferedReader:
 def unreadable(path: str | Path, error: OSError | ValueError) -> UnusableInput:
     """Return the exception for a file that cannot be opened or read."""
     reason = getattr(error, "strerror", None) or error
-    problem, summary = f"a file that cannot be read ({reason})", f"cannot read the file: {reason}"
+    problem = f"a file that cannot be read ({reason})"
+    summary = f"cannot read the file: {reason}"
     if isinstance(error, FileNotFoundError):
-        problem, summary = "no such file", "file not found"
+        problem = "no such file"
+        summary = "file not found"
     elif isinstance(error, IsADirectoryError):
-        problem, summary = "a directory", "is a directory, not a file"
+        problem = "a directory"
+        summary = "is a directory, not a file"
     return UnusableInput(
         str(path),
         None,
@@ -103,7 +106,8 @@ def _read_at_most(stream: BufferedReader, limit: int) -> bytes | None:
     size = os.fstat(stream.fileno()).st_size
     if size > limit:
         return None
-    chunks, total = [], 0
+    chunks = []
+    total = 0
     while chunk := stream.read(max(size - total, _CHUNK)):
         chunks.append(chunk)
         total += len(chunk)
@@ -125,7 +129,8 @@ def contains_text(raw: bytes, text: str) -> bool:
 
 def _archive_error(path: str | Path) -> UnusableInput:
     """Return the exception for a ZIP archive, such as a compressed folder or an Excel workbook."""
-    problem, allowed = "a ZIP archive or an Excel workbook", "text files, or a folder of text files"
+    problem = "a ZIP archive or an Excel workbook"
+    allowed = "text files, or a folder of text files"
     advice = "extract the archive and pass its folder, or save the workbook as CSV UTF-8"
     return UnusableInput(str(path), None, problem, allowed, advice)
 
@@ -256,7 +261,8 @@ def _decompressed(file: BufferedReader, path: str | Path) -> tuple[BufferedReade
     packed = _limited(file.read, path, BytesIO()).getvalue()
     # NUL padding after a cut would be decompressed to text that nobody wrote.
     for data in (packed, packed.rstrip(b"\0")):
-        text, problem = BytesIO(), None
+        text = BytesIO()
+        problem = None
         try:
             with gzip.GzipFile(fileobj=BytesIO(data)) as unpacked:
                 return BufferedReader(_limited(unpacked.read1, path, text)), True

@@ -46,7 +46,8 @@ class TomlDocument:
         # tomllib records no lines, and text in a multiline string can look like a field.
         if _MULTILINE_STRING.search(self.text):
             return None
-        table, best = "", None
+        table = ""
+        best = None
         for number, line in enumerate(self.text.splitlines(), start=1):
             if heading := _TABLE.fullmatch(line):
                 table = heading["name"]

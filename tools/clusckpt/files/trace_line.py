@@ -105,10 +105,8 @@ def parse_line(text: str, path: str, number: int, names: ClusterNames) -> TraceL
     fields = without_logger_fields(parse_object(text, path, number))
     for name in fields:
         if (ours := required_beside(name)) not in {"", "call"}:
-            problem, allowed = (
-                f'{quoted(name)} without "{ours}"',
-                f'"{ours}" beside or instead of it',
-            )
+            problem = f'{quoted(name)} without "{ours}"'
+            allowed = f'"{ours}" beside or instead of it'
             raise UnusableInput(
                 path, number, problem, allowed, "the fields of a logger are not read"
             )
@@ -137,7 +135,8 @@ def line_of(
     seen = fields.pop("observed", None)
     when = {name: fields.pop(name) for name in Moment.__struct_fields__ if name in fields}
     moment = to_struct(when, Moment, source) if when else NO_MOMENT
-    kind, clock = _event_type(fields, source), moment.clock
+    kind = _event_type(fields, source)
+    clock = moment.clock
     if issubclass(kind, TraceOnly) and (node := fields.pop("node", None)) is not None:
         # The node that logged the line only names its clock. It is validated as in any event.
         event_of({"node": node}, NodeCrash, source, names)
@@ -182,7 +181,8 @@ def parse_object(text: str, path: str, number: int) -> dict[str, object]:
         UnusableInput: The line is not valid JSON, or is not an object.
     """
     if text.strip() == "{":
-        problem, allowed = "a JSON object that spans several lines", "one JSON object per line"
+        problem = "a JSON object that spans several lines"
+        allowed = "one JSON object per line"
         raise UnusableInput(path, number, problem, allowed, POWERSHELL_ADVICE)
     if JSON_ARRAY.match(text):
         advice = "write each item on a line of its own, as jq -c '.[]' does"
@@ -338,7 +338,9 @@ class CachingLineParser:
             names: The names in the header's cluster. Resources that events create are added.
             is_log: False for a trace that a test saved. Its statuses stay as they were returned.
         """
-        self._path, self._names, self._is_log = path, names, is_log
+        self._path = path
+        self._names = names
+        self._is_log = is_log
         self._known: dict[str, TraceLine] = {}
         self._allowed: set[bytes] = set()
         self._writes: dict[object, TraceLine] = {}
@@ -374,9 +376,11 @@ class CachingLineParser:
             write = _decode_write(text)
         except (msgspec.MsgspecError, *_MALFORMED_LINE_ERRORS):
             return None
-        at, done = write.at, write.done
+        at = write.at
+        done = write.done
         if at >= MIN_MILLISECONDS or (done and done >= MIN_MILLISECONDS):
-            at, done = in_seconds(at), done and in_seconds(done)
+            at = in_seconds(at)
+            done = done and in_seconds(done)
         is_plain = len(text) <= MAX_CACHED_LENGTH and not _has_repeated_field(text, write)
         if not is_plain or (done is not None and done < at):
             return None
@@ -442,7 +446,8 @@ def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceL
             if not _is_simple([fields[name] for name in fields.keys() - _OWN_FIELDS]):
                 return None
             fields = without_logger_fields(fields)
-        returned, seen = fields.pop("returned", None), fields.pop("observed", None)
+        returned = fields.pop("returned", None)
+        seen = fields.pop("observed", None)
         moment = NO_MOMENT
         pairing = pop_pairing(fields) if "begin" in fields or "end" in fields else None
         if not _MOMENT.isdisjoint(fields):
@@ -492,7 +497,8 @@ def line_key(line: TraceLine) -> bytes:
         content = _content(written)
         return written if content is None else numbers.setdefault(content, len(numbers))
 
-    event, observed = line.event, line.observed
+    event = line.event
+    observed = line.observed
     if isinstance(event, RegSetValueEx):
         event = msgspec.structs.replace(event, value=number(event.value))
     if observed is not None and observed.registry:

@@ -117,7 +117,8 @@ def with_overlooked_lines(facts: Facts, text: str, understood: Container[int]) -
     The comment at the top of a file and the caption of a command only describe what follows, so
     they are ignored unless they name a key.
     """
-    backstop, reported = Backstop(), {unread.line: unread for unread in facts.unread}
+    backstop = Backstop()
+    reported = {unread.line: unread for unread in facts.unread}
     lines = text.split("\n") if mentions_checkpoint(text) else []
     header = sum(1 for _ in takewhile(lambda line: line.startswith("#"), lines))
     for number, line in enumerate(lines, 1):

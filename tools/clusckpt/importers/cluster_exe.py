@@ -131,7 +131,8 @@ class _LineReader:
 
     def __init__(self, contents: FileContents, printed: Facts | None) -> None:
         lines = (line.strip() for line in contents.text.split("\n"))
-        self._contents, self._printed = contents, printed
+        self._contents = contents
+        self._printed = printed
         self.is_batch = printed is None and not contents.has_prompt
         has_prose = contents.may_have_prose and any(map(is_sentence, lines))
         self._has_branches = has_prose or _BRANCHES.search(contents.text) is not None
@@ -148,7 +149,8 @@ class _LineReader:
 
     def read(self, numbers: range, line: str) -> None:
         """Read one line. With tables in the file, their reader reports the other commands."""
-        number, prompt = numbers[0], PROMPT.match(line)
+        number = numbers[0]
+        prompt = PROMPT.match(line)
         is_code = self.is_batch and not (self._contents.may_have_prose and is_sentence(line))
         certain = bool(prompt) or not self._has_branches
         if not self._contents.may_have_prose:
@@ -213,13 +215,15 @@ def _read(contents: FileContents) -> Facts:
         tables = PRINTED.read(contents) if has_output else None
     except NoUsableData as refusal:  # no table in the file describes the cluster
         tables = Facts(unread=refusal.unread)
-    reader, printed = _LineReader(contents, tables), tables or Facts()
+    reader = _LineReader(contents, tables)
+    printed = tables or Facts()
     for numbers, line in _lines(contents.text):
         reader.read(numbers, line)
     if reader.is_batch and not contents.may_have_prose:
         lines = enumerate(contents.text.split("\n"), 1)
         contents.understood.update(number for number, line in lines if _REMARK.match(line))
-    changes, unread = reader.changes, reader.unread
+    changes = reader.changes
+    unread = reader.unread
     edits = changes or any(switch["change"] for switch in _switches_in(contents.text))
     if not edits and not printed.resources:
         first = unread[0] if unread else Unread(None, "", "no checkpoint command found")
@@ -248,7 +252,8 @@ def _changes(name: str, arguments: str, effect: Effect) -> list[Change]:
 
 def cluster_exe_changes(arguments: str) -> list[Change]:
     """Return the changes of a call, or raise `UnclearInput` if its text does not determine them."""
-    call, effect = parse_call(arguments), effect_of("cluster", arguments)
+    call = parse_call(arguments)
+    effect = effect_of("cluster", arguments)
     name = call.names[0] if len(call.names) == 1 else ""
     start = Change(
         Action.START, name * (call.kind == "resource"), group=name * (call.kind == "group")

@@ -65,12 +65,14 @@ class Transcoder(RawIOBase):
             self._pending = memoryview(self.convert(chunk))
         target = memoryview(buffer)
         size = min(len(target), len(self._pending))
-        target[:size], self._pending = self._pending[:size], self._pending[size:]
+        target[:size] = self._pending[:size]
+        self._pending = self._pending[size:]
         return size
 
     def convert(self, raw: bytes) -> bytes:
         """Convert the next whole lines."""
-        first, self._line = self._line, self._line + raw.count(b"\n")
+        first = self._line
+        self._line = self._line + raw.count(b"\n")
         if is_utf8(raw):
             return raw
         lines = enumerate(raw.removeprefix(BOM_UTF8).split(b"\n"), first)

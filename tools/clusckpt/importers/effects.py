@@ -301,7 +301,8 @@ def effect_of(name: str, arguments: str = "", *, near_database: bool = False) ->
     >>> effect_of("reg", "import a.reg").name, effect_of("msiexec").name
     ('CHECKPOINTS', 'CHECKPOINTS')
     """
-    name, text = ALIASES.get(name, name), arguments.lower().strip()
+    name = ALIASES.get(name, name)
+    text = arguments.lower().strip()
     if name not in APPLIED and runs_code_later(name, text):
         return Effect.LATER_CODE
     if name == "cluster":

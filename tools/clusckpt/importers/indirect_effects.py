@@ -92,7 +92,8 @@ def may_move_groups(name: str, arguments: str) -> bool:
 
 def names_other_service(arguments: str) -> bool:
     """Return whether some arguments literally name services, none of which is the cluster's."""
-    words, names = iter(_WORD.findall(re.split(r"\s[0-9*]?>", arguments)[0])), []
+    words = iter(_WORD.findall(re.split(r"\s[0-9*]?>", arguments)[0]))
+    names = []
     for word in words:
         if word[0] not in "-/":
             names.append(word)

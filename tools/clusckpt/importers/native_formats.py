@@ -88,10 +88,8 @@ def _recognises(contents: FileContents) -> bool:
 def _read(contents: FileContents) -> Facts:
     """Read a cluster file. A trace is rejected with a hint to run `clusckpt check`."""
     if _TRACE.match(contents.text):
-        problem, advice = (
-            "a trace (clusckpt-trace/1)",
-            f"run: clusckpt check {escaped(contents.path)}",
-        )
+        problem = "a trace (clusckpt-trace/1)"
+        advice = f"run: clusckpt check {escaped(contents.path)}"
         raise UnusableInput(contents.path, None, problem, f"a cluster ({CLUSTER_FORMAT})", advice)
     try:
         return _with_plain_names(*_parse(contents.written, contents.path))

@@ -57,10 +57,8 @@ def hashed_registries(documents: Iterable[object], path: str) -> tuple[NodeRegis
             for node in msgspec.convert(document[HASHES_PROPERTY], list[_HashedNode])
         )
     except (ValueError, InvalidPath, msgspec.ValidationError) as error:
-        problem, allowed = (
-            f"damaged {HASHES_PROPERTY} ({error})",
-            "the unmodified output of Export-ClusterDesign.ps1",
-        )
+        problem = f"damaged {HASHES_PROPERTY} ({error})"
+        allowed = "the unmodified output of Export-ClusterDesign.ps1"
         advice = "run Export-ClusterDesign.ps1 -CompareRegistry again"
         raise UnusableInput(path, None, problem, allowed, advice) from error
 

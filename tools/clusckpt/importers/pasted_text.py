@@ -107,7 +107,8 @@ def _strip_quoting(text: str) -> str:
 
     An unquoted line between two quoted ones is kept, because it is the end of a wrapped line.
     """
-    lines, in_command = [], False
+    lines = []
+    in_command = False
     for line in text.split("\n"):
         in_command = _PROMPT.match(line) is not None or (in_command and line.startswith(">>"))
         lines.append((_QUOTED.match(line) is not None and not in_command, line))

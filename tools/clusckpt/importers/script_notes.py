@@ -51,7 +51,9 @@ def other_tool(text: str) -> str:
 def with_notes(facts: Facts, contents: FileContents, *, is_batch: bool) -> Facts:
     """Return the facts of a script with its `ScriptNotes`, and a report for each autostart key."""
     comment = "& rem" if is_batch or language_by_name(contents) == "batch" else "#"
-    accepted, visible, statement = set[int](), set[int](), dict[int, str]()
+    accepted = set[int]()
+    visible = set[int]()
+    statement = dict[int, str]()
     all_code = "\n".join(source_in(contents).code).lower()
     autostart = {*lines_with_autostart_key(all_code, is_batch=is_batch)}
     reported = {part.line for part in facts.unread if part.effect is Effect.LATER_CODE}

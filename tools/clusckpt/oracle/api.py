@@ -283,7 +283,8 @@ def _checked_line(line: TraceLine, names: ClusterNames, place: str = "replay") -
     _require_type(place, line, TraceLine, "a TraceLine", _LINES_ADVICE)
     _require_event(place, line.event)
     given = cast("dict[str, Any]", plain(line, FileLine(place, line.number)))
-    fields, number = given.pop("event"), given.pop("number")
+    fields = given.pop("event")
+    number = given.pop("number")
     results = {name: value for name, value in given.items() if value is not None}
     return line_of(fields | results, place, number, names)
 

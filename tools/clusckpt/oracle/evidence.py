@@ -57,7 +57,8 @@ def evidence(
     for ambiguity, record in AMBIGUITIES.items():
         if ambiguity not in asked:
             continue
-        supported, refuted = set(), set()
+        supported = set()
+        refuted = set()
         for name in (choice.name for choice in record.choices):
             kinds = {kind for other, kind in known if other[ambiguity] == name}
             if VerdictKind.CONFORMS not in kinds:

@@ -33,7 +33,8 @@ def counted_runs(rows: Sequence[Sequence[object]]) -> Iterator[range]:
     """
     start = 0
     while start < len(rows):
-        end, first = start + 1, rows[start]
+        end = start + 1
+        first = rows[start]
         second = rows[min(end, len(rows) - 1)]
         parts = [a != b and numbered_part(a) for a, b in zip(first, second, strict=False)]
         while (
@@ -90,9 +91,11 @@ def first_items(items: Sequence[str], total: int, width: int) -> str:
     ('one, two, three', 'one, two and 7 more')
     """
     room = width - len(f" and {total} more")
-    text, count = without_middle(items[0], room), 1
+    text = without_middle(items[0], room)
+    count = 1
     while count < len(items) and len(longer := f"{text}, {escaped(items[count])}") <= room:
-        text, count = longer, count + 1
+        text = longer
+        count = count + 1
     return text if count == total else f"{text} and {total - count} more"
 
 

@@ -135,9 +135,11 @@ def _run_line(trace: Trace, run: range) -> str:
     first, last = _step_lines(trace, (run[0], run[-1]))
     if len(run) == 1:
         return first
-    (_, *old), (_, *new) = first.split(), last.split()
+    (_, *old) = first.split()
+    (_, *new) = last.split()
     changed = [index for index, word in enumerate(new) if old[index : index + 1] != [word]] or [0]
-    text, end = first.partition(". ")[2], " ".join(new[changed[0] : changed[-1] + 1])
+    text = first.partition(". ")[2]
+    end = " ".join(new[changed[0] : changed[-1] + 1])
     return without_middle(f"{run.start + 1:2}-{run.stop}. {text}, and so on up to {end}", MAX_WIDTH)
 
 
@@ -148,7 +150,8 @@ def _condensed(trace: Trace, violation: Violation, reasons: Sequence[str]) -> tu
     ranked = sorted(range(len(sentences)), key=lambda index: -sentences[index].rank)
     kept = sorted(index for index in ranked[:_MAX_SETUP_LINES] if sentences[index].rank)
     setup = [_INDENT + sentences[index].on_one_line() for index in kept]
-    calls, room = len(trace.lines), MAX_LINES - len(setup) - len(ending) - 1
+    calls = len(trace.lines)
+    room = MAX_LINES - len(setup) - len(ending) - 1
     steps = range(calls) if calls <= room else focus.steps(room)
     left_out = [
         *([f"{calls - len(steps)} of {calls} calls"] if len(steps) < calls else []),
@@ -197,7 +200,8 @@ _RELATED, _SUBJECT, _ORIGIN, _ALWAYS = 1, 2, 3, 4
 
 
 def _setup(start: ResetParams, focus: Focus | None) -> Iterator[_Sentence]:
-    cluster, related = start.cluster, focus.related if focus else frozenset()
+    cluster = start.cluster
+    related = focus.related if focus else frozenset()
     *nodes, last = cluster.nodes
     yield _Sentence("Nodes ", (*nodes, f"{last}; every resource is offline"), _ALWAYS)
     owners = {fold(group.name): group.owner or cluster.nodes[0] for group in cluster.groups}

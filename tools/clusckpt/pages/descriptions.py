@@ -25,7 +25,8 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID, rule
 
-_YEAR_2001, _YEAR_2286 = 1e9, 1e10
+_YEAR_2001 = 1e9
+_YEAR_2286 = 1e10
 
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RegCreateKeyEx: lambda event: f"On {event.node} a process creates {event.key}",
@@ -135,11 +136,13 @@ def describe_slice(minimized: Slice) -> Iterator[ToldLine]:
     rows = [*zip(minimized.trace.lines, minimized.lines, steps, strict=True)]
     last = {number: index for index, (_, number, _) in enumerate(rows)}
     for index, (line, number, step) in enumerate(rows):
-        source, text = source_of(step), _origin(step) + _describe_line(line)
+        source = source_of(step)
+        text = _origin(step) + _describe_line(line)
         is_implied = bool(_origin(step)) and not isinstance(line.event, events.Died)
         if is_implied and last[number] == index:
             seen = line.observed and msgspec.structs.replace(line.observed, states={}, owners={})
-            text, is_implied = _describe_line(TraceLine(number, source.event, observed=seen)), False
+            text = _describe_line(TraceLine(number, source.event, observed=seen))
+            is_implied = False
         time = describe_time(source)
         yield ToldLine(number, f"at {time}: {text}" if time else text, is_implied)
 

@@ -102,7 +102,8 @@ def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapsho
 
 
 def _captures(before: Snapshot, after: Snapshot, root: Root, owner: Folded) -> Iterator[DataMove]:
-    place, tree = Place("copy", NOWHERE, root), Place("tree", owner, root)
+    place = Place("copy", NOWHERE, root)
+    tree = Place("tree", owner, root)
     copy = after[place]
     previous = before.get(place, NOTHING)
     if _is_content(copy) and previous != copy and after.get(tree) == copy and _is_known(previous):
@@ -117,7 +118,8 @@ def _restores(
     step: tuple[AnyEvent, Sequence[Candidate]],
 ) -> Iterator[DataMove]:
     event, possible = step
-    place, copy = Place("tree", owner, root), after[Place("copy", NOWHERE, root)]
+    place = Place("tree", owner, root)
+    copy = after[Place("copy", NOWHERE, root)]
     local = after.get(place)
     if not _is_content(copy) or local != copy or before.get(Place("copy", NOWHERE, root)) != copy:
         return

@@ -48,8 +48,10 @@ def report_date() -> date:
     try:
         return datetime.fromtimestamp(int(seconds), UTC).date()
     except (ValueError, OverflowError, OSError):
-        place, problem = "SOURCE_DATE_EPOCH", f"invalid time {quoted(seconds)}"
-        allowed, advice = "whole seconds since 1970-01-01", "correct or unset the variable"
+        place = "SOURCE_DATE_EPOCH"
+        problem = f"invalid time {quoted(seconds)}"
+        allowed = "whole seconds since 1970-01-01"
+        advice = "correct or unset the variable"
         raise UnusableInput(place, None, problem, allowed, advice) from None
 
 

@@ -132,7 +132,8 @@ def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
     given = escaped(diagram.roots[place.root]).rstrip("\\").rsplit("\\", 1)[-1]
     (short,) = wrap_text(given, COLUMN, 1, HEADING_SIZE)
     # The checkpoints of two resources have two numbers, but on a node they are one key.
-    noun, listed = place.root.noun, " = ".join(numbers)
+    noun = place.root.noun
+    listed = " = ".join(numbers)
     # "container" leaves no room for a number in a column.
     return (f"{noun} {listed}", short) if place.root.noun == "key" else (noun, listed, short)
 

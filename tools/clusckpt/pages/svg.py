@@ -153,7 +153,8 @@ def chart(diagram: Diagram) -> Chart:
     has_spans = any(step.duration for step in diagram.steps)
     room = TEXT_WIDTH - TEXT_START - has_spans * TRACKS * TRACK
     start = _row(None, diagram.start, PreviousRow({}), columns, numbers, room=room)
-    rows, above = [start], _as_previous(start, diagram.start)
+    rows = [start]
+    above = _as_previous(start, diagram.start)
     for step in diagram.steps:
         row = _row(step, step.cells, above, columns, numbers, room=room)
         rows.append(row)
@@ -189,7 +190,8 @@ def _row(
     *,
     room: int,
 ) -> Row:
-    y, text = above.end, tuple(_text(step, room))
+    y = above.end
+    text = tuple(_text(step, room))
     drawn = () if step is None else step.moves
     crossing = [move for move in drawn if move.kind is not MoveKind.LOST]
     top = y + 14 + ARROW * len(crossing)
@@ -249,7 +251,8 @@ def _bars(cells: Cells, step: DiagramStep | None, columns: Sequence[Lane]) -> It
             if place.root is not None or place not in cells:
                 continue
             owner_place = Place("owner", place.subject)
-            owner, label = cells[owner_place], cells[place]
+            owner = cells[owner_place]
+            label = cells[place]
             allowed = _allowed(wrong, place) or _allowed(wrong, owner_place)
             if owner == UNCERTAIN:
                 yield Bar(column.x, UNCERTAIN, "open", allowed)

@@ -30,7 +30,8 @@ def wrap_text(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) 
     (['Software\\Microsoft\\', 'Example'], ['LLL…'])
     """
     lines: list[str] = []
-    room, rest = width / size, text
+    room = width / size
+    rest = text
     while (end := _fitting_length(rest, room)) < len(rest) and len(lines) < max_lines - 1:
         after = max(rest.rfind(" ", 0, end + 1), rest.rfind("\\", 0, end))
         end = after + 1 or rest.rfind("-", 1, end) + 1 or max(end, 1)

@@ -146,10 +146,12 @@ class CheckpointOracle:
         self._earlier_assumptions = self.all_assumptions
         if self._watch:
             self._watch.finish()
-        header, self._watch = _header_of(cluster), None
+        header = _header_of(cluster)
+        self._watch = None
         self._earlier_traces = self._traces
         self._live = LiveCheck(header, self._policy_for(header), is_lazy=True)
-        self._names, self._expected = ClusterNames.of(header.cluster), None
+        self._names = ClusterNames.of(header.cluster)
+        self._expected = None
 
     def watch(
         self,
@@ -257,7 +259,8 @@ class CheckpointOracle:
     @property
     def _has_gap(self) -> bool:
         """Whether the verdict depends on something that `watch` could not see."""
-        watch, live = self._watch, self._live
+        watch = self._watch
+        live = self._live
         return bool(watch and live and watch.gap and (watch.is_lost or live.is_rejected))
 
     def _raise_violation(self) -> None:
@@ -377,7 +380,8 @@ class CheckpointOracle:
 
     def _require_begun(self) -> tuple[LiveCheck, ClusterNames]:
         if self._live is None or self._names is None:
-            came, allowed = "a call to saw() before begin()", "begin(cluster) first, then saw(...)"
+            came = "a call to saw() before begin()"
+            allowed = "begin(cluster) first, then saw(...)"
             raise UnusableInput(
                 _FIXTURE_NAME, None, came, allowed, "call begin(checkpoint_cluster)"
             )

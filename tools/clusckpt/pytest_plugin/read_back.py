@@ -43,7 +43,8 @@ class ExpectedTrees:
 
     def match_after(self, write: events.RegistryWrite) -> bool:
         """Apply a write that `match` has accepted, and return whether the system has done so."""
-        path, tree = parse_path(write.key), self._trees[fold(write.node)]
+        path = parse_path(write.key)
+        tree = self._trees[fold(write.node)]
         key = find(tree, path)
         with suppress(Exception):  # The oracle reports an invalid value.
             match write:

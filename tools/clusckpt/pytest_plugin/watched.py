@@ -59,7 +59,8 @@ class Watch:
 
     def __init__(self, factory: Factory, header: Header, saw: Callable[..., None]) -> None:
         """Create the object. `saw` receives each event and the observation after it."""
-        self._adapter, self._saw = ObjectSystem(factory), saw
+        self._adapter = ObjectSystem(factory)
+        self._saw = saw
         self._start = ResetParams(header.cluster, header.registry)
         self._cluster_names = ClusterNames.of(header.cluster)
         self._events: dict[object, AnyEvent] = {}  # one for each key and value name
@@ -71,13 +72,17 @@ class Watch:
         self._own_threads: set[threading.Thread] = set()
         self._other_threads: set[threading.Thread] | None = None  # set during a call
         self._callers: list[str] = []
-        self._is_active, self._is_closed = True, False
-        self.gap, self.hides_calls, self.is_lost = "", False, False
+        self._is_active = True
+        self._is_closed = False
+        self.gap = ""
+        self.hides_calls = False
+        self.is_lost = False
         with ExitStack() as undo, self._internal():
             if isinstance(factory, type):  # The constructor may store bound methods.
                 wrap_classes(factory, undo)
             self._adapter.reset(self._start)
-            self.target, self._capabilities = self._adapter.target, self._adapter.initialize()
+            self.target = self._adapter.target
+            self._capabilities = self._adapter.initialize()
             self._names = [*filter(self._adapter.has, _FIELDS)]
             try:
                 intercept(self.target, self._names, self._handle, undo)
@@ -108,7 +113,8 @@ class Watch:
         self, name: str, method: Method, /, *arguments: object, **keywords: object
     ) -> object:
         __tracebackhide__ = True
-        thread, others = threading.current_thread(), self._other_threads
+        thread = threading.current_thread()
+        others = self._other_threads
         if name in _READERS:
             return self._read(name, method, arguments, keywords)
         if thread in self._own_threads:
@@ -153,7 +159,8 @@ class Watch:
         event = RegCreateKeyEx(*values) if name == "create_key" else event_of(name, *values)
         if self._callers:
             self._note_direct_change(self._callers[-1])
-        self._seen, refusal = self._seen or self._observe(), None
+        self._seen = self._seen or self._observe()
+        refusal = None
         fields = dict(zip(_FIELDS[name], values, strict=True))
         with explaining_unknown_names(name, fields, self._cluster_names):
             expected = self._before(event, self._seen)
@@ -179,7 +186,8 @@ class Watch:
         if is_running or isawaitable(result) or isgenerator(result):
             if iscoroutine(result):
                 result.close()
-            self.gap, self.is_lost = f"{name}() is asynchronous", True
+            self.gap = f"{name}() is asynchronous"
+            self.is_lost = True
             raise self.error()
         self._adapter.record(event)
         self._events.setdefault((name, *values[:3]), event)
@@ -233,9 +241,12 @@ class Watch:
     def _report(self, event: AnyEvent) -> None:
         __tracebackhide__ = True
         self._note_replaced_methods()
-        before, self._seen = None if self._expected else self._seen, self._observe()
-        gap, method = self.gap, self._unchecked_method
-        self._expected, self._unchecked_method = None, ""
+        before = None if self._expected else self._seen
+        self._seen = self._observe()
+        gap = self.gap
+        method = self._unchecked_method
+        self._expected = None
+        self._unchecked_method = ""
         if method and isinstance(event, Observe):  # A mismatch can have either cause.
             self.gap = gap or f"{method}() changed the cluster, or a write damaged other data"
         if self._seen != before or not isinstance(event, Observe):
@@ -246,7 +257,8 @@ class Watch:
 
     def _note_hidden_call(self, reason: str) -> None:
         if self._is_active:
-            self.gap, self.hides_calls = self.gap or reason, True
+            self.gap = self.gap or reason
+            self.hides_calls = True
 
     def _note_replaced_methods(self) -> None:
         for name in self._names:
@@ -289,11 +301,13 @@ def _bound(
 
     The keywords may be the method's own, or those of `CheckpointMachine`.
     """
-    fields, values = _FIELDS[name], [*arguments]
+    fields = _FIELDS[name]
+    values = [*arguments]
     if keywords or len(values) < len(fields):  # Getting a signature is slow.
         with suppress(TypeError, ValueError):
             bound = signature(method).bind(*arguments, **keywords)
-            arguments, keywords = bound.args, bound.kwargs
+            arguments = bound.args
+            keywords = bound.kwargs
             bound.apply_defaults()
             values = [*bound.args]
     if len(values) < len(fields):

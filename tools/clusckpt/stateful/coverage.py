@@ -211,7 +211,8 @@ class Examples:
         those would spend most of the budget on the same calls.
         """
         is_repeat = any(swarm) and swarm == self._latest_swarm and not self.coverage.has_failed
-        self._latest_swarm, self._repeats = swarm, self._repeats + 1 if is_repeat else 0
+        self._latest_swarm = swarm
+        self._repeats = self._repeats + 1 if is_repeat else 0
         return 0 < self._repeats <= _MUTATIONS
 
     def failure(self, failure: Failure | None) -> Failure | None:
@@ -239,7 +240,8 @@ def started_examples() -> Examples | None:
 
 def current_examples(machine: type, max_resets: int, artifacts: Artifacts) -> Examples:
     """Return the record of the run in progress. Hypothesis makes a new test function for each."""
-    test, name = current_test(), machine.__name__
+    test = current_test()
+    name = machine.__name__
     examples = _LATEST.get(test or machine)
     if examples is None or examples.coverage not in UNREPORTED:
         examples = Examples(

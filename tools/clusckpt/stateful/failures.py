@@ -75,7 +75,8 @@ class Artifacts:
 
     def next_steps(self, failure: Failure, factory: str) -> list[str]:
         """Return the exclusion that skips a failure and, for a class, a regression test."""
-        header, calls = failure.trace.header, failure.case.events
+        header = failure.trace.header
+        calls = failure.case.events
         roots = [root.key for r in header.cluster.resources for root in r.registry_checkpoints]
         notes = exclusion_advice(header, calls, roots) if failure.is_shrunk else []
         # The trace lacks a call that raised an exception.
@@ -107,7 +108,8 @@ class Artifacts:
         """Write a file that is named after its content. An existing file is never changed."""
         if self.folder is None:
             return None
-        folder, content = Path(self.folder).absolute(), text.encode()
+        folder = Path(self.folder).absolute()
+        content = text.encode()
         make_folder(folder)
         for number in count():
             digest = sha256(content + bytes(number)).hexdigest()

@@ -145,7 +145,9 @@ class CheckpointMachine(Operations, PrintingMachine):
         self._examples: Examples | None = None  # set if Hypothesis drives the machine
         self._failure: Exception | None = None
         self._is_in_burst = False
-        self._swarm, self._is_skipped, self._has_run_histories = bytes(SWARM_BYTES), False, False
+        self._swarm = bytes(SWARM_BYTES)
+        self._is_skipped = False
+        self._has_run_histories = False
         self._clusters: st.SearchStrategy[Cluster | None] = st.none()
         self._release_initializers = postpone_initializers(self, "_begin_example")
         self._invariant_checks = self._own_steps = self._resets = 0
@@ -153,7 +155,8 @@ class CheckpointMachine(Operations, PrintingMachine):
         kinds = input_kinds(self.excluded_inputs, "excluded_inputs")
         self._excluded: tuple[Exclusion, ...] = (*kinds, *predicates_in(self.excluded_inputs))
         self._signals = ExitStack()
-        self._withholding, self._output = ExitStack(), list[str]()
+        self._withholding = ExitStack()
+        self._output = list[str]()
         if self.max_shrinks is not None and not (
             type(self.max_shrinks) is int and self.max_shrinks >= 0
         ):
@@ -162,7 +165,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             )
             raise ValueError(message)
         if isinstance(self.cluster, st.SearchStrategy):
-            self._clusters, self.cluster = self.cluster, simplest(self.cluster)
+            self._clusters = self.cluster
+            self.cluster = simplest(self.cluster)
         if isinstance(self.cluster, Mapping):
             self.cluster = msgspec.convert(self.cluster, Cluster)
         self._simplest = self.cluster
@@ -205,11 +209,13 @@ class CheckpointMachine(Operations, PrintingMachine):
         )
         start = start_without(self._excluded, ResetParams(header.cluster, header.registry))
         program = self._confined(Program(start, ()))
-        self.cluster, adapter = program.start.cluster, self._adapter
+        self.cluster = program.start.cluster
+        adapter = self._adapter
         self._resets += 1
         if isinstance(adapter, ObjectSystem):
             adapter.reset(program.start)
-            self._capabilities, self.system = adapter.initialize(), adapter.target
+            self._capabilities = adapter.initialize()
+            self.system = adapter.target
             self.left_out = tuple(name for name in OPERATIONS if not adapter.has(name))
         else:
             adapter.close()
@@ -256,7 +262,8 @@ class CheckpointMachine(Operations, PrintingMachine):
         data_bytes: int = 0,
     ) -> None:
         """Start again with the same cluster. On `nodes`, a key also has a tree of these sizes."""
-        registry, key = first_registry(self.cluster), Sandbox.under(self.key_prefix).key(key)
+        registry = first_registry(self.cluster)
+        key = Sandbox.under(self.key_prefix).key(key)
         for node in nodes:
             for path, added in large_tree(key, subkeys, values, depth, data_bytes).items():
                 registry[node][path] = registry[node].get(path, {}) | added
@@ -332,7 +339,8 @@ class CheckpointMachine(Operations, PrintingMachine):
     def _begin_example(self, swarm: bytes, tree: bytes, cluster: Cluster | None = None) -> None:
         default = MAX_SHRINKS if self.command else MAX_SHRINKS_OF_A_CLASS
         limit = default if self.max_shrinks is None else self.max_shrinks
-        self._swarm, self._examples = swarm, current_examples(type(self), limit, self._artifacts())
+        self._swarm = swarm
+        self._examples = current_examples(type(self), limit, self._artifacts())
         self._excluded += self._examples.unwritable
         if not self._examples.coverage.examples and has_one_rule(type(self)):
             Engine().skip_mutations()
@@ -371,7 +379,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             return True
         if examples.coverage.has_failed or not self._can_reset():
             return False
-        is_replay, passed = fixed.is_replay(self._swarm), examples.coverage.examples
+        is_replay = fixed.is_replay(self._swarm)
+        passed = examples.coverage.examples
         has_run = not fixed.has_run_catalogue and (is_replay or passed >= BEFORE_CATALOGUE)
         if has_run:
             fixed.has_run_catalogue = True
@@ -386,7 +395,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             is_complete = len(self._run.lines) == len(program.events)
             examples.coverage.histories_run += histories * is_complete
             # A subclass's own rules still get their example.
-            has_run, self._has_run_histories = True, has_one_rule(type(self)) and not is_replay
+            has_run = True
+            self._has_run_histories = has_one_rule(type(self)) and not is_replay
             is_due = is_short
         if has_run:
             failed = Case(self._case.cluster, {}, tuple(self._calls)) if self._failure else None
@@ -439,7 +449,10 @@ class CheckpointMachine(Operations, PrintingMachine):
 
     def _start(self, case: Case) -> None:
         """Reset the system to a cluster and a tree. An exception is the example's failure."""
-        self._case, self.cluster, self._failure, self._calls = case, case.cluster, None, []
+        self._case = case
+        self.cluster = case.cluster
+        self._failure = None
+        self._calls = []
         try:
             if case.large_tree:
                 self.reset_with_large_tree(**case.large_tree)
@@ -451,7 +464,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             self._failure = error
 
     def _start_lines(self) -> list[str]:
-        cluster, large = self._case.cluster, self._case.large_tree
+        cluster = self._case.cluster
+        large = self._case.large_tree
         return [
             *([call_text("reset", {"cluster": cluster})] if cluster != self._simplest else []),
             *([call_text("reset_with_large_tree", large)] if large else []),
@@ -465,7 +479,9 @@ class CheckpointMachine(Operations, PrintingMachine):
         Hypothesis requires an example to draw the same every time, whenever a failure shows. A
         failure therefore only turns the remaining steps into no-ops, and `teardown` raises it.
         """
-        self._printed, run, first = (), self._run, len(self._calls)
+        self._printed = ()
+        run = self._run
+        first = len(self._calls)
         self._own_steps += 1
         is_long = len(run.lines) >= _SHARE_OF_STEP_COUNT * hypothesis.settings().stateful_step_count
         is_long |= self._has_large_tree and len(run.lines) >= CALLS_ON_A_LARGE_TREE
@@ -487,7 +503,8 @@ class CheckpointMachine(Operations, PrintingMachine):
                     if self._failure or self._run.has_ended:
                         return
                     self._calls.append(event)
-                    self._is_in_burst, name = continues_burst(confined, index), method_of(event)
+                    self._is_in_burst = continues_burst(confined, index)
+                    name = method_of(event)
                     if name:
                         getattr(self, name)(*(getattr(event, f) for f in OPERATIONS[name][1]))
                     else:
@@ -500,7 +517,8 @@ class CheckpointMachine(Operations, PrintingMachine):
     def teardown(self) -> None:
         """Close the system, record what the example covered, and raise its failure, if any."""
         __tracebackhide__ = True
-        raised, examples = sys.exception(), self._examples
+        raised = sys.exception()
+        examples = self._examples
         self._withholding.close()
         try:
             failure = self._conclude(raised)
@@ -519,7 +537,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             hypothesis.reject()  # undecided or skipped is not a pass: the example does not count
         coverage.add(self.cluster, self._run)
         names = (kind if isinstance(kind, str) else BY_PREDICATE for kind in self._excluded)
-        coverage.disabled, coverage.excluded = type(self).left_out, [*dict.fromkeys(names)]
+        coverage.disabled = type(self).left_out
+        coverage.excluded = [*dict.fromkeys(names)]
         coverage.lacking = [name for name in self.left_out if name not in coverage.disabled]
         coverage.notes = [*unused_settings(self, CheckpointMachine)]
         coverage.lists_subkeys = LIST_SUBKEYS in self._capabilities.calls

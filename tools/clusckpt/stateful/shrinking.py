@@ -58,7 +58,8 @@ class Shrinking:
         if self.best is not None:
             self._count(resets, failure)
         elif failure is not None:
-            self.best, error = failure, failure.error
+            self.best = failure
+            error = failure.error
             found = f"a violation of {error.rule}" if isinstance(error, RuleBroken) else "an error"
             if self._is_on:
                 self._print(
@@ -101,7 +102,8 @@ class Shrinking:
             return digest not in rejected
 
         # Hypothesis replays the original example in the next run, which then goes on from here.
-        database, key = settings().database or InMemoryExampleDatabase(), _digest(failure.case)
+        database = settings().database or InMemoryExampleDatabase()
+        key = _digest(failure.case)
         saved = [*database.fetch(key)]
         try:
             for entry in saved:

@@ -91,7 +91,8 @@ def conform(  # noqa: PLR0913 - the options of the command
         FileLine("conform"),
     )
     if (cases or skip) and suite != "quick":
-        place, came = "conform", "names of cases for the random suite"
+        place = "conform"
+        came = "names of cases for the random suite"
         raise UnusableInput(place, None, came, "the quick suite", 'add suite="quick"')
     options = QuickOptions(
         frozenset(allowed), None, bool(shrink), frozenset(cases), frozenset(skip)

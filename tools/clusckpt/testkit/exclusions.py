@@ -89,12 +89,11 @@ def input_kinds(names: Iterable[Exclusion], option: str) -> tuple[InputKind, ...
     Raises:
         UnusableInput: if a name is unknown.
     """
-    known, wanted = get_args(InputKind), {name for name in as_list(names) if not callable(name)}
+    known = get_args(InputKind)
+    wanted = {name for name in as_list(names) if not callable(name)}
     for name in sorted(map(str, wanted.difference(known))):
-        came, advice = (
-            f"unknown kind of input {quoted(name)}",
-            did_you_mean(name, known, "remove it"),
-        )
+        came = f"unknown kind of input {quoted(name)}"
+        advice = did_you_mean(name, known, "remove it")
         raise UnusableInput(option, None, came, ", ".join(known), advice)
     return tuple(name for name in known if name in wanted)
 
@@ -185,7 +184,8 @@ def start_without(kinds: Collection[Exclusion], start: ResetParams) -> ResetPara
 
 
 def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[str]) -> WrittenTree:
-    limit, kept = MAX_ITEMS if "large-trees" in kinds else None, WrittenTree()
+    limit = MAX_ITEMS if "large-trees" in kinds else None
+    kept = WrittenTree()
     for key, values in tree.items():
         allowed = (item for item in values.items() if not is_excluded(kinds, key, *item))
         has_room = limit is None or key in roots or len(kept.keys() - roots) < limit
@@ -206,5 +206,6 @@ def _is_call_excluded(kinds: Collection[Exclusion], call: AnyEvent) -> bool:
     key = getattr(call, "key", None) or getattr(call, "input", None) or ""
     if isinstance(call, RegCreateKeyEx) and "empty-keys" in kinds:
         return True
-    name, value = getattr(call, "name", None), getattr(call, "value", None)
+    name = getattr(call, "name", None)
+    value = getattr(call, "value", None)
     return bool(key) and is_excluded(kinds, key, name, value)

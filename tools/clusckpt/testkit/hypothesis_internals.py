@@ -35,7 +35,8 @@ class PrintingMachine(RuleBasedStateMachine):
     _printed: Iterable[str] | None = None
 
     def _repr_step(self, *args: Any, **kwargs: Any) -> str:  # noqa: ANN401 - private types
-        lines, self._printed = self._printed, None
+        lines = self._printed
+        self._printed = None
         if lines is None:
             return super()._repr_step(*args, **kwargs)
         *first, last = [*lines] or [NO_CALL]

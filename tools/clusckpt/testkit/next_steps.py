@@ -88,9 +88,11 @@ def _loops(rows: Sequence[Sequence[object]]) -> Iterator[tuple[str, list[str], S
     first row.
     """
     for run in counted_runs(rows):
-        first, last = rows[run[0]], rows[run[-1]]
+        first = rows[run[0]]
+        last = rows[run[-1]]
         parts = [a != b and numbered_part(a) for a, b in zip(first, last, strict=True)]
-        start, fields = next((part[1] for part in parts if part), 0), [*map(literal, first)]
+        start = next((part[1] for part in parts if part), 0)
+        fields = [*map(literal, first)]
         for index, (before, number, after) in ((i, part) for i, part in enumerate(parts) if part):
             fields[index] = f"i + {number - start}".replace("+ -", "- ").removesuffix(" + 0")
             if isinstance(first[index], str):
@@ -100,7 +102,8 @@ def _loops(rows: Sequence[Sequence[object]]) -> Iterator[tuple[str, list[str], S
 
 
 def _cluster(header: Header) -> Iterator[str]:
-    cluster, registry = header.cluster, literal(header.registry)
+    cluster = header.cluster
+    registry = literal(header.registry)
     if any(resource.dependencies or resource.possible_owners for resource in cluster.resources):
         yield f"from msgspec import convert; from {Header.__module__} import Header"
         plain = msgspec.to_builtins(Header(header.format, cluster, registry=header.registry))

@@ -67,7 +67,8 @@ def _add_root(
     The key need not exist if the path is accepted unchecked (A8) or the reading allows a missing
     key (A6).
     """
-    rule, resource = call.code.rule, state.resources[call.name]
+    rule = call.code.rule
+    resource = state.resources[call.name]
     path = registry_path(rules, call.input)
     if path is None:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)

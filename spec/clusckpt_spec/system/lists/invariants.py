@@ -44,7 +44,9 @@ def no_root_is_listed_twice(s: ListState, r: Term, p: Term, q: Term) -> Claim:
 )
 def one_code_for_an_entry(s: ListState, r: Term, p: Term) -> Claim:
     """A listed path was added by only one add code, because the views share a namespace."""
-    plain, wide, narrow = s.entry_plain(r, p), s.entry_64bit(r, p), s.entry_32bit(r, p)
+    plain = s.entry_plain(r, p)
+    wide = s.entry_64bit(r, p)
+    narrow = s.entry_32bit(r, p)
     return Claim({}, Not(Or(And(plain, wide), And(plain, narrow), And(wide, narrow))))
 
 

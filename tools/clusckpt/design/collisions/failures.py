@@ -80,7 +80,8 @@ class FailureSimulator:
             for entry in (conflict.first, conflict.second)
         }
         self._nodes = {fold(node): node for node in cluster.nodes}
-        self._hosts, self._groups = hosts_of_groups(cluster), cluster.groups
+        self._hosts = hosts_of_groups(cluster)
+        self._groups = cluster.groups
         self._involved = [group for group in cluster.groups if fold(group.name) in involved]
         self._core_groups = {_CLUSTER_GROUP} | {
             fold(resource.group)

@@ -30,7 +30,8 @@ def dependency_closures(cluster: Cluster) -> Mapping[Folded, frozenset[Folded]]:
     }
 
     def needed(name: Folded) -> frozenset[Folded]:
-        closure, pending = {name}, [name]
+        closure = {name}
+        pending = [name]
         while pending:
             further = {
                 dependency for dependency in direct[pending.pop()] if dependency in direct
@@ -145,7 +146,8 @@ def hosts_of_resources(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
     """Map each resource to the nodes that can host it."""
     alone = {fold(resource.name): possible_owners(resource) for resource in cluster.resources}
     needs = dependency_closures(cluster)
-    groups, owners = hosts_of_groups(cluster), owners_of_groups(cluster)
+    groups = hosts_of_groups(cluster)
+    owners = owners_of_groups(cluster)
     return {
         fold(resource.name): _resource_hosts(
             groups[fold(resource.group)],

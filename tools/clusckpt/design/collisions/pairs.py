@@ -46,7 +46,8 @@ class Pair:
     @property
     def sort_key(self) -> tuple[Folded, Folded, Root, Root]:
         """The key that orders pairs by resources, then by roots."""
-        first, second = self.first, self.second
+        first = self.first
+        second = self.second
         return fold(first.resource), fold(second.resource), first.root, second.root
 
 
@@ -102,7 +103,8 @@ class PairClassifier:
 
         Resources are indexed by their exact spelling, which is unique in a design.
         """
-        self._nodes, self._replicates = cluster.nodes, replicates
+        self._nodes = cluster.nodes
+        self._replicates = replicates
         reach = reach_of_resources(cluster, replicates=replicates)
         self._reach = {resource.name: reach[fold(resource.name)] for resource in cluster.resources}
         self._order = {name: index for index, name in enumerate(sorted(self._reach, key=fold))}

@@ -98,7 +98,8 @@ def find_witness(
     cluster = _involved_groups_only(cluster, conflict)
     roles = assign_roles(cluster, conflict)
     header = initial_header(cluster, roles)
-    state, replaced_at = initial_state(header), 0
+    state = initial_state(header)
+    replaced_at = 0
     history = [snapshot(state, roles)]
     steps: list[WitnessStep] = []
     for planned in schedule(roles):
@@ -184,8 +185,10 @@ def _check_loss(history: list[Snapshot], loss_step: int, roles: Roles, *, recapt
     location = (Part.REGISTRY if registry else Part.CONTAINER), roles.node
     state = Part.STATE, roles.replaced.resource
     copy = Part.COPY, roles.replaced.resource
-    own, foreign = marker_of(roles.replaced), marker_of(roles.replacing)
-    before, end = history[loss_step - 1], history[loss_step]
+    own = marker_of(roles.replaced)
+    foreign = marker_of(roles.replacing)
+    before = history[loss_step - 1]
+    end = history[loss_step]
     expectations = {
         "the resource does not stay online": before[state] == end[state] == _ONLINE,
         "the key did not hold the resource's own data before the restore": before[location]
@@ -231,7 +234,8 @@ def _describe_setup(cluster: Cluster, roles: Roles) -> Iterator[str]:
 
 
 def _describe_loss(roles: Roles, loss_step: int, stored_at: int | None) -> str:
-    replaced, replacing = roles.replaced.resource, roles.replacing.resource
+    replaced = roles.replaced.resource
+    replacing = roles.replacing.resource
     sentence = (
         f"at step {loss_step}, restoring {roles.replacing.text} for {replacing} on {roles.node} "
         f"overwrote the data of {replaced}, which was online there"

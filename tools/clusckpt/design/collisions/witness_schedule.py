@@ -65,7 +65,8 @@ def _writes_in_turn(roles: Roles) -> Iterator[AnyEvent]:
 
 def _containers_in_turn(roles: Roles) -> Iterator[AnyEvent]:
     """Generate and capture the overwritten resource's own keys, then bring both online."""
-    name, given = roles.replaced.resource, roles.replaced.given
+    name = roles.replaced.resource
+    given = roles.replaced.given
     yield CryptGenKey(roles.node, given, keys_of(roles.replaced))
     for code in (ControlCode.DELETE_CRYPTO_CHECKPOINT, ControlCode.ADD_CRYPTO_CHECKPOINT):
         yield ClusterResourceControl(name, code.published_name, given)

@@ -74,7 +74,8 @@ def _on_one_node(cluster: Cluster, conflict: Conflict) -> Roles:
     A resource comes online after its dependencies (MsCS/resource-dependencies), so the overwriting
     resource is never a dependency of the overwritten one.
     """
-    replaced, replacing = conflict.first, conflict.second
+    replaced = conflict.first
+    replacing = conflict.second
     needs = dependency_closures(cluster)
     if fold(replacing.resource) in needs[fold(replaced.resource)]:
         replaced, replacing = replacing, replaced
@@ -85,7 +86,8 @@ def _on_one_node(cluster: Cluster, conflict: Conflict) -> Roles:
 
 
 def _across_nodes(cluster: Cluster, conflict: Conflict) -> Iterator[Roles]:
-    groups, resources = hosts_of_groups(cluster), hosts_of_resources(cluster)
+    groups = hosts_of_groups(cluster)
+    resources = hosts_of_resources(cluster)
     for replaced, replacing in (
         (conflict.first, conflict.second),
         (conflict.second, conflict.first),

@@ -51,7 +51,8 @@ ASSUMPTION: Final = (
     "Failovers are simulated with every resource online, stored copies equal to the keys of the "
     "owner, and no failed restore."
 )
-_SOURCE, _TARGET = fold("source"), fold("target")
+_SOURCE = fold("source")
+_TARGET = fold("target")
 
 Row = tuple[str, str, str, str]
 """A key, the name of a value (empty for the key itself), and what is there before and after."""
@@ -105,9 +106,12 @@ class _Simulation:
     def __init__(
         self, checkpoints: Checkpoints, registries: Sequence[NodeRegistry], rules: Rulebook
     ) -> None:
-        self.checkpoints, self.registries, self.rules = checkpoints, registries, rules
+        self.checkpoints = checkpoints
+        self.registries = registries
+        self.rules = rules
         self.cluster = cluster = checkpoints.cluster
-        self.owners, self.hosts = owners_of_groups(cluster), hosts_of_groups(cluster)
+        self.owners = owners_of_groups(cluster)
+        self.hosts = hosts_of_groups(cluster)
         self.nodes = {
             node: NodeContents(r for r in registries if _host(r.node) == _host(node))
             for node in cluster.nodes
@@ -294,7 +298,8 @@ class _Simulation:
         for root in roots:
             if len(root) >= len(path) and find(source, root) is None:
                 # The owner lacks the root, so the input does not show its stored copy.
-                source, target = delete_key(source, root), delete_key(target, root)
+                source = delete_key(source, root)
+                target = delete_key(target, root)
         stored = [r for r in roots if len(r) < len(path) or find(source, r) is not None]
         before = find(source if moves_along else target, path)
         hidden = any(registry.hash_run for registry in self.registries)

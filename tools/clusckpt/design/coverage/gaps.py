@@ -37,7 +37,8 @@ def coverage_gaps(cluster: Cluster) -> Iterator[tuple[Gap, ResourceKey]]:
 def _instance_gaps(
     checkpoints: Checkpoints, sql_server: SqlServer, instance: Instance
 ) -> Iterator[tuple[Gap, ResourceKey]]:
-    resource, current = instance.resource, instance.key
+    resource = instance.resource
+    current = instance.key
     yield from _uncovered(
         checkpoints, ResourceKey(resource, (*current.path, SETTINGS)), Gap.MISSING
     )

@@ -96,7 +96,8 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
         else:
             remaining_bytes -= len(files[-1].raw)
     if len(paths) > MAX_FILES:
-        came, allowed = "too many files", f"at most {MAX_FILES} files per cluster"
+        came = "too many files"
+        allowed = f"at most {MAX_FILES} files per cluster"
         advice = "review this cluster separately: clusckpt review FILE…"
         refused.append(UnusableInput(relative_name(folder, path), None, came, allowed, advice))
     read = [(item.path, sha256(item.raw).hexdigest()) for item in files]
@@ -158,12 +159,11 @@ def _read(file: Path, remaining_bytes: int) -> bytes:
     except OSError as error:
         raise unreadable(file, error) from error
     if stat.S_ISLNK(status.st_mode):
-        came, advice = (
-            "a symbolic link, which is not followed",
-            "replace the link with a copy of the file",
-        )
+        came = "a symbolic link, which is not followed"
+        advice = "replace the link with a copy of the file"
     elif not stat.S_ISREG(status.st_mode):
-        came, advice = "neither a regular file nor a readable folder", "exclude it with --glob"
+        came = "neither a regular file nor a readable folder"
+        advice = "exclude it with --glob"
     elif status.st_size > remaining_bytes:
         came = "a file that is too large for a fleet review"
         advice = "review this cluster separately: clusckpt review FILE…"

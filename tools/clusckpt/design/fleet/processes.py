@@ -98,7 +98,8 @@ class _Worker:
 
     def assign(self, cluster: ClusterFiles, timeout_s: float) -> None:
         """Send a cluster. If the process has just died, `receive` detects that."""
-        self.cluster, self.deadline = cluster, monotonic() + timeout_s
+        self.cluster = cluster
+        self.deadline = monotonic() + timeout_s
         with suppress(OSError):
             self.pipe.send(cluster)
 
@@ -131,7 +132,8 @@ class _Worker:
 
 def _startup_error(process: SpawnProcess) -> UnusableInput:
     came = f"a worker process that exited with status {process.exitcode} during startup"
-    allowed, advice = "a running worker process", "see its output above, or try --jobs 1"
+    allowed = "a running worker process"
+    advice = "see its output above, or try --jobs 1"
     return UnusableInput(sys.executable, None, came, allowed, advice)
 
 

@@ -42,7 +42,8 @@ def time_limit(seconds: float) -> Iterator[None]:
     Raises:
         ReviewTimeout: the block did not finish in time.
     """
-    thread, late = ctypes.c_ulong(get_ident()), ctypes.py_object(ReviewTimeout)
+    thread = ctypes.c_ulong(get_ident())
+    late = ctypes.py_object(ReviewTimeout)
     timer = Timer(seconds, ctypes.pythonapi.PyThreadState_SetAsyncExc, (thread, late))
     timer.start()
     try:

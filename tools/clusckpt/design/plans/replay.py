@@ -85,7 +85,8 @@ def perform(run: Run, action: Action, rules: Rulebook) -> set[Run]:
         older = {file for file in run.files if trees.get(file[0]) is None}
         return {Run(state, frozenset(older | files))}
     if isinstance(action, SetOwners):
-        name, owners = fold(action.resource), frozenset(map(fold, action.nodes))
+        name = fold(action.resource)
+        owners = frozenset(map(fold, action.nodes))
         if state.owner_of(name) not in owners:
             message = "the current owner must remain a possible owner"
             raise StepRefused(message)
@@ -101,9 +102,11 @@ def _merge(run: Run, action: CopyKey | ImportKey) -> Iterator[events.AnyEvent]:
     """Yield the writes of a copy or an import. Neither deletes what is already there."""
     path = key_path(action.key)
     if isinstance(action, CopyKey):
-        tree, target = find(run.state.nodes[fold(action.node)].registry, path), action.target
+        tree = find(run.state.nodes[fold(action.node)].registry, path)
+        target = action.target
     else:
-        wanted, target = (fold(action.source), path), action.key
+        wanted = (fold(action.source), path)
+        target = action.key
         tree = next((file[2] for file in run.files if file[:2] == wanted), None)
     if tree is None:
         message = "its source does not exist"

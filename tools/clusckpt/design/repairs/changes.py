@@ -159,7 +159,8 @@ def narrower_owners(
 
     The hosts of all involved groups must be known; otherwise a shorter list may not separate them.
     """
-    conflicts, hosts = list(conflicts), hosts_of_groups(cluster)
+    conflicts = list(conflicts)
+    hosts = hosts_of_groups(cluster)
     groups = {
         fold(entry.group) for conflict in conflicts for entry in (conflict.first, conflict.second)
     }
@@ -208,7 +209,8 @@ def _narrowed(
     """Yield the new possible owners of each conflicting resource whose group loses a node."""
     affected = {name for conflict in conflicts for name in conflict.resources}
     for resource in cluster.resources:
-        owners, group = resource.possible_owners or (), fold(resource.group)
+        owners = resource.possible_owners or ()
+        group = fold(resource.group)
         remaining = tuple(node for node in owners if (group, fold(node)) not in removed)
         if resource.name in affected and remaining != owners:
             yield NarrowedOwners(resource.name, resource.group, owners, remaining)

@@ -101,7 +101,8 @@ class DesignIndex:
 
     def dependents(self, name: str) -> list[str]:
         """Return the resources that go offline with a resource, the nearest first."""
-        queue, seen = [name], {name}
+        queue = [name]
+        seen = {name}
         for current in queue:
             for resource in self._needed_by.get(fold(current), ()):
                 if resource.name not in seen:
@@ -283,7 +284,8 @@ def _start(index: DesignIndex, resource: str) -> Iterator[ScopedStep]:
 
 def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
     """Yield the steps that create the key or container for the new checkpoint."""
-    resource, owner = _quoted(change.resource), OwnerOf(change.resource)
+    resource = _quoted(change.resource)
+    owner = OwnerOf(change.resource)
     listed = index.resources[fold(change.resource)]
     owners = "possible_owners" not in listed.not_known and listed.possible_owners
     nodes = ", ".join(map(escaped, owners or index.cluster.nodes))
@@ -355,7 +357,8 @@ def _new_checkpoint(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanSte
 
 def _manual_check(data: ResourceData, when: str) -> PlanStep:
     """Return the step in which the operator verifies or corrects the resource's data."""
-    resource, owner = data.entry.resource, OwnerOf(data.entry.resource)
+    resource = data.entry.resource
+    owner = OwnerOf(data.entry.resource)
     doubt = (
         "If two of the resources are on the same node, that node holds the data of only one. The "
         "other's data may survive only in the backup, or on a node where it ran alone."
@@ -433,7 +436,8 @@ def _moves(
     index: DesignIndex, narrowed: Iterable[NarrowedOwners], conflicts: Sequence[Conflict]
 ) -> Iterator[ScopedStep]:
     """Yield the moves, groups with a free node first: joining a rival overwrites its key."""
-    places, kept = placement(index, conflicts), index.kept_hosts(narrowed)
+    places = placement(index, conflicts)
+    kept = index.kept_hosts(narrowed)
     rivals = _rivals(conflicts)
 
     def free(group: str) -> list[str]:

@@ -194,16 +194,19 @@ def _groups(cause: Cause) -> list[Folded]:
 
 def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
     """Separate the resources of all causes at once or, failing that, of as many as possible."""
-    separated, narrowed = causes, _narrowed(cluster, causes)
+    separated = causes
+    narrowed = _narrowed(cluster, causes)
     if narrowed is None:
-        separated, narrowed = [], ()
+        separated = []
+        narrowed = ()
         tried = causes if 1 < len(causes) <= MAX_CAUSES_TRIED else []
         # Causes that new names cannot repair get the nodes first, because they have no fallback.
         with_names = zip(tried, _by_names(cluster, tried), strict=True)
         for cause, _ in sorted(with_names, key=lambda pair: not pair[1].refusal):
             more = _narrowed(cluster, [*separated, cause])
             if more is not None:
-                separated, narrowed = [*separated, cause], more
+                separated = [*separated, cause]
+                narrowed = more
     hosts = hosts_of_groups(cluster)
     for cause in causes:
         if cause in separated:

@@ -155,7 +155,8 @@ def _on_own_nodes(
     """Return a cluster with the current owners, the move targets and up to two shared nodes."""
     owners = {}
     for data in pair:
-        group, place = data.entry.group, places[fold(data.entry.group)]
+        group = data.entry.group
+        place = places[fold(data.entry.group)]
         # A resource that cannot run on its group's node writes nothing there. It starts on a node
         # of its own, because the replay needs its data.
         can_run = place in index.resource_hosts[fold(data.entry.resource)].at_least
@@ -238,7 +239,8 @@ def _replay(case: _Case) -> Property | None:
 
 
 def _goal(data: ResourceData) -> Goal:
-    own, resource = marker_of(data.entry), data.entry.resource
+    own = marker_of(data.entry)
+    resource = data.entry.resource
     if data.is_container:
         return Goal(resource, data.after, Container(own), old_key=data.before)
     return Goal(

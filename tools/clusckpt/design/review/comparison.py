@@ -148,7 +148,8 @@ def _successor(finding: Finding, findings: Iterable[Finding]) -> str:
     A collision and an `owner-change` finding can both qualify, so one with a common pair is
     preferred.
     """
-    resources, roots = _folded(finding.resources), _folded(finding.roots)
+    resources = _folded(finding.resources)
+    roots = _folded(finding.roots)
     pairs = set(map(_resources_of, finding.conflicts or finding.apart))
     candidates = [
         candidate

@@ -62,7 +62,8 @@ _WITHOUT_SETTINGS: Final = frozenset(
 
 def possible_readers(review: ReviewDocument, cluster: Cluster | None) -> list[str]:
     """Return the resources without a collision whose group can lose a key that they may use."""
-    resources, free = cluster.resources if cluster else (), set(review.free)
+    resources = cluster.resources if cluster else ()
+    free = set(review.free)
     losing = {root.resource for pair in review.undecided for root in pair.roots} | {
         name for finding in review.findings if finding.conflicts for name in finding.resources
     }

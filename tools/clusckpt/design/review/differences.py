@@ -71,7 +71,8 @@ def find_differences(files: Mapping[str, Facts], merger: DesignMerger) -> Iterat
     stated = {path: facts for path, facts in files.items() if not facts.changes}
     if {facts.is_design for facts in stated.values()} != {True, False}:
         return
-    design, output = _Side(), _Side()
+    design = _Side()
+    output = _Side()
     for path, facts in stated.items():
         (design if facts.is_design else output).add(path, facts, merger)
     names = {folded: resource.name for folded, resource in merger.resources.items()}

@@ -232,7 +232,8 @@ def _new_name(change: RenamedRoot) -> written.NewName:
 
 
 def _advice(match: FoundAdvice) -> written.Advice:
-    advice, places = match.advice, match.places
+    advice = match.advice
+    places = match.places
     fields = advice.id, advice.title, places, advice.reason, advice.advice, advice.source
     return written.Advice(match.fingerprint, *fields, match.accepted, advice.level)
 

@@ -167,6 +167,7 @@ def _pending_overwrites(given: ReviewInput) -> Iterator[str]:
     owners = {fold(group.name): group.owner for group in given.cluster.groups}
     hosts = {fold(r.name): owners.get(fold(r.group)) for r in given.cluster.resources}
     for restore in given.restores:
-        owner, node = hosts.get(fold(restore.resource)), given.node_of_file.get(restore.live)
+        owner = hosts.get(fold(restore.resource))
+        node = given.node_of_file.get(restore.live)
         if restore.changes and not (owner and node and fold(owner) != fold(node)):
             yield f"{restore.resource or 'a resource'}: {restore.key or 'a saved checkpoint'}"

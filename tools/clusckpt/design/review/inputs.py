@@ -285,7 +285,8 @@ def _movable(files: Mapping[str, Facts]) -> frozenset[str]:
     """Return the resources that may collide at some time in a script, wherever they run."""
     merging = DesignMerger({path: _without_removals(facts) for path, facts in files.items()})
     cluster = with_links_resolved(merging.design())
-    nodes, every = cluster.nodes or ("node",), frozenset(entry.name for entry in cluster.resources)
+    nodes = cluster.nodes or ("node",)
+    every = frozenset(entry.name for entry in cluster.resources)
     resources = (replace(entry, possible_owners=nodes) for entry in cluster.resources)
     anywhere = replace(cluster, nodes=nodes, resources=tuple(resources))
     if merging.listed() and has_32bit_keys(cluster):

@@ -102,7 +102,8 @@ class DesignMerger:
             self._add(path, replace(facts, resources=()) if facts.changes else facts)
         if "name" in self.cluster.disputed:
             self.whole = NO_KINDS  # all that one cluster has says nothing of another
-        self._files, self._output = files, ClusterOutput(all_facts)
+        self._files = files
+        self._output = ClusterOutput(all_facts)
         self._edits_checkpoints = any(c.checkpoint or c.kinds for f in all_facts for c in f.changes)
         self.unreadable[:0] = [
             entry
@@ -128,7 +129,8 @@ class DesignMerger:
             self.resources[name].whole |= self.whole
 
     def _apply_changes(self, files: Mapping[str, Facts]) -> None:
-        before, nodes = {*self.resources}, self.cluster.get_list("nodes") or ()
+        before = {*self.resources}
+        nodes = self.cluster.get_list("nodes") or ()
         name = self.cluster.get_text("name")
         applier = ChangeApplier(self.resources, self.group_of, nodes, name, self._collisions)
         changes = {path: facts.changes for path, facts in files.items()}
@@ -176,7 +178,8 @@ class DesignMerger:
 
     def _collisions(self) -> set[frozenset[Folded]]:
         """Return the groups of each pair that may collide, in the middle of a script."""
-        self.group_of, reported = self._groups_of_resources(), len(self.unreadable)
+        self.group_of = self._groups_of_resources()
+        reported = len(self.unreadable)
         cluster = with_links_resolved(self.design())
         del self.unreadable[reported:]  # the final design reports these again
         try:
@@ -259,7 +262,8 @@ class DesignMerger:
 
     def _with_names(self, resource: ResourceFacts) -> ResourceFacts:
         """Resolve the GUIDs of the group and the dependencies, so that files can be compared."""
-        group, dependencies = resource.group, resource.dependencies
+        group = resource.group
+        dependencies = resource.dependencies
         if group:
             group = self.group_names.get(_normalized_guid(group), group)
         if dependencies:

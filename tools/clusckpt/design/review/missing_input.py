@@ -104,10 +104,12 @@ _ADD_CHECKPOINTS: Final = (
 
 def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
     """Yield each missing item, with the resources that cannot be proved safe without it."""
-    cluster, command = given.cluster, _supported_command(given, LIST_CHECKPOINTS)
+    cluster = given.cluster
+    command = _supported_command(given, LIST_CHECKPOINTS)
     hint = ""
     if given.hand_written:
-        command, hint = "", _ADD_CHECKPOINTS
+        command = ""
+        hint = _ADD_CHECKPOINTS
     if not cluster.resources and "resources" in cluster.not_known:
         yield NotKnown((), "the resources of the cluster, with their checkpoints", command)
     complete = {resource.name for resource in cluster.resources if has_complete_lists(resource)}

@@ -62,7 +62,8 @@ class PartialObject:
             self._dispute(attribute, new, known)
             return
         self._properties.setdefault(attribute, new.values)
-        designed, reported = self._designed.get(attribute), self._reported.get(attribute)
+        designed = self._designed.get(attribute)
+        reported = self._reported.get(attribute)
         if designed is None or reported is None or designed.agrees_with(reported):
             return
         if attribute not in _UNITED:
@@ -89,7 +90,8 @@ class PartialObject:
     def differences(self) -> Iterator[tuple[DifferenceKind, Statement, Statement]]:
         """Yield each property that differs, with the design's value and the output's."""
         for kind in get_args(DifferenceKind):
-            designed, reported = self._designed.get(kind), self._reported.get(kind)
+            designed = self._designed.get(kind)
+            reported = self._reported.get(kind)
             if designed and reported and not designed.agrees_with(reported):
                 yield kind, designed, reported
 
@@ -184,7 +186,8 @@ class PartialResource(PartialObject):
         distinct: dict[Folded, dict[bool, RegistryCheckpoint]] = {}  # by key and 32-bit view
         for facts in self.listings:
             for entry in facts.registry_checkpoints:
-                key, is_32bit = fold(entry.key), entry.view == "32"
+                key = fold(entry.key)
+                is_32bit = entry.view == "32"
                 if key not in distinct or (facts.views_known and key in self.unseen):
                     distinct[key] = {is_32bit: entry}
                     (self.unseen.discard if facts.views_known else self.unseen.add)(key)

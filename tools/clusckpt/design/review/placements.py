@@ -42,10 +42,12 @@ class Placements:
 
     def __init__(self, cluster: Cluster, *, replicates: bool = False) -> None:
         """Index a design, for a reading that replicates copies to possible owners or does not."""
-        self._cluster, self._replicates = cluster, replicates
+        self._cluster = cluster
+        self._replicates = replicates
         self._nodes = {fold(node): node for node in cluster.nodes}
         self._resources = {resource.name: resource for resource in cluster.resources}
-        self._hosts, self._group_hosts = hosts_of_resources(cluster), hosts_of_groups(cluster)
+        self._hosts = hosts_of_resources(cluster)
+        self._group_hosts = hosts_of_groups(cluster)
         self._members: dict[Folded, dict[Hosts, list[str]]] = defaultdict(dict)
         """The members of each group, by their possible owners."""
         for resource in cluster.resources:
@@ -54,8 +56,10 @@ class Placements:
 
     def of_resource(self, name: str) -> Placement:
         """Return where a resource can run, with the members that exclude one of its own nodes."""
-        resource, hosts = self._resources[name], self._hosts[fold(name)]
-        own, group = possible_owners(resource), self._group_hosts[fold(resource.group)]
+        resource = self._resources[name]
+        hosts = self._hosts[fold(name)]
+        own = possible_owners(resource)
+        group = self._group_hosts[fold(resource.group)]
         allowed = {node for node in self._nodes if own.may_include(node)}
         limits = [*self._limits(resource.group, allowed)]
         if own.known and len(allowed) < len(self._nodes):

@@ -163,7 +163,8 @@ def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> R
     Raises:
         UnusableInput: too many roots overlap, or a node to fail is not in the cluster.
     """
-    options, cluster = options or ReviewOptions(), given.cluster
+    options = options or ReviewOptions()
+    cluster = given.cluster
     _check_failed_nodes(given, options)
     try:
         analysis = find_conflicts(cluster, replicates=options.rules.spreads_copies)

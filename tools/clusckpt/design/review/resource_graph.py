@@ -17,10 +17,13 @@ from clusckpt_spec.formats.review import SEVERITIES
 
 def graph_of(review: Review) -> "nx.Graph[str]":
     """Return every resource, with an edge for each pair that collides or may collide."""
-    cluster, graph = review.given.cluster, WritableGraph()
-    hosts, free = hosts_of_resources(cluster), set(review.free)
+    cluster = review.given.cluster
+    graph = WritableGraph()
+    hosts = hosts_of_resources(cluster)
+    free = set(review.free)
     for resource in cluster.resources:
-        name, known = resource.name, hosts[fold(resource.name)].known
+        name = resource.name
+        known = hosts[fold(resource.name)].known
         graph.add_node(name, group=resource.group, hosts_known=known, free=name in free)
     conflicts: dict[tuple[str, str], list[tuple[int, Conflict]]] = {}
     for finding in review.findings:

@@ -213,7 +213,8 @@ def _names_or_count(
 
 
 def _finding_line(finding: Finding) -> str:
-    subject, key = _names_or_count(finding.resources, "resource"), min(finding.roots, key=len)
+    subject = _names_or_count(finding.resources, "resource")
+    key = min(finding.roots, key=len)
     return f"{finding.fingerprint}  {risk_text(finding)}: {subject} share {key}"
 
 
@@ -270,7 +271,8 @@ def _loss_conditions(finding: Finding) -> Iterator[str]:
         met = {frozenset(root.resource for root in pair.roots) for pair in pairs}
         names = sorted(frozenset().union(*met), key=natural_key)
         if len(met) > 1 and len(met) == comb(len(names), 2):
-            subject, where = join_names(names), one_of(nodes)
+            subject = join_names(names)
+            where = one_of(nodes)
             yield f"when {subject} comes online on {where} while another of them is online there"
         else:
             yield from dict.fromkeys(pair.live for pair in pairs if pair.live)

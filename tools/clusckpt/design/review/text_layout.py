@@ -130,7 +130,8 @@ class KeyTable:
         roomy = options.update_width(options.max_width + 1)
         if console.measure(grid, options=roomy).maximum > options.max_width:
             grid = table("", "")
-            grid.show_header, grid.columns[0].no_wrap = False, True
+            grid.show_header = False
+            grid.columns[0].no_wrap = True
             for row in self.rows:
                 for column, cell in zip(self.columns, row, strict=True):
                     for index, item in enumerate(cell):

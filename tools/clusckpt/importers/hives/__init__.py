@@ -64,7 +64,8 @@ def registry_facts(export: RegExport, file: str, complete: Collection[Path]) -> 
     if database is not None:
         tree = _tree_at(export, database)
         facts = database_facts(tree, whole=is_database(tree) and _is_below(database, roots))
-    keys, unread = [], [*export.unread, *facts.unread]
+    keys = []
+    unread = [*export.unread, *facts.unread]
     for path in export.exported:
         if database is not None and lies_under(fold_path(database), fold_path(path)):
             continue

@@ -31,7 +31,9 @@ from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.values import RegistryType
 
-_NODES, _GROUPS, _RESOURCES = "Nodes", "Groups", "Resources"
+_NODES = "Nodes"
+_GROUPS = "Groups"
+_RESOURCES = "Resources"
 _NUMBER = re.compile("[0-9A-Fa-f]{8}")
 """The value name of a checkpoint. Whether it is decimal or hexadecimal is not published."""
 _CHECKPOINT_LISTS = frozenset(map(fold, ("RegSync", "CryptoSync")))
@@ -178,7 +180,8 @@ class _DatabaseParser:
         checkpoints = []
         values = (find(key, place[-1:]) or EMPTY_KEY).values
         for folded in sorted(values):
-            number, text = values[folded].name, text_of(values[folded])
+            number = values[folded].name
+            text = text_of(values[folded])
             if text is None or not _NUMBER.fullmatch(number):
                 self._report(
                     (*place, number), "the entry is not a string value with an eight-digit name"

@@ -109,7 +109,8 @@ class Cells:
         self.root = header.root
         self._raw = raw
         self._unclaimed = bytearray((HEADER_BYTES + header.bins_bytes) // _CELL_ALIGNMENT)
-        position, end = HEADER_BYTES, HEADER_BYTES + header.bins_bytes
+        position = HEADER_BYTES
+        end = HEADER_BYTES + header.bins_bytes
         while position < end:
             position = self._find_cells(position, end)
 
@@ -136,7 +137,9 @@ class Cells:
         if (signature, offset) != expected or not size or size % BIN_ALIGNMENT or end > limit:
             problem = f"corrupt hive: no valid bin at offset {start}"
             raise DamagedHive(problem)
-        raw, unclaimed, size_at = self._raw, self._unclaimed, _SIZE.unpack_from
+        raw = self._raw
+        unclaimed = self._unclaimed
+        size_at = _SIZE.unpack_from
         position = start + _BIN.size
         while position < end:
             (size,) = size_at(raw, position)

@@ -86,7 +86,8 @@ def compare_trees(live: RegistryKey | None, saved: RegistryKey) -> Differences:
 
 def _changed_values(path: Path, live: RegistryKey, saved: RegistryKey) -> Iterator[ChangedValue]:
     for folded in {*live.values, *saved.values}:
-        before, after = live.values.get(folded), saved.values.get(folded)
+        before = live.values.get(folded)
+        after = saved.values.get(folded)
         if before is None or after is None or _data(before) != _data(after):
             yield ChangedValue(path, before, after)
 
@@ -101,7 +102,8 @@ def _subkeys(
 ) -> Iterator[tuple[str, RegistryKey | None, RegistryKey | None]]:
     """Yield the name, live tree and saved tree of each subkey of either key."""
     for folded in {*live.subkeys, *saved.subkeys}:
-        before, after = live.subkeys.get(folded), saved.subkeys.get(folded)
+        before = live.subkeys.get(folded)
+        after = saved.subkeys.get(folded)
         name = (before or after or ("",))[0]
         yield name, before and before[1], after and after[1]
 

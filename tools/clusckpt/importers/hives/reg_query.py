@@ -136,7 +136,8 @@ class _QueryParser:
     def feed(self, number: int, line: str, below: list[str]) -> None:
         prompt = PROMPT.match(line)
         command = _COMMAND.fullmatch(prompt["command"] if prompt else line)
-        above, self._above = self._above, None
+        above = self._above
+        self._above = None
         if prompt or command or _TRANSCRIPT_END.fullmatch(line):
             self._begin_command(number, command)
         elif not line.strip():
@@ -164,7 +165,8 @@ class _QueryParser:
     def _begin_command(self, number: int, command: re.Match[str] | None) -> None:
         recursive = _RECURSIVE.fullmatch(command["arguments"]) if command else None
         self._recursive = recursive["key"].strip("\"'").rstrip(SEPARATOR) if recursive else ""
-        self._in_query, self._key = command is not None, None
+        self._in_query = command is not None
+        self._key = None
         if command:
             self.commands.add(number)
 
@@ -188,7 +190,8 @@ class _QueryParser:
 
     def _add_value(self, key: KeyBuilder, number: int, printed: re.Match[str]) -> None:
         self.output.add(number)
-        name, data = printed["name"].strip(), printed["data"] or ""
+        name = printed["name"].strip()
+        data = printed["data"] or ""
         data = data.rstrip() if self._padded else data
         name = "" if name in DEFAULT_NAMES else name
         if not name and data == NOT_SET:

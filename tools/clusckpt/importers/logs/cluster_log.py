@@ -136,7 +136,8 @@ def collect_missing_key(collector: LogCollector, line: LogLine) -> bool:
     """Record a key that the SQL Server resource could not find. Return whether there was one."""
     match = _NO_KEY.search(line.text)
     if match and int(match[2]) == _FILE_NOT_FOUND and not spelling_fault(match[1]):
-        kind, status = SightingKind.NOT_FOUND, _FILE_NOT_FOUND
+        kind = SightingKind.NOT_FOUND
+        status = _FILE_NOT_FOUND
         collector.add_sighting(Sighting(kind, line.number, line.at, about=match[1], status=status))
         return True
     return False
@@ -289,7 +290,8 @@ class _LogParser:
     _fields: LabelledEventParser = field(init=False)
 
     def __post_init__(self) -> None:
-        self._saves, self._fields = SaveTracker(self.collector), LabelledEventParser(self.collector)
+        self._saves = SaveTracker(self.collector)
+        self._fields = LabelledEventParser(self.collector)
 
     def is_log(self) -> bool:
         """Return whether any entry or section was found."""
@@ -305,7 +307,9 @@ class _LogParser:
                     number, line, f"a line of {LINE_LIMIT} characters or more"
                 )
             else:
-                self._entry, self._first, self._lines = entry, number, [line]
+                self._entry = entry
+                self._first = number
+                self._lines = [line]
         elif _SECTION.fullmatch(line) or PROMPT.match(line):
             self._end_all()
             self._in_section |= _SECTION.fullmatch(line) is not None
@@ -335,10 +339,12 @@ class _LogParser:
         self._fields.end()
 
     def _end_lines(self) -> None:
-        entry, lines = self._entry, self._lines
+        entry = self._entry
+        lines = self._lines
         if not lines:
             return
-        self._entry, self._lines = None, []
+        self._entry = None
+        self._lines = []
         if entry is not None and self._collect_entry(entry, lines[1:]):
             self.collector.skip_lines(self._first + 1, lines[1:], ())
             return

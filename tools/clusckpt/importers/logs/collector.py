@@ -78,7 +78,8 @@ class LogCollector:
         if known is None and not self._has_room(len(self._resources), line, key, resource.name):
             return
         if known is not None:
-            name, group = resource.name or known.name, resource.group or known.group
+            name = resource.name or known.name
+            group = resource.group or known.group
             resource = replace(known, name=name, group=group)
         self._resources[key] = resource
 
@@ -230,11 +231,17 @@ def first_time_in(line: str) -> datetime | None:
 def _parse_local_time(written: re.Match[str]) -> datetime | None:
     first, separator, second, third, hour, minute, seconds, half = written.groups()
     if len(first) == _YEAR_DIGITS:
-        year, month, day = int(first), int(second), int(third)
+        year = int(first)
+        month = int(second)
+        day = int(third)
     elif separator == "." or int(first) > _MONTHS or first == second:
-        year, month, day = int(third), int(second), int(first)
+        year = int(third)
+        month = int(second)
+        day = int(first)
     elif int(second) > _MONTHS:
-        year, month, day = int(third), int(first), int(second)
+        year = int(third)
+        month = int(first)
+        day = int(second)
     else:
         return None
     hours = int(hour) % 12 + 12 * (half in "Pp") if half else int(hour)

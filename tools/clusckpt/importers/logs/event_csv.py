@@ -81,7 +81,8 @@ def read_event_csv(stream: BinaryIO, path: str) -> Facts:
     Raises:
         UnusableInput: the file has no events.
     """
-    collector, events = LogCollector(), 0
+    collector = LogCollector()
+    events = 0
     with as_text(stream) as text:
         columns, rows = _open_rows(text, collector)
         for line, cells in rows:

@@ -153,7 +153,10 @@ class LabelledEventParser:
             self.collector.report_unread(self._first, self._lines[0], reason)
         self.entries += bool(used or self._is_event)
         self.collector.skip_lines(self._first, self._lines, used)
-        self._fields, self._lines, self._last, self._is_event = {}, [], "", False
+        self._fields = {}
+        self._lines = []
+        self._last = ""
+        self._is_event = False
 
     def _entry(self) -> LoggedEntry:
         number = self._value("number")

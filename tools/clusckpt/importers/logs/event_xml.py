@@ -41,7 +41,8 @@ def read_event_xml(stream: BinaryIO, path: str) -> Facts:
     Raises:
         UnusableInput: the file has no complete event.
     """
-    collector, events = LogCollector(), 0
+    collector = LogCollector()
+    events = 0
     with as_text(stream) as text:
         for line, event in _events(text, collector):
             events += 1
@@ -59,12 +60,14 @@ def read_event_xml(stream: BinaryIO, path: str) -> Facts:
 
 def _events(text: TextIO, collector: LogCollector) -> Iterator[tuple[int, str]]:
     """Yield each `Event` element with its line number. Report overlong and unterminated ones."""
-    line, buffer = 1, ""
+    line = 1
+    buffer = ""
     while chunk := text.read(_CHUNK):
         searched = max(len(buffer) - len(_END), 0)
         buffer += chunk
         while (end := buffer.find(_END, searched)) >= 0:
-            event, buffer = buffer[: end + len(_END)], buffer[end + len(_END) :]
+            event = buffer[: end + len(_END)]
+            buffer = buffer[end + len(_END) :]
             searched = 0
             if begin := _BEGIN.search(event):
                 yield line + event.count("\n", 0, begin.start()), event[begin.start() :]
@@ -73,7 +76,8 @@ def _events(text: TextIO, collector: LogCollector) -> Iterator[tuple[int, str]]:
             collector.report_unread(
                 line, buffer, f"an event longer than {MAX_EVENT_LENGTH} characters"
             )
-            line, buffer = line + buffer.count("\n"), ""
+            line = line + buffer.count("\n")
+            buffer = ""
     if begin := _BEGIN.search(buffer):
         collector.report_unread(
             line, buffer[begin.start() :], "truncated event at the end of the file"

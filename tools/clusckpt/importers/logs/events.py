@@ -97,7 +97,8 @@ def _collect_save(collector: LogCollector, entry: LoggedEntry) -> None:
 
 
 def _collect_restore(collector: LogCollector, entry: LoggedEntry, message: Message) -> None:
-    resource, about = message.resource, message.about
+    resource = message.resource
+    about = message.about
     if len(entry.strings) >= _NAME_COUNT:
         resource, about = map(bare_name, entry.strings[:_NAME_COUNT])
     is_key = entry.id == REGISTRY_RESTORE_FAILED

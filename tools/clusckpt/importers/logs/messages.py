@@ -148,7 +148,8 @@ def _parse_message(event: int, opening: re.Match[str], end: int, line: int) -> M
 def _split_message(event: int, rest: str, *, is_cut: bool) -> tuple[int, str, str] | None:
     """Return the length of the text after an opening, its resource, and its key or container."""
     if failure := _FAILURES[event].search(rest):
-        resource, subject = rest[: failure.start()], _SUBJECTS[event].match(rest, failure.end())
+        resource = rest[: failure.start()]
+        subject = _SUBJECTS[event].match(rest, failure.end())
         if subject is None or (is_cut and subject.lastindex != 1 and subject.end() == len(rest)):
             return failure.end(), resource, ""
         return subject.end(), resource, subject[subject.lastindex or 1]

@@ -77,7 +77,8 @@ class CheckpointIndex:
             return "the entry names no key or key container"
         if sighting.node and fold(sighting.node) not in self._nodes:
             return f"the cluster has no node {quoted(sighting.node)}"
-        about, owner = quoted(sighting.about), fold(sighting.resource)
+        about = quoted(sighting.about)
+        owner = fold(sighting.resource)
         candidates = [
             pair for pair in self._named.get(fold(sighting.about), ()) if _has_name(pair[0], owner)
         ]
@@ -132,11 +133,9 @@ def trace_from_logs(
     >>> [line.event for line in trace_from_logs(cluster, {"System.xml": [entry]})[0].lines]
     [RestoreCheckpoint(resource='SQL', checkpoint='Software\\Acme')]
     """
-    index, occurrences, omitted = (
-        CheckpointIndex(cluster),
-        list[_Occurrence](),
-        list[OmittedSighting](),
-    )
+    index = CheckpointIndex(cluster)
+    occurrences = list[_Occurrence]()
+    omitted = list[OmittedSighting]()
     for name, log in logs.items():
         for sighting in log:
             result = _match_for_trace(sighting, index, alone=len(logs) == 1)
@@ -181,7 +180,8 @@ def _lines(occurrences: list[_Occurrence]) -> Iterator[TraceLine]:
     timed = sorted(zip(moments, occurrences, strict=True), key=lambda pair: pair[0])
     for number, (moment, occurrence) in enumerate(timed, 2):
         at = (moment - start).total_seconds()
-        event, observed = _event(occurrence.matched), _observed(occurrence.matched)
+        event = _event(occurrence.matched)
+        observed = _observed(occurrence.matched)
         yield TraceLine(number, event, None, observed, at, occurrence.clock)
 
 
@@ -193,7 +193,9 @@ def _event(matched: MatchedSighting) -> CaptureCheckpoint | RestoreCheckpoint:
 
 def _observed(matched: MatchedSighting) -> Observation:
     """Return what a sighting shows: the owner node and, for a failure, the logged event."""
-    resource, given, node = matched.resource, matched.checkpoint.given, matched.sighting.node
+    resource = matched.resource
+    given = matched.checkpoint.given
+    node = matched.sighting.node
     owners = {resource.group: node} if node else {}
     if matched.sighting.kind is SightingKind.SAVED:
         return Observation(owners=owners)

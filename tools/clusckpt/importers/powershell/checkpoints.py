@@ -193,7 +193,8 @@ class CheckpointLists:
 
         Call this at the end of the file, when all resources are known.
         """
-        every, known = NO_KINDS, [*resources]
+        every = NO_KINDS
+        known = [*resources]
         for time, command, shown in self._complete_listings:
             lost = dict(shown.lost)
             for _, name, kinds in (doubt for doubt in self._unclear_edits if doubt[0] > time):

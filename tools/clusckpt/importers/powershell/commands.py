@@ -182,7 +182,9 @@ class _Stage:
 
 def _stages(command: str) -> Iterator[tuple[str, _Stage]]:
     """Split a command at top-level pipes and semicolons. Yield each terminator and its stage."""
-    stage, depth, joined = _Stage([]), 0, False
+    stage = _Stage([])
+    depth = 0
+    joined = False
     for part in _PART.finditer(f"{command} ;"):
         mark = part["mark"] or ""
         if mark in {"(", "{"} or (depth and mark in {")", "}"}):
@@ -218,12 +220,14 @@ def _apply_stage(before: ParsedCommand, stage: _Stage) -> ParsedCommand:
     """Return what a pipeline outputs after a stage, given what it outputs before it."""
     if not stage.words:
         return before if stage.is_literal else ParsedCommand()
-    name, options = stage.words[0][0].lower(), stage.words[1:]
+    name = stage.words[0][0].lower()
+    options = stage.words[1:]
     if name in _GETS:
         return _parse_get(before, name, stage)
     if parsed := _parse_other(before, name, stage):
         return parsed
-    whole, prints = before.whole and stage.is_literal, before.prints
+    whole = before.whole and stage.is_literal
+    prints = before.prints
     if _SELECTORS.fullmatch(name):
         given = (word[0].lower() for word in options if word[0].startswith("-"))
         names = _EXPANDS_NAME.fullmatch(" ".join(map(",".join, options))) is not None
@@ -248,8 +252,11 @@ def _parse_get(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand
         named = [word[0] for word in stage.words[1:] if not word[0].startswith("-")]
         return ParsedCommand(whole=stage.is_literal, cluster=short_name(named[0]) if named else "")
     cluster = before.cluster
-    of, names, owned = before.of or before.kind, before.names, before.kind
-    whole, checkpoints = before.whole and stage.is_literal, NO_KINDS
+    of = before.of or before.kind
+    names = before.names
+    owned = before.kind
+    whole = before.whole and stage.is_literal
+    checkpoints = NO_KINDS
     options = iter(stage.words[1:])
     for word in options:
         option = word[0].lower()
@@ -287,7 +294,8 @@ def _parse_other(before: ParsedCommand, name: str, stage: _Stage) -> ParsedComma
 
 def _parse_wmi_query(stage: _Stage) -> ParsedCommand:
     """Parse a WMI query. Its output is complete only if it selects one class without a filter."""
-    classes, whole = [], stage.is_literal
+    classes = []
+    whole = stage.is_literal
     options = iter(stage.words[1:])
     for word in options:
         option = word[0].lower()
@@ -309,7 +317,8 @@ def _parse_cluster_exe(stage: _Stage) -> ParsedCommand:
     call = parse_call(arguments)
     if not call.kind:
         return ParsedCommand()
-    noun, names = cast("ObjectKind", call.kind), tuple(call.names)
+    noun = cast("ObjectKind", call.kind)
+    names = tuple(call.names)
     whole = stage.is_literal and not names[1:] and not any(s.operands for s in call.switches)
     cluster = short_name(call.cluster)
     parsed = ParsedCommand(noun, noun, names, whole=whole, cluster=cluster, cmdlet=False)

@@ -133,7 +133,8 @@ def _shows_change(text: str) -> bool:
 
 
 def _read(contents: FileContents) -> Facts:
-    parser, text = _ConsoleParser(), _without_tabs(contents.text)
+    parser = _ConsoleParser()
+    text = _without_tabs(contents.text)
     lines = [with_plain_dashes(line.removesuffix("\r")) for line in strip_colours(text).split("\n")]
     if _has_only_rows(text):
         parser.outputs = [CommandOutput(commands=(ParsedCommand("checkpoint"),), line=1)]
@@ -213,9 +214,12 @@ class _ConsoleParser:
         self._in_guide |= line.startswith("## ")
         if self._extend_list_entry(number, line):
             return
-        awaited, self._dashed_next = self._dashed_next, False
+        awaited = self._dashed_next
+        self._dashed_next = False
         if not line.strip():
-            self._after_gap, self._owners, self._headerless = True, None, None
+            self._after_gap = True
+            self._owners = None
+            self._headerless = None
             return
         special = (
             self._read_command_line,
@@ -256,7 +260,8 @@ class _ConsoleParser:
         return False
 
     def _begin_table(self, number: int, header: str, dashed: str) -> None:
-        self._columns, self._after_gap = Columns.of(header, dashed), False
+        self._columns = Columns.of(header, dashed)
+        self._after_gap = False
         self._tables.append(Table(self._columns, self.outputs[-1], self.skipped))
         self._headerless = None
         self.outputs[-1].tables.append(number)
@@ -275,7 +280,8 @@ class _ConsoleParser:
     def _read_cut_header(self, number: int, line: str) -> None:
         """Begin a table that lost columns. Nothing in its rows can be used."""
         kind: ObjectKind = "checkpoint" if line.startswith("Resource") else "owners"
-        self._columns, self._headerless = None, (kind, FRAGMENTS)
+        self._columns = None
+        self._headerless = (kind, FRAGMENTS)
         self._add_headerless(
             number, "", kind, f"columns are missing; print it with {PRINT_IN_FULL}"
         )
@@ -291,7 +297,8 @@ class _ConsoleParser:
         has_rows = output.objects and (output.objects[-1].line or 0) > output.tables[-1]
         if gap > _DOUBLE_SPACED or has_rows:
             return False
-        self._double_spaced, self._after_gap = gap == _DOUBLE_SPACED, False
+        self._double_spaced = gap == _DOUBLE_SPACED
+        self._after_gap = False
         return True
 
     def _expects_rows(self) -> bool:
@@ -316,7 +323,8 @@ class _ConsoleParser:
     def _read_after_gap(self, number: int, line: str) -> None:
         """Process a line that follows a blank line or is outside any table."""
         if is_property(line):
-            self._columns, self._entry = None, ListEntry(number, line)
+            self._columns = None
+            self._entry = ListEntry(number, line)
             self._entry.add_line(line)
         elif self._columns is not None and (
             self._columns.is_row_after_gap(line) or (self._double_spaced and checkpoint_row(line))
@@ -347,7 +355,8 @@ class _ConsoleParser:
 
     def _add_headerless(self, number: int, line: str, kind: ObjectKind, reason: str) -> None:
         """Add a damaged row. Only a registry key shows by itself where its column starts."""
-        rows, cells = self.outputs[-1].objects, checkpoint_row(line)
+        rows = self.outputs[-1].objects
+        cells = checkpoint_row(line)
         if (kind, reason) == ("checkpoint", _NO_HEADER) and cells and "key" not in cells:
             rows.append(CmdletObject(cells, number, line))
             # Whoever removed the header may have removed rows too.
@@ -389,7 +398,8 @@ class _ConsoleParser:
         """Parse the current command, whose latest line needs no continuation."""
         output = self.outputs[-1]
         if output.command != self._command:
-            output.commands, output.command = parse_commands(self._command), self._command
+            output.commands = parse_commands(self._command)
+            output.command = self._command
         if is_understood(self._command) or is_understood(_PROPERTIES.sub("", self._command)):
             self.skipped.difference_update(self._command_lines)
         self._command_lines.clear()
@@ -408,7 +418,9 @@ class _ConsoleParser:
         )
         self.outputs[-1].prompted = prompted
         self.outputs[-1].in_script = (self._in_script and not prompted) or self._in_guide
-        self._command, self._prompted, self._columns = command, prompted, None
+        self._command = command
+        self._prompted = prompted
+        self._columns = None
         self._command_lines.clear()
         self._owners = self._headerless = None
 
@@ -469,7 +481,8 @@ class _ConsoleParser:
         if any(parsed.edit for parsed in commands) and not MARKUP.fullmatch(
             line.replace(command, "")
         ):
-            self.outputs[-1].failed, self.outputs[-1].command = True, line
+            self.outputs[-1].failed = True
+            self.outputs[-1].command = line
         elif is_understood(command) and not mentions_checkpoint(line.replace(command, "")):
             self.skipped.discard(number)
             self._prose = 0, ""

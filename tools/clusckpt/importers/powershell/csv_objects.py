@@ -187,7 +187,8 @@ def _rows(
                     yield header.line + done + 1, cells
                 done = start + rows.line_num
         except csv.Error as error:
-            came, line = f"invalid CSV ({escaped(str(error))})", header.line + done + 1
+            came = f"invalid CSV ({escaped(str(error))})"
+            line = header.line + done + 1
             errors += 1
             is_cut = not lines[done].endswith("\n")
             if is_cut or errors > min(_MAX_INVALID_LINES, len(lines) - 1) or "limit" in came:
@@ -203,7 +204,8 @@ def _find_header(text: str) -> _Header | None:
     """Return the first line that lists known properties, trying each delimiter."""
     end = 0
     for number in range(1, _MAX_LINES_ABOVE + 2):
-        start, end = end, text.find("\n", end, end + _MAX_HEADER_LENGTH) + 1
+        start = end
+        end = text.find("\n", end, end + _MAX_HEADER_LENGTH) + 1
         if not end:
             return None
         for delimiter in _DELIMITERS:

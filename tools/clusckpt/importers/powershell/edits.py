@@ -26,7 +26,8 @@ from clusckpt_model.state import CheckpointKind
 if TYPE_CHECKING:
     from tree_sitter import Node
 
-ADD, REMOVE = "add-clustercheckpoint", "remove-clustercheckpoint"
+ADD = "add-clustercheckpoint"
+REMOVE = "remove-clustercheckpoint"
 
 _CRYPTO = ("cryptocheckpointtype", "cryptocheckpointname", "cryptocheckpointkey")
 ROLE_PARAMETERS: Final = "name checkpointkey storage staticaddress ignorenetwork wait"
@@ -72,7 +73,8 @@ class CheckpointEdit:
     def change(self) -> Change:
         """Return the edit as a change to a design."""
         action = Action.ADD_CHECKPOINT if self.adds else Action.REMOVE_CHECKPOINT
-        checkpoint, certain = self.checkpoint or "", not self.skippable
+        checkpoint = self.checkpoint or ""
+        certain = not self.skippable
         change = Change(action, self.resource, checkpoint, self.group, (), self.cluster, certain)
         return replace(change, kinds=self.kinds)
 
@@ -170,12 +172,14 @@ def _selected(removal: Node, evaluator: Evaluator) -> tuple[Node, dict[str, Argu
 
     That is `Get-ClusterCheckpoint`, also in a variable, or before `Where-Object Name -eq KEY`.
     """
-    listing, key = piped_into(removal), dict[str, Argument]()
+    listing = piped_into(removal)
+    key = dict[str, Argument]()
     if listing and name_of(listing) == "where-object":
         words = words_of(listing)
         if ["".join(map(source_of, word)).lower() for word in words[:-1]] != ["name", "-eq"]:
             return None
-        listing, key = piped_into(listing), {"checkpointname": words[-1]}
+        listing = piped_into(listing)
+        key = {"checkpointname": words[-1]}
     if listing and source_of(listing).startswith("$"):
         listing = parts_of(evaluator.variables.definition(source_of(listing), listing))[-1]
         while listing.type != "command" and listing.named_children:

@@ -89,7 +89,8 @@ def build_facts(
     Raises:
         UnusableInput: Nothing in the file can be used.
     """
-    builder, outputs = _FactsBuilder(path, unread), [*outputs]
+    builder = _FactsBuilder(path, unread)
+    outputs = [*outputs]
     for output in outputs:
         builder.add_output(output)
     facts = builder.facts()
@@ -189,12 +190,14 @@ class _FactsBuilder:
 
         Any other change is reported, until the lists that it can affect are shown again.
         """
-        line, text = self._output.line, self._output.command.strip()
+        line = self._output.line
+        text = self._output.command.strip()
         names = unapplied_commands(text, is_command=self._output.prompted)
         if self._output.objects:  # a cmdlet of another module may list them
             names = {name: names[name] for name in names if not name.startswith("get-")}
         if names:
-            self._changed, effect = True, max(names.values())
+            self._changed = True
+            effect = max(names.values())
             step = "list the resources, their owners and their checkpoints again after the command"
             unread = Unread(line, text, NOT_KNOWN[effect], effect=effect, next_step=step)
             self._unapplied[unread] = {"owners"}
@@ -303,7 +306,8 @@ class _FactsBuilder:
         self, kind: ObjectKind, obj: CmdletObject, name: str, reason: str, shown: ShownObjects
     ) -> None:
         """Report an object that could not be read. `name` is its subject, if that could."""
-        row, kinds = damaged_row(obj, kind), possible_kinds(obj)
+        row = damaged_row(obj, kind)
+        kinds = possible_kinds(obj)
         if kind == "checkpoint" and self._repeats_addition(row.cells):
             return
         shown.mark_lost(name, kinds)

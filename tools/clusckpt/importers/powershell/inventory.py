@@ -91,7 +91,8 @@ class Inventory:
                 self.nodes.setdefault(fold(name), name)
 
     def _add_owners(self, name: str, obj: CmdletObject, output: CommandOutput) -> None:
-        table, commands = output.list_of(obj), output.commands or ()
+        table = output.list_of(obj)
+        commands = output.commands or ()
         try:
             nodes = node_names_of(obj, "OwnerNodes")
         except UnclearInput as unclear:  # this matters only for possible owners

@@ -92,7 +92,8 @@ def _breaks_at_spaces(lines: list[str], indent: int) -> bool:
     # A break at any character fills every line but the last, except for one trimmed space.
     by_word = any(len(part) < width - 1 for part in parts[:-1])
     for line, (above, below) in zip(lines, pairwise(parts), strict=False):
-        end, start = above.rpartition(" ")[2], below.partition(" ")[0]
+        end = above.rpartition(" ")[2]
+        start = below.partition(" ")[0]
         fits = len(end + start) <= width or len(above) < width - 1
         around = end.rpartition("\\")[2], start.partition("\\")[0].rstrip(",}")
         is_repeated = all(around) and " ".join(around) in text and "".join(around) not in text

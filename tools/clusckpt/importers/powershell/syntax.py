@@ -37,7 +37,8 @@ _UNQUOTED_LIST = re.compile(
     rb"(\s-[A-Za-z]{2,}+ ++|\s/[A-Za-z]++:)(\w[\w.\\:-]*+(?:, *+\w[\w.\\:-]*+)++)"
 )
 """The grammar rejects such an argument, so its separators are masked to make it one token."""
-_MASK, _UNMASK = bytes.maketrans(b", ", b"\1\2"), bytes.maketrans(b"\1\2", b", ")
+_MASK = bytes.maketrans(b", ", b"\1\2")
+_UNMASK = bytes.maketrans(b"\1\2", b", ")
 _COLUMNS = re.compile(
     rb"(?<=[\s,])(?:[A-Za-z*][\w*]*+ *+,[\s`]*+){1,50}+(?=@\{)"
     rb"|\}[\s;]*+\}(?: *+,[\s`]*+[A-Za-z*][\w*]*+){1,50}+(?: *+,[\s`]*+(?=@\{))?"

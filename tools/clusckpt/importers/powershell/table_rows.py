@@ -49,7 +49,8 @@ class Table:
 
     def add_row(self, number: int, line: str) -> None:
         """Add a line of a Format-Table or Markdown table."""
-        rows, columns = self.output.objects, self.columns
+        rows = self.output.objects
+        columns = self.columns
         if _is_comment(line):
             self.skipped.add(number)
         try:
@@ -104,7 +105,8 @@ class Table:
 
     def _continues(self, cells: Mapping[str, str]) -> bool:
         """Return whether a line with every required cell is only the rest of the row above."""
-        above, starts = self._above[1], self.columns.starts
+        above = self._above[1]
+        starts = self.columns.starts
         if (owners := above.get("ownernodes", "")) and "ownernodes" in cells:
             has_ended = owners != cell_value(owners) or owners.endswith("}")
             return not has_ended and (owners.startswith("{") or self._is_joined())
@@ -131,7 +133,8 @@ class Table:
 
     def _join(self, number: int, line: str, cells: Mapping[str, str]) -> None:
         """Add the rest of some cells to the last row. Whether a space was there is not known."""
-        row, reason = self.output.objects[-1], f"{WRAPPED.reason}; print it with {PRINT_IN_FULL}"
+        row = self.output.objects[-1]
+        reason = f"{WRAPPED.reason}; print it with {PRINT_IN_FULL}"
         values = dict(row.properties)
         for name in filter(cells.get, cells):
             start = value.shown if isinstance(value := values[name], LostValue) else value
@@ -141,7 +144,8 @@ class Table:
 
     def add_pushed_row(self, number: int, line: str) -> None:
         """Add a row of a cluster.exe table, in which a long name shifts the later cells."""
-        rows, columns = self.output.objects, self.columns
+        rows = self.output.objects
+        columns = self.columns
         splits = [
             CmdletObject(dict(zip(columns.names, cells, strict=True)), number, line)
             for cells in possible_splits(line, columns.starts)

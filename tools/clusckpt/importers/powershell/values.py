@@ -195,7 +195,8 @@ class Evaluator:
             node = parts[0]
         node = parts[-1] if node.type == "pipeline_chain" else node
         reject_if(node.has_error, "an argument cannot be parsed")
-        text, operands = source_of(node), [part for part in parts if part.is_named]
+        text = source_of(node)
+        operands = [part for part in parts if part.is_named]
         value: Value
         match node.type:
             case "string_literal" | "integer_literal" | "simple_name":
@@ -223,7 +224,8 @@ class Evaluator:
         return value
 
     def _selected_resource(self, command: Node) -> Value:
-        name, source = name_of(command), piped_into(command)
+        name = name_of(command)
+        source = piped_into(command)
         reject_if(name not in _RETURNS_RESOURCE, f"the output of {quoted(name)} is not known")
         bound = self.bind(command, _RETURNS_RESOURCE[name])
         return {"name": "", **bound, **({"inputobject": [source]} if source else {})}

@@ -64,7 +64,8 @@ class Variables:
 
     def __init__(self, script: Script, fences: Sequence[int] = ()) -> None:
         """Index the writes in a script. `fences` are the lines that delimit a guide's blocks."""
-        self._script, self._fences = script, fences
+        self._script = script
+        self._fences = fences
         self._writes: dict[str, list[Node]] = defaultdict(list)
         self._unknown_writes: list[Node] = []
         self._values: dict[str, list[str]] = {}

@@ -57,11 +57,13 @@ def _changes(command: Node, evaluator: Evaluator) -> Iterator[Change]:
     if evaluator.text(bound.get("whatif", "false")) == "true":
         return
     cluster, skippable = target_of(command, bound, evaluator)
-    group, nodes = "", tuple[str, ...]()
+    group = ""
+    nodes = tuple[str, ...]()
     if cmdlet == "set-clusterownernode":
         if "resource" not in bound and ("group" in bound or _receives_group(command, evaluator)):
             return  # preferred owners do not restrict a group
-        action, name = Action.SET_OWNERS, evaluator.resource(command, bound, "resource")
+        action = Action.SET_OWNERS
+        name = evaluator.resource(command, bound, "resource")
         nodes = evaluator.texts(bound.get("owners", ""))
     else:
         is_role = cmdlet.endswith("role")
@@ -72,15 +74,18 @@ def _changes(command: Node, evaluator: Evaluator) -> Iterator[Change]:
             else evaluator.resource(command, bound, "name")
         )
         if cmdlet == "add-clusterresource":
-            action, group = Action.ADD_RESOURCE, evaluator.text(bound.get("group", ""))
+            action = Action.ADD_RESOURCE
+            group = evaluator.text(bound.get("group", ""))
             reject_if(not group, "the command names no group")
         elif cmdlet == "remove-clusterresource":
             action = Action.REMOVE_RESOURCE
         elif cmdlet == "remove-clustergroup":
-            action, group = Action.REMOVE_GROUP, name
+            action = Action.REMOVE_GROUP
+            group = name
             skippable |= evaluator.text(bound.get("removeresources", "false")) != "true"
         else:
-            action, group = Action.ADD_ROLE, name
+            action = Action.ADD_ROLE
+            group = name
     yield Change(action, name, group=group, nodes=nodes, cluster=cluster, certain=not skippable)
 
 

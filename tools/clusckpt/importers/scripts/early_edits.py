@@ -52,7 +52,8 @@ def early_edits(
     recreated: list[str] = []
     since: dict[tuple[str, str], int] = {}
     for command in script.commands:
-        name, evaluator = name_of(command), Evaluator(variables)
+        name = name_of(command)
+        evaluator = Evaluator(variables)
         if _WRITES.fullmatch(name):
             keys = [*_written_keys(command, evaluator)]
             written += ((command.start_byte, key) for key in keys)

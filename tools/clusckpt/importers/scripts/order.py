@@ -26,12 +26,15 @@ def in_running_order(
     again = [(node, replace(c, guards=False)) for node, c in deferred if c.action in ADDITIONS]
     every = [*changes, *again]
     # The offsets of the first and the last addition that follow each place, in one backward pass.
-    spans, first, last = [], len(script.source), -1
+    spans = []
+    first = len(script.source)
+    last = -1
     for node, change in reversed(every):
         spans.append((first, last))
         if change.action in ADDITIONS:
             offset = node.start_byte if node else 0
-            first, last = min(first, offset), max(last, offset)
+            first = min(first, offset)
+            last = max(last, offset)
     for (node, change), (first, last) in zip(every, reversed(spans), strict=True):
         if change.action is Action.CALL and not change.resource:
             yield from [replace(change, action=Action.START)] * has_starts

@@ -68,7 +68,8 @@ _MAX_EXPANSION = 2_000
 
 def command_effect(command: Node, variables: Variables, *, near_database: bool) -> Effect:
     """Return what a command can change. A block of the script is classified where it is written."""
-    name, source = name_of(command), piped_into(command)
+    name = name_of(command)
+    source = piped_into(command)
     if _EXPRESSION.match(source_of(command)) or holds_block(name, variables):
         return Effect.HARMLESS
     arguments = re.sub(
@@ -127,7 +128,8 @@ def member_effects(script: Script, variables: Variables) -> Iterator[tuple[Node,
             if method and "collections" in _expanded(first, variables).lower():
                 yield node, effect_of_method(method[1])
                 continue
-            receiver, effect = first, effect_of_method(rest[-2] if rest[1:] else "")
+            receiver = first
+            effect = effect_of_method(rest[-2] if rest[1:] else "")
             waits = effect is Effect.STARTS and re.match(r"(?i)\$host\b|\[.*console\]", receiver)
             if waits or (
                 effect is not Effect.HARMLESS and _may_be_cluster_service(first, variables)

@@ -102,7 +102,8 @@ class _ScriptReader:
     """Applies the commands of a script in source order."""
 
     def __init__(self, source: Source, *, may_have_prose: bool) -> None:
-        self._source, self._may_have_prose = source, may_have_prose
+        self._source = source
+        self._may_have_prose = may_have_prose
         self._script = script = Script("\n".join(source.code))
         self._variables = Variables(script, source.fences)
         self._is_one_run = source.is_one_run
@@ -144,7 +145,9 @@ class _ScriptReader:
         return self._may_have_prose and (not code or is_sentence(code))
 
     def _read_command(self, command: Node) -> None:
-        script, evaluator, name = self._script, Evaluator(self._variables), name_of(command)
+        script = self._script
+        evaluator = Evaluator(self._variables)
+        name = name_of(command)
         line = script.line_of(command)
         self._is_one_run &= not (self._may_have_prose and _PROSE.match(source_of(command)))
         effect = command_effect(command, self._variables, near_database=self._near_database)
@@ -184,7 +187,8 @@ class _ScriptReader:
         self, script: Script, command: Node, evaluator: Evaluator, line: int
     ) -> list[Change]:
         """Return the changes of an applied command, and report what its text does not determine."""
-        name, changes = name_of(command), []
+        name = name_of(command)
+        changes = []
         try:
             if name == "cluster":
                 for each in evaluator.passes(command):
@@ -217,7 +221,8 @@ class _ScriptReader:
                 return
             self._resources.add(fold(change.resource))
             self._added_on.add(fold(change.cluster))
-        cluster, text = cluster or change.cluster.strip("."), self._text(line)
+        cluster = cluster or change.cluster.strip(".")
+        text = self._text(line)
         self._changes.append((command, replace(change, cluster=cluster, line=line, text=text)))
 
     def _text(self, line: int) -> str:

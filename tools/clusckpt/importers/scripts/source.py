@@ -86,7 +86,10 @@ def _is_output(line: str) -> bool:
 def source_in(contents: FileContents) -> Source:
     """Return the code of a script, or of the fenced blocks of a guide."""
     lines = _split(normalize_text(decoded_text(contents.raw, contents.path)))
-    code, fences, blocks, prompts = [], [], 0, False
+    code = []
+    fences = []
+    blocks = 0
+    prompts = False
     language: str | None = None
     quoted = False
     for number, written in enumerate(lines, 1):
@@ -99,7 +102,8 @@ def source_in(contents: FileContents) -> Source:
         elif language is not None and language not in _OTHER_LANGUAGES:
             line = written.lstrip("> ") if quoted else written
             if prompt := PROMPT.match(line.lstrip()):
-                line, prompts = prompt["command"], True
+                line = prompt["command"]
+                prompts = True
             if language not in _POWERSHELL_LANGUAGES:
                 line = _from_batch(line)
         code.append(line)

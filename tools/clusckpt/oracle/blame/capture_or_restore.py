@@ -50,7 +50,8 @@ def restore_behind_copy(
     resource = after.state.resources.get(name)
     if resource is None or resource.state is not ResourceState.ONLINE:
         return None
-    owner, seen = after.state.owner_of(name), line.observed or Observation()
+    owner = after.state.owner_of(name)
+    seen = line.observed or Observation()
     has_moved = any(
         name in old.state.resources and old.state.owner_of(name) != owner for old in before
     )
@@ -75,10 +76,14 @@ class WrongKey:
         self, before: Iterable[Candidate], after: Candidate, mismatch: Mismatch, line: TraceLine
     ) -> None:
         """`before` has the states that were possible before the line."""
-        self._before, self._after, self._event = list(before), after, line.event
+        self._before = list(before)
+        self._after = after
+        self._event = line.event
         self._seen = line.observed or Observation()
-        self._what, self._node = mismatch.what, mismatch.subject
-        self._path, self._wrong = key_path(mismatch.place[-1]), mismatch.seen
+        self._what = mismatch.what
+        self._node = mismatch.subject
+        self._path = key_path(mismatch.place[-1])
+        self._wrong = mismatch.seen
         self._expected = mismatch.expected
         self._changes = changes_at(after.provenance, Part.REGISTRY, self._node, self._path)
         self._checkpoints = [

@@ -90,7 +90,8 @@ def _shows(line: TraceLine, violation: Violation) -> bool:
 def _with_cause(
     trace: PreparedTrace, trees: SeenTrees, line: TraceLine, violation: Violation
 ) -> Violation:
-    wrong, nearest = violation.mismatch, violation.nearest
+    wrong = violation.mismatch
+    nearest = violation.nearest
     if not (wrong and nearest and wrong.part in _DATA_PARTS) or trace.header.missing:
         cause = two_nodes(trace, source_of(line), violation) or _ruled_out(trace, line, violation)
         return replace(violation, cause=cause)

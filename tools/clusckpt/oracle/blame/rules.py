@@ -237,7 +237,8 @@ def rule_that_applies(
 def _copy_rule_that_applies(
     rule: RuleID, candidate: Candidate, mismatch: Mismatch, event: events.Event
 ) -> RuleID:
-    state, provenance = candidate.state, candidate.provenance
+    state = candidate.state
+    provenance = candidate.provenance
     resource = state.resources.get(mismatch.subject)
     if resource is None or not isinstance(mismatch.where, CheckpointName):
         return rule

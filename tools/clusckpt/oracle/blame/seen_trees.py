@@ -114,7 +114,8 @@ class CheckpointHistory:
 
 def data_at(tree: RegistryKey, slot: Slot) -> Data:
     """Return what a registry has in a slot."""
-    key, name = find(tree, slot[0]), slot[1]
+    key = find(tree, slot[0])
+    name = slot[1]
     if key is None or name is None:
         return None if key is None else EXISTS
     value = key.values.get(name)
@@ -234,7 +235,8 @@ class SeenTrees:
     def apply(self, line: TraceLine) -> None:
         """Apply the event of a line, and the states and owners that it shows."""
         is_unknown = isinstance(line, Step) and line.variant
-        event, seen = (source_of(line) if is_unknown else line).event, line.observed or _NOTHING
+        event = (source_of(line) if is_unknown else line).event
+        seen = line.observed or _NOTHING
         if isinstance(event, events.CaptureDelayPasses):
             for name, node in self._running.items():
                 self._record(name, "wait", line, node)
@@ -268,7 +270,8 @@ class SeenTrees:
         """Take the data that a line observes as a fact."""
         seen = line.observed or _NOTHING
         for node in {*map(fold, (*seen.registry, *seen.containers))}:
-            old, slots = self.nodes[node], node_slots(seen, node)
+            old = self.nodes[node]
+            slots = node_slots(seen, node)
             self.nodes[node] = new = _with_slots(old, slots)
             read = LastRead(len(self.writes[node]), self._restores)
             for slot, data in slots.items():
@@ -313,11 +316,13 @@ class SeenTrees:
 
     def _add_checkpoint(self, history: CheckpointHistory, line: TraceLine | None) -> None:
         owner = self._owners[self._groups[history.resource]]
-        history.is_listed, history.restored_on = True, None
+        history.is_listed = True
+        history.restored_on = None
         history.versions.append(Version("add", line, self.nodes[owner] if owner else EMPTY_KEY))
 
     def _write(self, line: TraceLine, event: _Write) -> None:
-        node, (slot, data) = fold(event.node), self._written(event)
+        node = fold(event.node)
+        (slot, data) = self._written(event)
         covering = self.covering(slot[0])
         watching = [h for h in covering if self._running.get(h.resource) == node]
         self.writes[node].append(line)
@@ -340,7 +345,8 @@ class SeenTrees:
         return slots_of(key_path(event.key, event.view, self._state.platform), key).popitem()
 
     def _request(self, line: TraceLine) -> None:
-        event, name = line.event, resource_of(line.event)
+        event = line.event
+        name = resource_of(line.event)
         if isinstance(event, events.OnlineClusterResource):
             for other in (*sorted(self._providers(name)), name):
                 self._start(other, line)
@@ -373,10 +379,13 @@ class SeenTrees:
     def _change_list(self, line: TraceLine) -> None:
         self.has_list_changes = True
         event = line.event
-        is_added, is_removed, given = False, True, None
+        is_added = False
+        is_removed = True
+        given = None
         if isinstance(event, events.ClusterResourceControl):
             code = control_code(event.code).name
-            is_added, is_removed = code.startswith("ADD"), code.startswith("DELETE")
+            is_added = code.startswith("ADD")
+            is_removed = code.startswith("DELETE")
             given = input_text(event)
         for history in self._by_resource[resource_of(event)]:
             if given is not None and fold(given) != fold(history.entry.given):
@@ -434,7 +443,8 @@ class SeenTrees:
         for history in self._of(name):
             if (copy := find(history.versions[-1].tree, history.root)) is not None:
                 self.nodes[node] = put_key(self.nodes[node], history.root, copy)
-            history.restored_on, history.replaced = node, own
+            history.restored_on = node
+            history.replaced = own
             self._restores += 1
             history.restore_number = self._restores
         self._record(name, "start", line, node)

@@ -51,7 +51,8 @@ def two_nodes(trace: PreparedTrace, rejected: TraceLine, violation: Violation) -
         if subject and subject not in {resource.group, *state.members(resource.group)}:
             continue
         for found in _overlaps(lines, name, _roots(state, name)):
-            first, last = order[found.old_start.number], order[found.sign.number]
+            first = order[found.old_start.number]
+            last = order[found.sign.number]
             if first < order[rejected.number] <= last and _is_certain(found, trace.header.skew):
                 return _cause(state, lines, name, found)
     return None

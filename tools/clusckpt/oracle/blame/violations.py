@@ -75,7 +75,9 @@ def violation_of(rejection: Rejection) -> Violation:
 
 
 def _blame(rejection: Rejection) -> Blame:
-    line, before, after = rejection.source, [*rejection.before], [*rejection.after]
+    line = rejection.source
+    before = [*rejection.before]
+    after = [*rejection.after]
     if mismatch := rejection.mismatch:
         rule, or_else = _blame_mismatch(before, after[0], mismatch, line, rejection.earlier)
         if mismatch.part is Part.COPY and rule in CAPTURE_RULES:

@@ -43,7 +43,8 @@ class Provenance:
 
     def after(self, changes: Iterable[Change]) -> "Provenance":
         """Return the provenance with further changes recorded."""
-        latest, clock = self.latest, self.clock
+        latest = self.latest
+        clock = self.clock
         for change in changes:
             clock += 1
             key = (change.part, change.subject, change.where)

@@ -127,12 +127,15 @@ class Ordering:
     def _heads(self, clock: int, count: int, left_out: Sequence[int]) -> tuple[list[int], Place]:
         """Return the steps that nothing on their own clock precedes, and the clock's first end."""
         indexes = self._chains[clock]
-        first_end, late, heads = NEVER, NEVER, dict[int, int]()
+        first_end = NEVER
+        late = NEVER
+        heads = dict[int, int]()
         for place in chain(left_out, range(count, len(indexes))):
             step = self._steps[indexes[place]]
             if step.moment.first > first_end:
                 break
-            first_end, late = min(first_end, step.moment.last), min(late, step.moment.late)
+            first_end = min(first_end, step.moment.last)
+            late = min(late, step.moment.late)
             heads.setdefault(step.thread, place)
         return list(heads.values()), late
 
@@ -182,7 +185,8 @@ def reordered_stretches(numbers: Sequence[int]) -> Iterator[tuple[int, ...]]:
     >>> list(reordered_stretches([2, 5, 3, 4, 6, 8, 7]))
     [(5, 3, 4), (8, 7)]
     """
-    distinct, start = list(dict.fromkeys(numbers)), 0
+    distinct = list(dict.fromkeys(numbers))
+    start = 0
     pairs = zip(accumulate(distinct, max), sorted(distinct), strict=True)
     for end, (highest, in_file) in enumerate(pairs, 1):
         if highest == in_file:

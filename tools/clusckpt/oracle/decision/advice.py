@@ -56,7 +56,8 @@ class Gaps:
         gap. The other private attributes hold the present members of each group, and whether the
         lines so far had an uncaptured change, a change with a time, or an open or protected key.
         """
-        self._trace, cluster = trace, trace.header.cluster
+        self._trace = trace
+        cluster = trace.header.cluster
         self.states: dict[str, list[int]] = defaultdict(list)
         self.owners: dict[str, list[int]] = defaultdict(list)
         self.stops: dict[int, bool] = {}
@@ -81,7 +82,8 @@ class Gaps:
         self._group_of[fold(resource)] = fold(group)
 
     def _read_event(self, line: TraceLine) -> None:
-        event, traits = line.event, line.event.traits
+        event = line.event
+        traits = line.event.traits
         name = resource_of(event)
         group = fold(getattr(event, "group", "")) or self._group_of.get(name, name)
         self._has_hindrance |= isinstance(event, events.Hindrance)
@@ -118,7 +120,8 @@ class Gaps:
 
     def _read_observation(self, line: TraceLine) -> None:
         seen = line.observed or Observation()
-        states, owners = {*map(fold, seen.states)}, {*map(fold, seen.owners)}
+        states = {*map(fold, seen.states)}
+        owners = {*map(fold, seen.owners)}
         online = {fold(group) for group, label in seen.groups.items() if label == ONLINE}
         for name, label in seen.states.items():
             if label == _FAILED and (group := self._group_of.get(fold(name))):
@@ -194,7 +197,8 @@ def _lines(numbers: Collection[int]) -> str:
 
 def crash_after_stop(search: GuardSearch | None, report: Report) -> list[str]:
     """Return advice if a wrong start is allowed had a node crashed during the previous stop."""
-    start, wrong = report.violating_step, report.violations[0].mismatch
+    start = report.violating_step
+    wrong = report.violations[0].mismatch
     is_data = wrong is not None and wrong.part is Part.REGISTRY
     stop = search.stop_that_a_crash_excuses(start) if search and start and is_data else None
     if not (start and stop and isinstance(stop.event, events.Stopped)):
@@ -210,7 +214,9 @@ def crash_after_stop(search: GuardSearch | None, report: Report) -> list[str]:
 
 def longer_time(found: Findings) -> list[str]:
     """Return advice if the violation in a timed log would disappear with a longer time-out."""
-    trace, history, violation = found.trace, found.trace.history, found.report.violation
+    trace = found.trace
+    history = found.trace.history
+    violation = found.report.violation
     refuted = found.search.refuted_line if found.search else None
     if not (history and history.is_timed and violation and refuted):
         return []
@@ -222,7 +228,8 @@ def longer_time(found: Findings) -> list[str]:
         reached = order[search.refuted_line] if search.refuted_line else 0
         return search.has_run or reached > max(order[violation.line], order[refuted])
 
-    times, stated = [line.at for line in history.lines if line.at], trace.header.pending_timeout
+    times = [line.at for line in history.lines if line.at]
+    stated = trace.header.pending_timeout
     span = max(times, default=0) - min(times, default=0)
     if span <= (stated or DETECTION_SECONDS) or not helps(span):
         return []

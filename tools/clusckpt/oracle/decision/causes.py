@@ -79,7 +79,8 @@ def _with_advice(
 
 def unnamed(trace: PreparedTrace, ordinary: Report) -> AssumptionRecord:
     """Return the assumption for a cause that was not found."""
-    violation, advice = ordinary.violation, str(Gaps(trace))
+    violation = ordinary.violation
+    advice = str(Gaps(trace))
     if violation is None:
         text = f"the cluster may have been slow or acted unseen; {finding(ordinary)}"
         numbers = (
@@ -95,7 +96,8 @@ def unnamed(trace: PreparedTrace, ordinary: Report) -> AssumptionRecord:
 
 def suggestion(found: Findings) -> str:
     """Say what would explain the violation of a strict check, or return "" if nothing is found."""
-    trace, ordinary = found.trace, found.ordinary
+    trace = found.trace
+    ordinary = found.ordinary
     if trace.history and found.search and found.is_refuted:
         if found.search.holds_for_every_run and not found.search.needs_deadlines:
             return ""
@@ -140,13 +142,15 @@ class _Cause:
 
 def _named(trace: PreparedTrace, report: Report | None) -> list[AssumptionRecord] | None:
     """Add one exception for each violation. Return None unless the trace conforms in the end."""
-    report, found = report or _report(trace), list[AssumptionRecord]()
+    report = report or _report(trace)
+    found = list[AssumptionRecord]()
     while report.violation is not None and len(found) < MAX_CAUSES:
         cause = next(_CauseFinder(trace, report.violation).causes(), None)
         if cause is None:
             return None
         found.append(_otherwise(cause.record, report))
-        trace, report = cause.trace, _report(cause.trace)
+        trace = cause.trace
+        report = _report(cause.trace)
     return found if report.kind is VerdictKind.CONFORMS else None
 
 
@@ -159,7 +163,9 @@ class _CauseFinder:
     """Finds exceptions with which the ordinary run gets past one violation."""
 
     def __init__(self, trace: PreparedTrace, violation: Violation) -> None:
-        self._trace, self._violation, self._lines = trace, violation, list(trace.lines)
+        self._trace = trace
+        self._violation = violation
+        self._lines = list(trace.lines)
         self._end = max(i for i, line in enumerate(self._lines) if line.number == violation.line)
         self._earlier = self._lines[: self._end + 1]
 
@@ -228,7 +234,8 @@ class _CauseFinder:
 
     def _candidates(self) -> dict[Folded, str]:
         """Return the names of the resources, first those that the violation mentions."""
-        got, resources = fold(self._violation.got), self._trace.header.cluster.resources
+        got = fold(self._violation.got)
+        resources = self._trace.header.cluster.resources
         ranked = sorted(
             resources,
             key=lambda entry: (
@@ -264,7 +271,8 @@ class _CauseFinder:
         yield self._slow_from(requests[index], names)
 
     def _slow_from(self, line: TraceLine, names: dict[Folded, str]) -> _Cause:
-        exceptions, number = self._trace.exceptions, line.number
+        exceptions = self._trace.exceptions
+        number = line.number
         slow = dict.fromkeys(names, number) | dict(exceptions.slow)
         is_one = len(names) == 1
         subject = next(iter(names.values())) if is_one else "some resources"

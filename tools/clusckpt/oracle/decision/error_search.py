@@ -29,7 +29,10 @@ class ErrorSearch:
         done: Decision,
     ) -> None:
         """Start from `done`, which is what `check` has returned for the lines `first`."""
-        self._check, self._lines, self._meanings, self._done = check, first.lines, meanings, done
+        self._check = check
+        self._lines = first.lines
+        self._meanings = meanings
+        self._done = done
         self._chosen = {number: first.meanings.get(number, REFUSED) for number in meanings}
         self._tried = [self._chosen]
 
@@ -63,7 +66,8 @@ class ErrorSearch:
         done = self._check(WithRequestErrors(self._lines, chosen))
         if self._is_stuck_at_error(done) or _merit(done) <= _merit(self._done):
             return False
-        self._done, self._chosen = done, chosen
+        self._done = done
+        self._chosen = chosen
         return True
 
     def _is_stuck_at_error(self, done: Decision) -> bool:

@@ -62,8 +62,11 @@ class GuardSearch:
     ) -> None:
         """Run the search. Without `checks_data`, it only proposes an order to the model."""
         history = history_of(trace)
-        self._trace, self._history, self._is_ordinary = trace, history, is_ordinary
-        self._checks_data, self._is_too_eager = checks_data, False
+        self._trace = trace
+        self._history = history
+        self._is_ordinary = is_ordinary
+        self._checks_data = checks_data
+        self._is_too_eager = False
         engine = engine_for(trace, is_ordinary=is_ordinary, times_matter=True)
         self._engine = engine if checks_data else Engine.MODEL
         self._problem = Problem(trace, history, is_ordinary=is_ordinary, checks_data=checks_data)
@@ -105,7 +108,8 @@ class GuardSearch:
 
         Those are failed restores and failed resources.
         """
-        given, log = self._trace.exceptions, self._problem.log
+        given = self._trace.exceptions
+        log = self._problem.log
         is_checked = log.is_timed and self.has_run
         has_failed = any(log.lines(FAILED, resource) for resource in log.resources.values())
         return replace(
@@ -119,7 +123,9 @@ class GuardSearch:
 
         Only the run from the beginning of that lifetime on is searched again.
         """
-        log, run, event = self._problem.log, self._found.run, start.moment.line.event
+        log = self._problem.log
+        run = self._found.run
+        event = start.moment.line.event
         resource = log.resource_of(event) if isinstance(event, events.Started) else None
         starts_and_stops = [
             (position, moment)
@@ -134,8 +140,10 @@ class GuardSearch:
         ):
             return None
         (position, _), (_, stop) = starts_and_stops[-2:]
-        rest, taken = copy(self._problem), {moment for moment, *_ in run[:position]}
-        rest.initial, rest.final = run[position].before, Action()
+        rest = copy(self._problem)
+        taken = {moment for moment, *_ in run[:position]}
+        rest.initial = run[position].before
+        rest.final = Action()
         rest.moments = [
             part
             for part in rest.moments
@@ -185,7 +193,8 @@ class GuardSearch:
 
     def result(self, create: NewFollower) -> FollowerResult | None:
         """Return the verdict, or None if the guards and the model disagree."""
-        found, name = self._found, self._trace.rules.reading.name
+        found = self._found
+        name = self._trace.rules.reading.name
         if not found.is_decided:
             steps = self._steps(is_planned=False)
             why = out_of_work_message(self._moment(found.stuck).line.number)
@@ -221,7 +230,8 @@ class GuardSearch:
 
     def _steps(self, *, is_planned: bool) -> list[Step]:
         """Return the steps of the run. If it is stuck, the last one belongs to that line."""
-        stuck, history = self._found.stuck, self._history
+        stuck = self._found.stuck
+        history = self._history
         last = [stuck.taken] if stuck and stuck.taken.moment else []
         run = [*self._found.run, *last]
         steps = RunSteps(
@@ -273,7 +283,8 @@ class GuardSearch:
         self, result: FollowerResult, stuck: Stuck, create: NewFollower
     ) -> FollowerResult:
         """Also list the values that are allowed if the writes that never returned took effect."""
-        (wrong,), other = result.rejections[:1], copy(self)
+        (wrong,) = result.rejections[:1]
+        other = copy(self)
         run = with_unknown_writes(self._problem, self._found.run)
         if run is self._found.run or wrong.mismatch is None:
             return result
@@ -342,7 +353,8 @@ class GuardSearch:
         return marked
 
     def _describer(self) -> ProductFollower:
-        trace, exceptions = self._trace, self.exceptions
+        trace = self._trace
+        exceptions = self.exceptions
         if not self._is_ordinary:
             exceptions = replace(exceptions, failed_restores=True)
         follower = OrdinaryFollower(trace.header, trace.rules, exceptions=exceptions)
@@ -360,7 +372,8 @@ class GuardSearch:
         It does if the guards do not check that part of the line, and no change overlaps the line.
         """
         wrong = result.rejections[0]
-        step, is_checked = wrong.source, wrong.mismatch and wrong.mismatch.part in _CHECKED_PARTS
+        step = wrong.source
+        is_checked = wrong.mismatch and wrong.mismatch.part in _CHECKED_PARTS
         if (
             not isinstance(step, Step)
             or step.event is not step.moment.line.event

@@ -38,7 +38,8 @@ class Attempt(NamedTuple):
 
     def disproves(self, other: Report) -> bool:
         """Return whether the follower has got past the violation of another report."""
-        theirs, own = other.violating_step, self.eager.violating_step
+        theirs = other.violating_step
+        own = self.eager.violating_step
         may_overlap = theirs and own and not precedes(theirs.moment, own.moment)
         return bool(other.violation) and other.explained < self.eager.explained and not may_overlap
 

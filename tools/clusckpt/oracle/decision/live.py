@@ -46,18 +46,22 @@ class LiveCheck:
         in `decide`. That is far less work, but the caller cannot ask it for the possible states.
         """
         self._is_lazy = is_lazy
-        self.header, self.policy, self._reconsider = policy.header(header), policy, reconsider
+        self.header = policy.header(header)
+        self.policy = policy
+        self._reconsider = reconsider
         self.rulebooks = {rules.reading.name: rules for rules in policy.rulebooks}
         self.lines: list[TraceLine] = []
         self.is_history = header.skew is not None
-        self._values, self._learnt = ValueNames(header), 0
+        self._values = ValueNames(header)
+        self._learnt = 0
         self._verdicts: dict[str, Report] = {}
         self._decision: Decision | None = None
         self._has_failures = False
         self._start()
 
     def _start(self) -> None:
-        self._spent, self._steps = 0, list[TraceLine]()
+        self._spent = 0
+        self._steps = list[TraceLine]()
         # A budget has caches of its own, so that other tests do not affect the count.
         with work_budget(0) if self.policy.budget else nullcontext():
             self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
@@ -103,7 +107,8 @@ class LiveCheck:
         if line.observed and (line.observed.exact or line.observed.whole_tree):
             for earlier in self.lines[self._learnt :]:
                 self._values.learn(earlier)
-            self._learnt, line = len(self.lines), self._values.expanded(line)
+            self._learnt = len(self.lines)
+            line = self._values.expanded(line)
         return without_refused_write(self.header, line)
 
     def _follow(self, line: TraceLine) -> None:
@@ -162,7 +167,8 @@ class LiveCheck:
             name: with_causes(PreparedTrace(self.header, self._steps, self.rulebooks[name]), report)
             for name, report in (reports | self._verdicts).items()
         }
-        found, policy = Judgement(reports, tuple(reports)), self.policy
+        found = Judgement(reports, tuple(reports))
+        policy = self.policy
         # The followers know neither the whole of the ordinary run nor the times of lines.
         if not (self.is_history or policy.strict) and self.header.capture_delay is None:
             if found.kind is JudgementKind.CONFORMS:

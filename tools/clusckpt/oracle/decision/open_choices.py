@@ -122,10 +122,12 @@ def try_open_choices(
     """Like `with_open_choices`, for a trace that has been prepared."""
     if judgement.kind is not JudgementKind.VIOLATES:
         return judgement
-    reports, all_tried = dict(judgement.reports), True
+    reports = dict(judgement.reports)
+    all_tried = True
     rejecting = [reading for reading in readings if reading.name in reports]
     for reading in sorted(rejecting, key=lambda reading: -reports[reading.name].explained):
-        rules, report = rulebook_for(trace.header, reading), reports[reading.name]
+        rules = rulebook_for(trace.header, reading)
+        report = reports[reading.name]
         search = ChoiceSearch(rules, partial(_test, trace, report), settled)
         solutions = [*search.solutions(rules, conflict_of(trace.under(rules), report))]
         if solutions:
@@ -133,7 +135,8 @@ def try_open_choices(
             found = tuple(OpenChoice(reading.name, *pair) for pair in dict.fromkeys(needed))
             return replace(judgement, open_choices=found, all_tried=search.is_complete)
         if not search.is_complete:
-            reports[reading.name], all_tried = undecided_by_choices(report), False
+            reports[reading.name] = undecided_by_choices(report)
+            all_tried = False
     return replace(judgement, reports=reports, all_tried=all_tried)
 
 
@@ -197,7 +200,9 @@ class ChoiceSearch:
 
     def solutions(self, start: Rulebook, conflict: Conflict) -> Iterator[Rulebook]:
         """Yield the first solution, and those that differ from it only in its last choice."""
-        rejected, seen, is_solved = [(start, conflict)], {start.reading}, False
+        rejected = [(start, conflict)]
+        seen = {start.reading}
+        is_solved = False
         known = [conflict]
         while rejected and not is_solved:
             rejected.sort(key=lambda pair: -pair[1].explained)
@@ -228,7 +233,9 @@ class ChoiceSearch:
 
 
 def _test(given: PreparedTrace, first: Report, rules: Rulebook) -> Conflict | VerdictKind:
-    trace, line, step = given.under(rules), first.violations[0].line, first.violating_step
+    trace = given.under(rules)
+    line = first.violations[0].line
+    step = first.violating_step
     if trace.history and step and not trace.header.missing:
         search = GuardSearch(trace, is_ordinary=False)
         if step.broken or search.refuted_line == line:

@@ -52,7 +52,8 @@ class OwnChoices:
         roots to follow with all-or-nothing restores (A26).
         """
         self._is_large = is_large
-        self._base, self._replay = tolerant_rulebook(reading), replay
+        self._base = tolerant_rulebook(reading)
+        self._replay = replay
         self._passed: list[Trace] = []
         self._contradictions: list[Conflict] = []
         self._recent: deque[tuple[Reading, Trace, Report]] = deque(maxlen=_MAX_RECENT_TRIALS)
@@ -67,7 +68,9 @@ class OwnChoices:
 
         If only an earlier trace stands in the way, the report's `decisive` says so.
         """
-        header, lines, contradicted = trace.header, trace.lines, list[str]()
+        header = trace.header
+        lines = trace.lines
+        contradicted = list[str]()
         prepared = prepare(header, lines, rules)
 
         def test(other: Rulebook) -> Conflict | VerdictKind:

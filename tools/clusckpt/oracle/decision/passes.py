@@ -79,7 +79,8 @@ class Findings:
     @property
     def binds_every_run(self) -> bool:
         """Whether the proof that there is no ordinary run also rules out every other run."""
-        header, search = self.trace.header, self.search
+        header = self.trace.header
+        search = self.search
         return bool(
             self.is_refuted and search and not header.missing and search.holds_for_every_run
         )
@@ -87,7 +88,8 @@ class Findings:
     @property
     def lines(self) -> Iterable[TraceLine]:
         """The lines as the pass that gave the verdict followed them."""
-        trace, report = self.trace, self.report
+        trace = self.trace
+        report = self.report
         lines = report.run or with_capture_delay(trace, trace.lines, is_ordinary=not self.full)
         return [*accepted_lines(lines, report)] if report.assumed else lines
 
@@ -121,12 +123,14 @@ def _quick(found: Findings) -> None:
     if engine_for(found.trace, is_ordinary=True) is Engine.FOLLOWERS:
         create = _ordinary_followers(found.trace.exceptions, may_guess=found.may_guess)
         found.attempt = _attempt(found, create)
-        found.ordinary, found.follower = found.attempt.report, create
+        found.ordinary = found.attempt.report
+        found.follower = create
 
 
 def _with_look_ahead(found: Findings) -> None:
     """Follow the ordinary run exactly, and delay the work that later lines show as unfinished."""
-    trace, quick = found.trace, found.ordinary
+    trace = found.trace
+    quick = found.ordinary
     if found.attempt is None or quick.kind is VerdictKind.CONFORMS:
         return
     lines = trace.history.steps if trace.history else trace.lines
@@ -143,7 +147,9 @@ def _with_look_ahead(found: Findings) -> None:
     attempt = _attempt(found, create)
     report = attempt.report
     if report.explained >= quick.explained or (quick.violation and not report.violation):
-        found.attempt, found.ordinary, found.follower = attempt, report, create
+        found.attempt = attempt
+        found.ordinary = report
+        found.follower = create
 
 
 def _without_guesses(found: Findings) -> None:
@@ -156,7 +162,8 @@ def _without_guesses(found: Findings) -> None:
 
 def _with_guards(found: Findings) -> None:
     """Search the guards for the ordinary run, unless the followers have decided it."""
-    trace, attempt = found.trace, found.attempt
+    trace = found.trace
+    attempt = found.attempt
     if attempt and not attempt.times_matter:
         return
     found.search = search = GuardSearch(trace, is_ordinary=True)
@@ -169,7 +176,8 @@ def _with_guards(found: Findings) -> None:
 
 def _full(found: Findings) -> None:
     """Follow every run that the rules allow. In strict mode, only a violation counts."""
-    trace, ordinary = found.trace, found.ordinary
+    trace = found.trace
+    ordinary = found.ordinary
     if ordinary.kind is VerdictKind.CONFORMS:
         return
     # If calls finish and no clock limits a capture, the cluster cannot be slow. The other runs
@@ -186,7 +194,8 @@ def _full(found: Findings) -> None:
             return
     report = full_report(trace, keep_going=True, search=search)
     if report.violation or not found.is_strict:
-        found.full, found.follower = report, follower_for
+        found.full = report
+        found.follower = follower_for
     if is_ordinary:
         found.ordinary = report
 
@@ -253,7 +262,8 @@ def ordinary_report(trace: PreparedTrace) -> Report:
 
 def shared_quick_pass(traces: Sequence[PreparedTrace]) -> dict[str, Report]:
     """Take the quick pass under several rulebooks at once. Return the reports that conform."""
-    given, seconds = traces[0].lines, capture_seconds(traces[0].header)
+    given = traces[0].lines
+    seconds = capture_seconds(traces[0].header)
     lines = CountedLines(WithCaptureDelay(given, seconds, is_eager=True))
     followers = [
         OrdinaryFollower(trace.header, trace.rules, may_guess=True).without_snapshots()

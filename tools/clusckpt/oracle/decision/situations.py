@@ -43,14 +43,19 @@ _LASTING: Final = (
 
 def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
     """Return the ambiguities whose choice could change the first violation of a report."""
-    violation, last_step = report.violation, report.violating_step
+    violation = report.violation
+    last_step = report.violating_step
     if violation is None:
         return set()
-    places, found, unanswered, last = _Places(trace.header), set[A](), set[A](), None
+    places = _Places(trace.header)
+    found = set[A]()
+    unanswered = set[A]()
+    last = None
     for line in report.run or trace.lines:
         if not last_step and line.number > violation.line:
             break
-        last, event = line, line.event
+        last = line
+        event = line.event
         if line.observed or not isinstance(event, events.RegistryWrite):
             places.follow(line)
             found.update(*(names for kind, names in _LASTING if isinstance(event, kind)))
@@ -89,7 +94,8 @@ def _about_call(line: TraceLine, places: "_Places") -> Iterator[A]:
     if not isinstance(event, events.ClusterResourceControl):
         return
     code = control_code(event.code)
-    is_add, is_key = code.name.startswith("ADD"), "REGISTRY" in code.name
+    is_add = code.name.startswith("ADD")
+    is_key = "REGISTRY" in code.name
     parse = registry_path if is_key else container_text
     is_malformed = parse(MSCS_PAGE_RULES, input_bytes(event)) is None
     may_have_failed = line.returned is None or call_failed(line)
@@ -131,7 +137,8 @@ class _Places:
         )
 
     def follow(self, line: TraceLine) -> None:
-        event, seen = line.event, line.observed or Observation()
+        event = line.event
+        seen = line.observed or Observation()
         name = fold(getattr(event, "resource", ""))
         if isinstance(event, _START) and not call_failed(line):
             self._started |= {name, *self._providers(name)}
@@ -152,7 +159,8 @@ class _Places:
 
     def _follow_blocks(self, line: TraceLine, resource: Folded) -> None:
         """Note whether a restore may have been due on a node that has had a blocked key."""
-        event, node = line.event, fold(getattr(line.event, "node", None) or "")
+        event = line.event
+        node = fold(getattr(line.event, "node", None) or "")
         if isinstance(event, events.Hindrance):
             self._blocked.add(node)
             self.had_blocked_start |= self._may_be_pending
@@ -167,7 +175,8 @@ class _Places:
             )
 
     def _follow_owners(self, line: TraceLine, resource: Folded) -> None:
-        event, node = line.event, fold(getattr(line.event, "node", None) or "")
+        event = line.event
+        node = fold(getattr(line.event, "node", None) or "")
         if isinstance(event, _TRANSFER):
             self._arrive({fold(event.group)}, None if call_failed(line) else node)
         elif isinstance(event, _FAILURE):
@@ -226,7 +235,8 @@ class _Places:
 
     def early_restores(self, violation: Violation, seen: Observation) -> Iterator[A]:
         """Yield A30 and A31 if a line shows data on a node where its resource is not online."""
-        wrong, nodes = violation.mismatch, {*map(fold, (*seen.registry, *seen.containers))}
+        wrong = violation.mismatch
+        nodes = {*map(fold, (*seen.registry, *seen.containers))}
         key = wrong.where if wrong and wrong.part is Part.REGISTRY else None
         resources = self._covering(key)
         places = {*product(resources, [wrong.subject] if wrong and key else nodes)}

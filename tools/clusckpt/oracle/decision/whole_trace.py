@@ -51,8 +51,11 @@ class BudgetedLines:
         self, lines: Iterable[TraceLine], factor: float | None = 1, progress: Progress | None = None
     ) -> None:
         """`factor` multiplies every budget. With None, the work is not limited."""
-        self._lines, self._factor, self._progress = lines, factor, progress
-        self._count, self.spent = BASE_LINES, 0
+        self._lines = lines
+        self._factor = factor
+        self._progress = progress
+        self._count = BASE_LINES
+        self.spent = 0
         self._current: tuple[Budget, float] | None = None
 
     def __iter__(self) -> Iterator[TraceLine]:
@@ -130,7 +133,8 @@ class _Decider:
 
         A plain trace is first checked as it is read, which takes each error as a refusal.
         """
-        source, rules = self.source, self.policy.rulebooks[0]
+        source = self.source
+        rules = self.policy.rulebooks[0]
         meanings = meanings_of(self.header, list(source), rules) if source.is_extended else {}
         first = WithRequestErrors(source, {number: own[0] for number, own in meanings.items()})
         done = self._with_meanings(first)
@@ -158,7 +162,8 @@ class _Decider:
 
     def decision(self, lines: Iterable[TraceLine]) -> Decision:
         """Check some form of the lines under every reading."""
-        header, policy = self.header, self.policy
+        header = self.header
+        policy = self.policy
         trace = prepare(
             header, list(lines) if self.source.is_extended else lines, policy.rulebooks[0]
         )
@@ -181,11 +186,13 @@ class _Decider:
 
     def _others(self, traces: Sequence[PreparedTrace]) -> dict[str, Report]:
         """Check the readings that do not decide. They share a pass over the lines, and a budget."""
-        policy, given = self.policy, traces[0]
+        policy = self.policy
+        given = traces[0]
         take = partial(take_passes, budget=self.source.budget, is_strict=policy.strict)
         if given.history:
             # A reading that the guards do not cover could otherwise use every budget.
-            units, reports = 2 * self.source.spent + _MIN_OTHER_UNITS, {}
+            units = 2 * self.source.spent + _MIN_OTHER_UNITS
+            reports = {}
             for trace in traces:
                 with work_budget(int(units * policy.budget)) if policy.budget else nullcontext():
                     reports[trace.rules.reading.name] = take(trace).report

@@ -93,7 +93,8 @@ class _BasisWatcher:
         """Start with no rule tested."""
         self.is_done = self._is_whole = False
         self._states = self._lines = 0
-        self._coverage, self._rules = RuleCoverage(header), rules
+        self._coverage = RuleCoverage(header)
+        self._rules = rules
         self._unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
         self._before: ClusterState | None = None
 
@@ -107,7 +108,8 @@ class _BasisWatcher:
 
     def after(self, position: Position) -> None:
         """Record the rules that the line tests, and the trees left unread."""
-        follower, line = position.follower, position.line
+        follower = position.follower
+        line = position.line
         self._states += follower.breadth
         self._lines += 1
         if self._before is not None:
@@ -137,7 +139,8 @@ def _changed_trees(
     """Yield the checkpointed trees that differ between two states on their resource's owner."""
     for name, resource in after.resources.items():
         node = after.owner_of(name)
-        then, now = before.nodes[node].registry, after.nodes[node].registry
+        then = before.nodes[node].registry
+        now = after.nodes[node].registry
         for checkpoint in resource.checkpoints.values() if then is not now else ():
             root = checkpoint.root
             if root and find(then, root) != find(now, root):

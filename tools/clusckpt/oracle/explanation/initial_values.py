@@ -22,7 +22,8 @@ def header_hint(header: Header, lines: Iterable[TraceLine], violation: Violation
         for key, values in tree.items()
         for name in values
     }
-    seen, is_timed = None, False
+    seen = None
+    is_timed = False
     for line in lines:
         # In a timed trace, a line further down can have come first.
         if line.number > violation.line and not is_timed:
@@ -30,7 +31,8 @@ def header_hint(header: Header, lines: Iterable[TraceLine], violation: Violation
         if isinstance(line.event, RegSetValueEx):
             known.add((_last_level(line.event.key), fold(line.event.name)))
         if line.number == violation.line:
-            seen, is_timed = line.observed or seen, line.at is not None
+            seen = line.observed or seen
+            is_timed = line.at is not None
     for key, name in _observed_values(seen, violation.mismatch.place) if seen else ():
         if (_last_level(key), fold(name)) not in known:
             return (

@@ -25,7 +25,8 @@ def describe_observation(line: TraceLine) -> tuple[str, ...]:
         *_content_facts(line.observed),
         *_other_facts(line.observed),
     ]
-    shown, more = tuple(map(shortened, facts[:MAX_FACTS])), len(facts) - MAX_FACTS
+    shown = tuple(map(shortened, facts[:MAX_FACTS]))
+    more = len(facts) - MAX_FACTS
     return (*shown, f"and {more} more") if more > 0 else shown
 
 

@@ -44,7 +44,8 @@ class Focus:
         """Analyze the trace up to the violating line."""
         numbers = [line.number for line in trace.lines]
         end = numbers.index(violation.line) + 1 if violation.line in numbers else len(numbers)
-        self._header, self._mismatch = trace.header, violation.mismatch
+        self._header = trace.header
+        self._mismatch = violation.mismatch
         self._platform = trace.header.cluster.platform
         self._events = [line.event for line in trace.lines[:end]]
         self._named = [event_entities(event, self._platform) for event in self._events]
@@ -154,7 +155,8 @@ class Focus:
         )
 
     def _is_related(self, index: int) -> bool:
-        event, named = self._events[index], self._named[index]
+        event = self._events[index]
+        named = self._named[index]
         if isinstance(event, events.RegistryWrite):
             if self._deletes_key(index):
                 return True

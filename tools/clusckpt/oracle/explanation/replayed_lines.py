@@ -61,7 +61,8 @@ def replay_lines(
         if _has_ended(follower):
             yield ReplayedLine(line, is_followed=False)
             continue
-        before, known = () if is_sample else possible, len(follower.result().rejections)
+        before = () if is_sample else possible
+        known = len(follower.result().rejections)
         follower.follow(line)
         violations = report_of(follower.result()).violations[known:]
         possible, is_sample = _possible_states(follower, limit)

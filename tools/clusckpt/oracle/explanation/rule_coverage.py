@@ -188,7 +188,8 @@ class RuleCoverage:
         if isinstance(event, events.RegistryWrite):
             self._write(event)
         elif isinstance(event, events.ClusterResourceControl):
-            name, root = fold(event.resource), _root(event.input or "")
+            name = fold(event.resource)
+            root = _root(event.input or "")
             code = control_code(event.code)
             if code is ControlCode.ADD_REGISTRY_CHECKPOINT and root:
                 self._roots[root].setdefault(name, event.input or "")
@@ -240,7 +241,8 @@ class RuleCoverage:
         path, name = slot
         self._names.setdefault(path, set()).add(name)
         named = self._values[node].setdefault(path, {})
-        old, named[name] = named.get(name), value
+        old = named.get(name)
+        named[name] = value
         return old
 
     def _create(self, node: Folded, path: FoldedPath) -> None:
@@ -248,7 +250,8 @@ class RuleCoverage:
             self._set(node, (key, None), value=True)
 
     def _write(self, event: events.RegistryWrite) -> None:
-        node, path = fold(event.node), key_path(event.key, event.view)
+        node = fold(event.node)
+        path = key_path(event.key, event.view)
         self._has_waited = False
         slots: list[Slot] = []
         if isinstance(event, events.RegDeleteTree):
@@ -266,7 +269,8 @@ class RuleCoverage:
             slots = [(path, fold(event.name))]
         new = _data(event.value) if isinstance(event, events.RegSetValueEx) else None
         if isinstance(event, events.RegCreateKeyEx):
-            slots, new = [(key, None) for key in _upwards(path)], True
+            slots = [(key, None) for key in _upwards(path)]
+            new = True
         for slot in slots:
             if (old := self._set(node, slot, new)) != new:
                 for wrong in self._wrong.values():
@@ -288,7 +292,8 @@ class RuleCoverage:
     def _shown_by(self, tree: ObservedTree, seen: Observation) -> _Shown:
         shown: _Shown = {}
         for key, named in tree.items():
-            path, is_exact = key_path(key), named is None or seen.exact or seen.whole_tree
+            path = key_path(key)
+            is_exact = named is None or seen.exact or seen.whole_tree
             shown[path] = {(path, name): None for name in self._names.get(path, ()) if is_exact}
             shown[path] |= {
                 (path, fold(name)): _data(value) for name, value in (named or {}).items()
@@ -302,7 +307,8 @@ class RuleCoverage:
         return shown
 
     def _observe(self, seen: Observation, *, is_write: bool) -> None:
-        self._shown, self._changed = {}, {}
+        self._shown = {}
+        self._changed = {}
         # A key that looks as in the last line tests a rule only if a wrong restore would change it.
         copies = () if is_write else self._wrong.values()
         differing = {path for wrong in copies if self._last for path in wrong.paths(self.rules)}
@@ -325,7 +331,8 @@ class RuleCoverage:
             for name, keys in containers.items():
                 place = fold(spelled), container_id(name)
                 if self._keys.get(place) != keys:
-                    self._keys[place], self._changed[place] = keys, keys is None
+                    self._keys[place] = keys
+                    self._changed[place] = keys is None
 
     def _tested(
         self, line: TraceLine, witnesses: Iterable[Witness], rules: Rulebook
@@ -334,7 +341,8 @@ class RuleCoverage:
         wrong = self._wrong[rules.reading.name]
         found = {*self._evident(line, wrong)}
         for witness in witnesses:
-            part, seen = witness.part, witness.part.observed
+            part = witness.part
+            seen = witness.part.observed
             keys = [*self._telling_keys(part, wrong)]
             if seen and not (keys or seen.stored or seen.containers or seen.checkpoints):
                 continue  # Nothing here can test a rule, and building the candidates is slow.
@@ -385,7 +393,8 @@ class RuleCoverage:
         is_request = line.event.traits.origin != "environment"
         if is_request and has_service_status(line) and candidate.outcome:
             yield STATUS, candidate.outcome.rule
-        seen, changes = line.observed or Observation(), _Changes(candidate.provenance)
+        seen = line.observed or Observation()
+        changes = _Changes(candidate.provenance)
         for resource in seen.checkpoints:
             if last := changes.last(Part.LIST, fold(resource), None)[1]:
                 yield "checkpoints", last

@@ -62,7 +62,8 @@ class Position:
         self, follower: ProductFollower, line: TraceLine, same: "Position | None" = None
     ) -> None:
         """Sample nothing until a watcher asks. `same` is this position, seen from another line."""
-        self.follower, self.line = follower, line
+        self.follower = follower
+        self.line = line
         self._samples: dict[tuple[int, ...], ClusterState] = same._samples if same else {}  # noqa: SLF001 - same class
         self._sample: ClusterState | None = None
 
@@ -112,7 +113,8 @@ def follow_watched(
 ) -> FollowerResult:
     """Replay lines of known order until the watchers are done; return the result so far."""
     follower.can_reread(lines)
-    rest, position = iter(lines), None
+    rest = iter(lines)
+    position = None
     while watchers := [watcher for watcher in watchers if not watcher.is_done]:
         line = next(rest, None)
         if line is None:

@@ -90,7 +90,8 @@ class BaseFollower(ABC, Generic[States]):
         self, header: Header, rules: Rulebook, now: Progress[States], *, keep_going: bool
     ) -> None:
         """Start with the cluster of the header."""
-        self._header, self._rules = header, rules
+        self._header = header
+        self._rules = rules
         self._max_rejections = MAX_VIOLATIONS if keep_going else 1
         self._now = now
 
@@ -150,7 +151,8 @@ class BaseFollower(ABC, Generic[States]):
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
             return
-        self._now.states, self._now.last_observation = states, line.observed
+        self._now.states = states
+        self._now.last_observation = line.observed
         if rejection is not None:
             self._now.rejections += (rejection,)
         self._now.explained += not self._now.rejections
@@ -195,7 +197,8 @@ class BaseFollower(ABC, Generic[States]):
         """Check lines of unknown order in a log with missing events; see `missing`."""
         if self.has_ended:
             return
-        log, first = self._now.log, len(self._now.log.lines)
+        log = self._now.log
+        first = len(self._now.log.lines)
         log.lines += window
         for index, line in enumerate(window, first):
             try:
@@ -204,7 +207,8 @@ class BaseFollower(ABC, Generic[States]):
                 self._give_up(reason, line)
                 return
             if found is not None:
-                self._now.states, self._now.last_observation = found[0], line.observed
+                self._now.states = found[0]
+                self._now.last_observation = line.observed
                 log.run.append(found[1])
                 self._now.explained += not self._now.rejections
             elif self._recover(index) or self.has_ended:
@@ -218,7 +222,8 @@ class BaseFollower(ABC, Generic[States]):
 
     def _recover(self, index: int) -> bool:
         """Handle a line that the run rejects. Return whether another run explains every line."""
-        log, line = self._now.log, self._now.log.lines[index]
+        log = self._now.log
+        line = self._now.log.lines[index]
         rejection = None
         with suppress(*UNDECIDED_ERRORS):
             # A subclass may have accepted lines on its own, and then the log is not whole.
@@ -232,10 +237,8 @@ class BaseFollower(ABC, Generic[States]):
             self._now.rejections += (rejection,)
             if rejection.line == line.number:
                 with suppress(*UNDECIDED_ERRORS):
-                    self._now.states, self._now.last_observation = (
-                        self._apply(line)[0],
-                        line.observed,
-                    )
+                    self._now.states = self._apply(line)[0]
+                    self._now.last_observation = line.observed
                     log.run.append(ExplainedLine(index))
                     return False
         self._now.why_undecided = (
@@ -245,7 +248,8 @@ class BaseFollower(ABC, Generic[States]):
 
     def _search(self, index: int) -> tuple[bool, Rejection | None]:
         """Search from the start. Return whether a run was found, or else a proven violation."""
-        log, header = self._now.log, self._header
+        log = self._now.log
+        header = self._header
         if not log.start_search():
             return False, None
         if rejection := log.control_rejection(
@@ -261,7 +265,8 @@ class BaseFollower(ABC, Generic[States]):
 
     def _search_exhaustively(self, index: int) -> tuple[bool, Rejection | None]:
         """Like `_search`, but try every sequence of missing events, if they can be listed."""
-        log, header = self._now.log, self._header
+        log = self._now.log
+        header = self._header
         if not can_enumerate(header, log.lines):
             return False, None
         run = shortest_run(header, log.lines, self._rules)
@@ -275,12 +280,14 @@ class BaseFollower(ABC, Generic[States]):
 
     def _replace_run(self, search: RunSearch[States], fresh: Self | None = None) -> bool:
         """Run a search on the initial states, and continue from the run that it finds, if any."""
-        fresh, found = fresh or self._restarted(self._header), None
+        fresh = fresh or self._restarted(self._header)
+        found = None
         with suppress(*UNDECIDED_ERRORS):
             found = fresh._attempt(search, ())  # noqa: SLF001
         if found is not None:
             self._now.states, self._now.log.run = found
-            self._now.explained, self._now.last_observation = len(self._now.log.run), None
+            self._now.explained = len(self._now.log.run)
+            self._now.last_observation = None
         return found is not None
 
     def _restarted(self, header: Header) -> Self:

@@ -139,7 +139,8 @@ def overlap_in(log: Log, stuck: Stuck, steps: Sequence[Step]) -> list[Step] | No
     Return the steps up to the offending start or stop, or None if the search is stuck for another
     reason.
     """
-    (moment, _, state, _), guard = stuck.taken, stuck.condition
+    (moment, _, state, _) = stuck.taken
+    guard = stuck.condition
     if moment is None:
         return None
     resource = log.resource_of(moment.line.event)
@@ -201,7 +202,8 @@ def with_broken_guard(stuck: Stuck, step: Step) -> Step:
         name, (_UNEXPLAINED, f'see the guard "{name}" in clusckpt_model.logs', _MOVE)
     )
     if name == "request" and (event := step.moment.line.event).traits.origin == "request":
-        got, allowed = "a status that the state rules out", "status 0 means that it was carried out"
+        got = "a status that the state rules out"
+        allowed = "status 0 means that it was carried out"
         rule = _REQUEST_RULES.get(type(event), rule)
     broken = BrokenGuard(got, allowed, rule, is_about_data=stuck.condition.name == "data")
     return replace(without_call(step), broken=broken)

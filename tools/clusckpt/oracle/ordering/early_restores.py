@@ -30,7 +30,8 @@ class EarlyRestores:
 
     def __init__(self, log: Log, written: Iterable[tuple[Item, object]]) -> None:
         """Take every pair of a value or key and the data that it can have in this log."""
-        self._log, rules = log, log.rules
+        self._log = log
+        rules = log.rules
         self._values = defaultdict[Item, dict[object, None]](lambda: {None: None})
         for (path, name), data in written:
             self._values[path, name][data] = None
@@ -45,8 +46,10 @@ class EarlyRestores:
 
     def after(self, cause: Action) -> Iterator[Action]:
         """Yield the variants of an action, extended to set the deadlines of its early restores."""
-        log, event = self._log, cause.event
-        resource, group = log.resource_of(event), log.group_of(event)
+        log = self._log
+        event = cause.event
+        resource = log.resource_of(event)
+        group = log.group_of(event)
         if isinstance(event, events.FailoverClusterGroup) and group and log.rules.restores_at_move:
             for checkpoint in (c for member in group.members for c in member.checkpoints):
                 cause.sets(_due(checkpoint, fold(event.node)), AT_ONCE)
@@ -101,7 +104,8 @@ class EarlyRestores:
 
 
 def _sent(checkpoint: Checkpoint) -> Action:
-    action, resource = Action(), checkpoint.resource
+    action = Action()
+    resource = checkpoint.resource
     for node in resource.hosts:
         is_peer = resource.group.owner.is_not(node), down(node).is_unset
         action.sets(_due(checkpoint, node), AT_ONCE, when=is_peer)

@@ -29,7 +29,8 @@ def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRe
         moment = taken.moment
         event = moment.line.event if moment else taken.action.event
         if moment is None and taken.action.is_inferred and (group := log.group_of(event)):
-            resource, line = log.resource_of(event), _showing_line(definition, run, position)
+            resource = log.resource_of(event)
+            line = _showing_line(definition, run, position)
             if what := _what_happened(definition, taken, group, resource):
                 found.append(_record(what, group, resource, last_lines.get(group, 1), line))
                 shown.add((line, group))
@@ -46,7 +47,8 @@ def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRe
 
 def _groups_of(definition: Definition, moment: Moment) -> list[Group]:
     """Return the groups that a line names, polls or writes a key of."""
-    log, line = definition.log, moment.line
+    log = definition.log
+    line = moment.line
     groups = [log.group_of(line.event)]
     if isinstance(line.event, Write):
         covering = log.covering(definition.accesses.path_of(line.event))
@@ -58,8 +60,10 @@ def _groups_of(definition: Definition, moment: Moment) -> list[Group]:
 
 def _showing_line(definition: Definition, run: Sequence[Taken], position: int) -> int:
     """Return the number of the line that needs the inferred step at a position."""
-    log, event = definition.log, run[position].action.event
-    resource, group = log.resource_of(event), log.group_of(event)
+    log = definition.log
+    event = run[position].action.event
+    resource = log.resource_of(event)
+    group = log.group_of(event)
     marks = [resource.unseen, resource.unnoticed_on] if resource else []
     marks += [group.unseen] if group else []
     number = 1
@@ -84,7 +88,8 @@ def _what_happened(
     definition: Definition, taken: Taken, group: Group, resource: Resource | None
 ) -> str:
     """Describe an inferred step, or return "" if it is only a part of another."""
-    event, nodes = taken.action.event, definition.log.start.nodes
+    event = taken.action.event
+    nodes = definition.log.start.nodes
     owner = nodes[group.owner.value(taken.before)].name
     if isinstance(event, events.MoveClusterGroup):
         return f"{group.name} failed over from {owner} to {event.node}"
@@ -103,7 +108,8 @@ def _what_happened(
 def _polled_failures(
     definition: Definition, moment: Moment, group: Group, last_line: int
 ) -> Iterator[InferenceRecord]:
-    poll, number = Poll.of(moment.line.observed, group), moment.line.number
+    poll = Poll.of(moment.line.observed, group)
+    number = moment.line.number
     known = definition.unexplained.news(moment, group).still_failed
     members = [member for member, label in poll.states.items() if label == FAILED]
     for member in members:

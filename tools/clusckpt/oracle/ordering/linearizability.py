@@ -144,7 +144,8 @@ class _Search:
     def __init__(self, definition: Definition) -> None:
         self._moments = [*(moment for moment, _ in definition.moments), _END]
         self._ways = [*(ways for _, ways in definition.moments), [definition.final]]
-        self._initial, self._hidden = definition.initial, definition.hidden
+        self._initial = definition.initial
+        self._hidden = definition.hidden
         self._is_taken = bytearray(len(self._moments) + 1)
         self._cache: dict[int, list[_Failure]] = defaultdict(list)
         self._path: _Path = None
@@ -221,7 +222,9 @@ class _Search:
         The recursion is as deep as the log is long, so it uses an explicit stack.
         """
         stack: list[_Frame] = []
-        state, first, is_taken = self._initial, 0, self._is_taken
+        state = self._initial
+        first = 0
+        is_taken = self._is_taken
         while first < len(self._moments):
             failure = self._cached(state, first) if first in self._cache else None
             move = None if failure else self._guess(state, first, stack[-1][3] if stack else None)
@@ -278,7 +281,8 @@ class _Search:
         if index is None or index < first or not action.event.traits.is_write:
             return None
         index = self._is_taken.find(0, index)
-        moment, ways = self._moments[index], self._ways[index]
+        moment = self._moments[index]
+        ways = self._ways[index]
         targets = {write.effects[0].var if write.effects else None for write in (action, *ways[:1])}
         if len(targets) > 1 or not ways or precedes(self._moments[first], moment):
             return None
@@ -294,7 +298,8 @@ class _Search:
 
     def _cached(self, state: State, first: int) -> _Failure | None:
         """Return a recorded failure whose description fits this state and the lines taken."""
-        is_taken, failures = self._is_taken.__getitem__, self._cache[first]
+        is_taken = self._is_taken.__getitem__
+        failures = self._cache[first]
         spend(len(failures))
         for failure in reversed(failures):
             if (
@@ -338,7 +343,8 @@ class _Search:
         Each such move is known to fail, must wait for another line, has a guard that fails, or else
         is yielded to be searched. Return whether any was searched.
         """
-        first, has_searched = reason.first, False
+        first = reason.first
+        has_searched = False
         reason.moves += ((first, action) for action in self._ways[first])
         while move := self._next_move(reason):
             index, action = move
@@ -373,7 +379,8 @@ class _Search:
 
     def _cached_after(self, reason: "_Reason", move: _Move) -> _Failure | None:
         """Return a recorded failure that fits the state after a move, if there is one."""
-        (index, action), is_taken = move, self._is_taken
+        (index, action) = move
+        is_taken = self._is_taken
         following = is_taken.find(0, index + 1) if index == reason.first else reason.first
         if following not in self._cache:
             return None
@@ -410,7 +417,8 @@ class _Search:
         begun, or if it is a write that began before every write that is still open. A long log can
         have thousands of those, and a fact for each would make the search quadratic.
         """
-        first, is_long = self._moments[reason.first], len(numbers) > _MAX_LISTED_WRITES
+        first = self._moments[reason.first]
+        is_long = len(numbers) > _MAX_LISTED_WRITES
         times = (var.value(reason.state) for var in self._open_since)
         oldest = min([first.begin, *(t for t in times if t is not None)]) if is_long else -inf
         reason.add(~var.is_below(oldest) for var in self._open_since if is_long)
@@ -427,7 +435,8 @@ class _Search:
         If the line was taken, the reason records that. If it must follow the first line, it cannot
         help. Otherwise it is a move to consider.
         """
-        moments, first = self._moments, self._moments[reason.first]
+        moments = self._moments
+        first = self._moments[reason.first]
         for indexes in writers.against(fact):
             start = bisect_left(indexes, reason.first)
             if start:  # If the last one was taken, so were all that precede it.
@@ -470,7 +479,8 @@ class _Search:
 
         Any choice is correct. Facts that no hidden step can change give the shortest proofs.
         """
-        (index, action), state = move, reason.state
+        (index, action) = move
+        state = reason.state
         best: tuple[str, list[Test] | None] = "", None
         best_score = False, False
         for position, condition in enumerate(action.guards):
@@ -488,7 +498,8 @@ class _Search:
             unstable = [fact for fact in facts if any(self._hidden_writers.against(fact))]
             score = not unstable, any(fact.var in reason.relevant for fact in unstable)
             if not best[0] or score > best_score:
-                best, best_score = (condition.name, facts), score
+                best = (condition.name, facts)
+                best_score = score
         return best
 
     def _chosen_facts(
@@ -510,7 +521,8 @@ class _Search:
     def _restate(self, reason: "_Reason", move: _Move, failure: _Failure | None) -> None:
         """Add the reason for a failure after a move, in terms of the state before it."""
         assert failure  # noqa: S101 - only the start of a generator receives None
-        (index, action), moments = move, self._moments
+        (index, action) = move
+        moments = self._moments
         spend(_MOVE_UNITS + 3 * len(failure.facts))
         # A fact that the guards ensure need not be stated: without it, the move is impossible.
         required = required_values(action)
@@ -541,16 +553,19 @@ class _Reason:
     """A failure that is being established, with the moves and facts that are still to examine."""
 
     def __init__(self, state: State, first: int) -> None:
-        self.state, self.first = state, first
-        self.facts, self.remaining, self.taken = dict[Test, None](), {first}, set[int]()
-        self.observed, self.tried = set[tuple[int, Var]](), set[int]()
+        self.state = state
+        self.first = first
+        self.facts = dict[Test, None]()
+        self.remaining = {first}
+        self.taken = set[int]()
+        self.observed = set[tuple[int, Var]]()
+        self.tried = set[int]()
         self.inferred = deque[_Move]()  # They come last, so that a report has none without need.
-        self.relevant, self.guards = set[Var](), set[str]()
-        self.moves, self.new_facts, self.facts_for_writes = (
-            deque[_Move](),
-            deque[Test](),
-            list[Test](),
-        )
+        self.relevant = set[Var]()
+        self.guards = set[str]()
+        self.moves = deque[_Move]()
+        self.new_facts = deque[Test]()
+        self.facts_for_writes = list[Test]()
 
     def add(self, facts: Iterable[Test]) -> None:
         for fact in facts:
@@ -568,7 +583,8 @@ class _Reason:
                 self.add(facts)
 
     def finished(self) -> _Failure:
-        remaining, taken = frozenset(self.remaining), frozenset(self.taken)
+        remaining = frozenset(self.remaining)
+        taken = frozenset(self.taken)
         return _Failure(
             tuple(self.facts), remaining, taken, frozenset(self.observed), frozenset(self.guards)
         )

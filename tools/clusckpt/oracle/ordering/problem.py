@@ -85,7 +85,8 @@ _ANY_RUN: Final = Exceptions(unseen_restarts=True, failed_restores=True)
 
 def log_of(trace: PreparedTrace, history: History, *, is_ordinary: bool) -> Log:
     """Return the log of a history, with the capture delay of the ordinary run or of every run."""
-    delay, allows_failures = trace.capture_delay(is_ordinary=is_ordinary), trace.allows_failures
+    delay = trace.capture_delay(is_ordinary=is_ordinary)
+    allows_failures = trace.allows_failures
     return Log(trace.header, history.moments, trace.rules, delay, allows_failures=allows_failures)
 
 
@@ -150,8 +151,11 @@ class Problem(Definition):
 
     def effects(self, moment: Moment) -> Iterator[Action]:
         """Add the ways in which a call can fail, and those in which a stop can hang."""
-        log, event, status = self.log, moment.line.event, status_of(moment.line)
-        resource, group = log.resource_of(event), log.group_of(event)
+        log = self.log
+        event = moment.line.event
+        status = status_of(moment.line)
+        resource = log.resource_of(event)
+        group = log.group_of(event)
         is_missing = status == Status.ERROR_FILE_NOT_FOUND
         if is_missing and isinstance(event, events.RegOpenKeyEx | events.RegSetKeySecurity):
             key = log.item(moment.node, blocked_path(log, event))
@@ -201,7 +205,8 @@ class Problem(Definition):
         if not all(self.is_prompt(moment, self.log.groups[fold(name)]) for name in seen.owners):
             action = action.without("failover")
         for name, roots in seen.checkpoints.items():
-            known, listed = self.log.resources[fold(name)].checkpoints, {*map(fold, roots)}
+            known = self.log.resources[fold(name)].checkpoints
+            listed = {*map(fold, roots)}
             spellings = {
                 fold(checkpoint.given): checkpoint
                 for checkpoint in known
@@ -240,7 +245,8 @@ class Problem(Definition):
     @cached_property
     def _blockable(self) -> dict[Checkpoint, list[events.Hindrance]]:
         """The checkpoints whose restore may fail, with the lines that could cause that."""
-        log, found = self.log, {}
+        log = self.log
+        found = {}
         for checkpoint in log.checkpoints if self._blocks else ():
             batch = (
                 checkpoint.resource.checkpoints
@@ -259,7 +265,8 @@ class Problem(Definition):
 
     def hidden_steps(self) -> Iterator[Action]:
         """Add failed restores, terminations, failbacks, and early or skipped restores."""
-        log, has_side_effects = self.log, self.log.rules.has_side_effects
+        log = self.log
+        has_side_effects = self.log.rules.has_side_effects
         is_live = log.reading.product.restore_when == "continuous"
         for action in super().hidden_steps():
             is_restore = isinstance(action.event, events.RestoreCheckpoint)
@@ -286,7 +293,8 @@ class Problem(Definition):
 
     def _logged_before(self, event: events.Event) -> Action:
         """Require that a failed restore is logged before the next start of its resource begins."""
-        action, is_start = Action(), isinstance(event, events.BringOnline)
+        action = Action()
+        is_start = isinstance(event, events.BringOnline)
         for checkpoint in self._blockable if is_start else ():
             if checkpoint.resource is self.log.resource_of(event):
                 failure = _unlogged_failure(checkpoint)
@@ -301,7 +309,8 @@ class Problem(Definition):
         return self._early_restores.after(action) if self.log.rules.has_side_effects else [action]
 
     def _failed_restores(self, checkpoint: Checkpoint) -> Iterator[Action]:
-        log, resource = self.log, checkpoint.resource
+        log = self.log
+        resource = checkpoint.resource
         is_owed = [
             resource.state.is_(STARTING),
             checkpoint.restored.is_unset,
@@ -318,7 +327,8 @@ class Problem(Definition):
             result = Action().sets(checkpoint.restored)
             result.sets(checkpoint.severed, when=log.reading.keeps_copy_after_failed_restore)
         result.sets(_unlogged_failure(checkpoint))
-        owner, blocks = resource.group.owner, self._blockable[checkpoint]
+        owner = resource.group.owner
+        blocks = self._blockable[checkpoint]
         causes = ([block(log, event).is_set, owner.is_(fold(event.node))] for event in blocks)
         yield result.needs("restore", *causes).needs("restore", is_owed)
 
@@ -378,7 +388,9 @@ def is_defined(log: Log) -> bool:
 
 def _is_defined_line(log: Log, moment: Moment) -> bool:
     line = moment.line
-    seen, event, status = line.observed or Observation(), line.event, status_of(line)
+    seen = line.observed or Observation()
+    event = line.event
+    status = status_of(line)
     has_more = seen.checkpoints or seen.backup_files or seen.logged
     has_output = seen.output is not None or seen.bytes_returned is not None
     is_plain = event.traits.is_write or status in ACCEPTED or requests.reports_failure(log, moment)

@@ -41,7 +41,8 @@ RARE_EVENTS: Final = frozenset(get_args(events.Hindrance)) | {
 
 def cluster_changes(log: Log, moment: Moment) -> list[Action] | None:
     """Return the ways to take a line, or None if its event is not one of the rare ones."""
-    event, action = moment.line.event, Action(moment.line.event)
+    event = moment.line.event
+    action = Action(moment.line.event)
     if resource := log.resource_of(event):
         return _resource_changes(log, event, resource)
     match event:
@@ -63,7 +64,8 @@ def cluster_changes(log: Log, moment: Moment) -> list[Action] | None:
 
 
 def _resource_changes(log: Log, event: events.AnyEvent, resource: Resource) -> list[Action] | None:
-    action, state = Action(event), resource.state
+    action = Action(event)
+    state = resource.state
     match event:
         case events.CreateClusterResource():
             action.needs("request", state.is_(DELETED)).sets(state, OFFLINE)
@@ -117,7 +119,8 @@ def _list_changes(
         checkpoint for checkpoint in resource.checkpoints if checkpoint.path in added
     ):
         for node in log.nodes:
-            here, exists = resource.group.owner.is_(node), log.item(node, checkpoint.path).is_set
+            here = resource.group.owner.is_(node)
+            exists = log.item(node, checkpoint.path).is_set
             action = Action(event).needs("request", [checkpoint.listed.is_unset, here, exists])
             action.includes(_saved(log, checkpoint, node)).sets(checkpoint.listed)
             yield action.sets(checkpoint.restored, when=resource.state.is_(ONLINE))
@@ -142,13 +145,15 @@ def _backed_up(log: Log, path: str) -> Iterator[tuple[Var, Var]]:
 
 def _restored_database(log: Log, moment: Moment, path: str) -> Action:
     """The other nodes leave, and the service restarts with every resource offline."""
-    action, backups = Action(), dict(_backed_up(log, path))
+    action = Action()
+    backups = dict(_backed_up(log, path))
     for node in (node for node in log.nodes if node != moment.node):
         action.effects += lifetimes.crash(log, moment, node).effects
     for now, backup in backups.items():
         action.sets(now, backup)
     for resource in log.resources.values():
-        state, group = backups[resource.state], resource.group
+        state = backups[resource.state]
+        group = resource.group
         action.needs("request", state.is_set)
         action.includes(lifetimes.logged_death(log, moment, resource, OFFLINE))
         action.sets(resource.state, DELETED, when=state.is_(DELETED))

@@ -49,7 +49,8 @@ def failing_tests(condition: Condition, state: State) -> list[list[Test]]:
     """Return, for each option of a guard that fails, the tests that fail."""
     if not isinstance(condition, NoneOf | InTime):
         return [[t for t in option if not all_hold((t,), state)] for option in condition.options]
-    table, entries = condition.table, state[condition.table]
+    table = condition.table
+    entries = state[condition.table]
     if isinstance(condition, NoneOf):
         names = sorted(filter(condition.is_forbidden, entries), key=str)
         return [[Var(table, name).is_(None) for name in names]]
@@ -82,7 +83,8 @@ def facts_before(action: Action, state: State, fact: Test) -> list[Test] | None:
     Return None if the action leaves the fact false. If the fact holds already, the result includes
     it where that avoids facts about the conditions of the effects.
     """
-    var, whole = fact.var, (fact.var.table, None)
+    var = fact.var
+    whole = (fact.var.table, None)
     effects = [effect for effect in action.effects if effect[0] == var or effect[0] == whole]
     holds = all_hold((fact,), state)
     if holds and (facts := _before(effects, state, fact, relies_on_effect=False)) is not None:

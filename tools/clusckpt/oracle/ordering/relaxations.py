@@ -112,7 +112,8 @@ def _refuted_read(whole: Definition, nearest: Result) -> Result | None:
 
 def _in_parts(whole: Definition, parts: dict[Group, Group]) -> Result | None:
     """Search each part separately. Return None if their runs cannot be interleaved."""
-    part_of, runs = _classifier(whole.log, parts), []
+    part_of = _classifier(whole.log, parts)
+    runs = []
     for part in dict.fromkeys(parts.values()):
         originals: dict[Action, Action] = {}
         found = search_for_run(_projected(whole, part, part_of, originals), may_split=False)
@@ -128,7 +129,8 @@ def _parts(log: Log) -> dict[Group, Group]:
     first = {group: group for group in log.groups.values() if group.members}
     for one, other in combinations(log.checkpoints, 2):
         if overlap(one.path, other.path):
-            old, new = first[other.resource.group], first[one.resource.group]
+            old = first[other.resource.group]
+            new = first[one.resource.group]
             first = {group: new if part is old else part for group, part in first.items()}
     return first
 
@@ -200,7 +202,8 @@ def _projected(
         if concerns_part(action) or not any(map(part_of, _variables(action)))
     ]
     # The lines of other parts show how much time has passed.
-    problem.final, end = relaxed(whole.final), max(moment.begin for moment, _ in whole.moments)
+    problem.final = relaxed(whole.final)
+    end = max(moment.begin for moment, _ in whole.moments)
     problem.final.guards.append(InTime("deadline", DEADLINES, end))
     return problem
 
@@ -214,7 +217,9 @@ def _merged(whole: Definition, runs: Sequence[_Moves]) -> list[Taken] | None:
     for run in runs:
         for moment, _ in run:
             sharers[moment].append(run)
-    waiting, state, merged = deque(whole.moments), whole.initial, list[Taken]()
+    waiting = deque(whole.moments)
+    state = whole.initial
+    merged = list[Taken]()
     while True:
         for run in runs:
             while run and run[0][0] is None:
@@ -222,7 +227,8 @@ def _merged(whole: Definition, runs: Sequence[_Moves]) -> list[Taken] | None:
                     merged.append(Taken(None, action, state, state := action.after(state)))
         if not (found := _next_line(waiting, sharers, state)):
             return None if waiting or not whole.final.is_enabled(state) else merged
-        (position, action), moment = found, waiting[found[0]][0]
+        (position, action) = found
+        moment = waiting[found[0]][0]
         del waiting[position]
         merged.append(Taken(moment, action, state, state := action.after(state)))
         for run in sharers[moment]:

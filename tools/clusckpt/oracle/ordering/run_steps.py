@@ -80,7 +80,8 @@ def with_unknown_writes(definition: Definition, run: list[Taken]) -> list[Taken]
 
 
 def _inserted(run: list[Taken], place: int, write: Action) -> list[Taken] | None:
-    other, state = run[:place], run[place - 1].after
+    other = run[:place]
+    state = run[place - 1].after
     for moment, action in [(None, write), *((taken.moment, taken.action) for taken in run[place:])]:
         if not action.is_enabled(state):
             return None
@@ -110,14 +111,19 @@ class RunSteps:
         Without `has_checked_data`, the run only proposes an order, and the model checks all lines.
         """
         self._has_checked_data = has_checked_data
-        self._definition, self._log = definition, definition.log
-        self._history, self._run = history, run
-        self._is_planned, self._rejected = is_planned, len(run) - 1 if is_rejected else len(run)
+        self._definition = definition
+        self._log = definition.log
+        self._history = history
+        self._run = run
+        self._is_planned = is_planned
+        self._rejected = len(run) - 1 if is_rejected else len(run)
         self.steps: list[Step] = []
         self._open: dict[Resource | Group, Step] = {}
         # Until this position, one call does the work of a resource or a group.
         self._at_once: dict[Resource | Group, int] = {}
-        self._arrived, self._observed, self._now = set[Group](), set[int](), None
+        self._arrived = set[Group]()
+        self._observed = set[int]()
+        self._now = None
         inferred = (taken.action.event for taken in run if taken.action.is_inferred)
         self._stepwise = {group for group in self._log.groups.values() if group.is_logging}
         self._stepwise.update(filter(None, map(self._log.group_of, inferred)))
@@ -144,7 +150,8 @@ class RunSteps:
 
     def _implied(self, position: int, event: events.AnyEvent, **changes: object) -> Step:
         """Add a call that no line logs, as a part of its group's next start or of the next line."""
-        group, later = self._log.group_of(event), self._later_lines(position)
+        group = self._log.group_of(event)
+        later = self._later_lines(position)
         moment = next(later, None) or next(m for m, *_ in reversed(self._run) if m)
         if group and group in self._stepwise and self._run[position].moment is None:
             is_start = (
@@ -161,8 +168,10 @@ class RunSteps:
 
     def _hidden(self, position: int) -> None:
         _, action, _, after = self._run[position]
-        event, log = action.event, self._log
-        resource, group = log.resource_of(event), log.group_of(event)
+        event = action.event
+        log = self._log
+        resource = log.resource_of(event)
+        group = log.group_of(event)
         if isinstance(action.subject, Moment):  # a call that never returned
             if not (group and group in self._stepwise and type(event) in REQUESTS):
                 self._add(action.subject, observed=None, at=None)
@@ -278,7 +287,9 @@ class RunSteps:
 
     def _concerns(self, taken: Taken, resources: Sequence[Resource]) -> bool:
         """Return whether an action can see how far the work on some resources of a group is."""
-        (moment, action, state, _), log, group = taken, self._log, resources[0].group
+        (moment, action, state, _) = taken
+        log = self._log
+        group = resources[0].group
         event, seen = (moment.line.event, moment.line.observed) if moment else (action.event, None)
         paths = [key_path(key) for tree in seen.registry.values() for key in tree] if seen else []
         if isinstance(event, Write):
@@ -304,7 +315,8 @@ class RunSteps:
 
     def _line(self, position: int, moment: Moment) -> None:
         _, action, _, after = self._run[position]
-        line, group = moment.line, action.subject
+        line = moment.line
+        group = action.subject
         if moment.part is Part.EFFECT and isinstance(line.event, events.RunEvent):
             self._run_event(position, moment, line.event)
         elif moment.part is Part.EFFECT and self._is_like_hidden_step(position, line.event):
@@ -340,14 +352,17 @@ class RunSteps:
         )
 
     def _effect(self, position: int, moment: Moment) -> None:
-        event, group = moment.line.event, self._log.group_of(moment.line.event)
+        event = moment.line.event
+        group = self._log.group_of(moment.line.event)
         if event.traits.can_change("nodes", "quorum"):
             self._keep_offline(position, RUNNING)
-        slow, is_request = [*self._slow_groups(position, moment)], type(event) in REQUESTS
+        slow = [*self._slow_groups(position, moment)]
+        is_request = type(event) in REQUESTS
         for other in () if is_request else slow:
             self._open[other] = self._mark(moment, **self._opening(other))
         changes = self._changed_call(position, moment, slow)
-        is_poll, seen = isinstance(event, events.Observe), self._history.step(moment, 0).observed
+        is_poll = isinstance(event, events.Observe)
+        seen = self._history.step(moment, 0).observed
         look = position if is_poll else self._next_part(position, moment, Part.OBSERVATION)
         takes_time = slow or (group and group in self._stepwise) or "event" in changes
         # A planned capture can come between a write and what its line sees.
@@ -381,7 +396,8 @@ class RunSteps:
 
     def _changed_call(self, position: int, moment: Moment, slow: list[Group]) -> dict[str, object]:
         """Return how the step of a call differs from its line."""
-        line, group = moment.line, self._log.group_of(moment.line.event)
+        line = moment.line
+        group = self._log.group_of(moment.line.event)
         has_effect = self._run[position].action.event is line.event
         if moment.is_open or (line.returned == UNKNOWN and not has_effect):
             return {"event": _OBSERVE, "variant": int(id(moment) not in self._landed)}
@@ -403,7 +419,8 @@ class RunSteps:
 
     def _slow_groups(self, position: int, moment: Moment) -> Iterator[Group]:
         """Yield the groups in which something can see the work that a line causes."""
-        (_, _, before, after), event = self._run[position], moment.line.event
+        (_, _, before, after) = self._run[position]
+        event = moment.line.event
         if event.traits.is_write:
             return
         for group in (group for group in self._log.groups.values() if group.members):
@@ -434,7 +451,9 @@ class RunSteps:
 
     def _run_event(self, position: int, moment: Moment, event: events.RunEvent) -> None:
         resource = self._log.resources[fold(event.resource)]
-        group, name, node = resource.group, resource.name, moment.node
+        group = resource.group
+        name = resource.name
+        node = moment.node
         here = Observation(owners={group.name: event.node})
         seen = self._history.step(moment, 0).observed or here
         seen = replace(seen, states={name: ONLINE}, groups={}, owners=here.owners)
@@ -464,7 +483,8 @@ class RunSteps:
             or not (seen.states or seen.owners or seen.groups)
         ):
             return seen
-        log, state = self._log, self._run[position].before
+        log = self._log
+        state = self._run[position].before
 
         def is_current(group: Group) -> bool:
             return not down(group.owner.value(state)).value(state)

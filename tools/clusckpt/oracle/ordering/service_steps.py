@@ -35,7 +35,8 @@ def logged_step(
     named = [step for step in hidden if _names(step.event) == _names(event)]
     for step in named:
         yield Action(event).includes(step)
-    resource, group = log.resource_of(event), log.group_of(event)
+    resource = log.resource_of(event)
+    group = log.group_of(event)
     if group and isinstance(event, events.FailbackClusterGroup):
         for start in failbacks(log, group):
             yield Action(event).includes(start).sets(group.busy_with, moment.first)
@@ -61,7 +62,8 @@ def _without_transfer(
     log: Log, event: events.AnyEvent, resource: Resource, *, may_fail: bool
 ) -> Iterator[Action]:
     """Yield the ways in which a restore or a capture can copy nothing."""
-    rules, given = log.rules, fold(getattr(event, "checkpoint", ""))
+    rules = log.rules
+    given = fold(getattr(event, "checkpoint", ""))
     has_more_steps = rules.has_side_effects or rules.of_product or rules.captures_any_time
     for checkpoint in (entry for entry in resource.checkpoints if fold(entry.given) == given):
         if isinstance(event, events.RestoreCheckpoint):
@@ -75,7 +77,8 @@ def _is_void(log: Log, event: events.Event, checkpoint: Checkpoint) -> Iterator[
     """Yield the conditions under which a running resource has nothing that it could capture."""
     is_second_half = isinstance(event, events.StoreSnapshot)
     due = checkpoint.snapshot_due if is_second_half else checkpoint.due
-    owner, is_running = checkpoint.resource.group.owner, checkpoint.restored.is_set
+    owner = checkpoint.resource.group.owner
+    is_running = checkpoint.restored.is_set
     for reason in (due.is_unset, checkpoint.severed.is_set, QUORUM_IS_FULL.is_set):
         yield [is_running, reason]
     for node in log.nodes:

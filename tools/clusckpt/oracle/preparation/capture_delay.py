@@ -63,7 +63,9 @@ class WithCaptureDelay:
         times: deque[tuple[int, float]] = deque()
         held: deque[tuple[int, TraceLine]] = deque()  # the young lines that show no capture
         old = -1  # the index of the last line that is old
-        oldest, newest = inf, -1  # the indexes of the yielded changes that may be uncaptured
+        # the indexes of the yielded changes that may be uncaptured
+        oldest = inf
+        newest = -1
         number = 0
         for index, line in enumerate(self.lines):
             if line.at is not None:
@@ -76,7 +78,9 @@ class WithCaptureDelay:
                 while times[0][1] + self.seconds < line.at:
                     old = times.popleft()[0]
             elif not times:  # The lines before the first time all become old together.
-                oldest, newest, number = 0, index, line.number
+                oldest = 0
+                newest = index
+                number = line.number
                 yield line
                 continue
             held.append((index, line))
@@ -91,7 +95,8 @@ class WithCaptureDelay:
                 yield first
                 number = first.number
                 if _may_need_capture(first):
-                    oldest, newest = min(oldest, position), position
+                    oldest = min(oldest, position)
+                    newest = position
         yield from (line for _, line in held)
 
 

@@ -52,7 +52,8 @@ class History:
         if last.line.returned == UNKNOWN:
             return False
         end = self.moments.index(last) + 1
-        first, later = self.moments[:end], self.moments[end:]
+        first = self.moments[:end]
+        later = self.moments[end:]
         return (
             all(starmap(precedes, pairwise(first)))
             and all(precedes(last, moment) for moment in later)
@@ -127,10 +128,8 @@ class History:
         return [ways[0] for ways in self.ways.values()]
 
     def _ways_of(self, moment: Moment, step: Step) -> Iterator[tuple[Step, ...]]:
-        event, bare = (
-            step.event,
-            without_call(step),
-        )
+        event = step.event
+        bare = without_call(step)
         if isinstance(event, events.RunEvent):
             group = self._groups[fold(event.resource)]
             bare = structs.replace(bare, node=moment.node)

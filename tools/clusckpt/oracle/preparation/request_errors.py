@@ -108,7 +108,8 @@ def _rewritten(line: TraceLine, meaning: Meaning) -> Iterator[TraceLine]:
 def inferred_from_errors(header: Header, lines: WithRequestErrors) -> Iterator[InferenceRecord]:
     """Describe the errors that have a cause outside the model, once the lines have been read."""
     for number, line in lines.errors.items():
-        kind, event = lines.meanings.get(number, REFUSED).kind, line.event
+        kind = lines.meanings.get(number, REFUSED).kind
+        event = line.event
         group = fold(getattr(event, "group", ""))
         members = [entry.name for entry in header.cluster.resources if fold(entry.group) == group]
         resources = tuple(members) if group else (getattr(event, "resource", ""),)
@@ -173,7 +174,8 @@ def _repeats_move(log: Log, move: Moment, other: Moment) -> bool:
         return False
     first = first_not_before(log.moments, move)
     for index in range(first, first_not_before(log.moments, other)):
-        line, node = log.moments[index].line, log.moments[index].node
+        line = log.moments[index].line
+        node = log.moments[index].node
         read_nodes = map(fold, line.observed.registry if line.observed else ())
         if (line.event.traits.is_write and node == move.node) or move.node in read_nodes:
             return False

@@ -112,7 +112,8 @@ class ValueNames:
         whole = self._whole(_with_ancestors(tree), views)
         listed = set(map(key_path, whole))
         for key in [key for key, values in whole.items() if values is not None]:
-            path, parent = key_path(key), parse_path(key)
+            path = key_path(key)
+            parent = parse_path(key)
             others, is_complete = self._to_list(self._subkeys, key, views)
             if not is_complete:
                 whole_key = whole[key] = WholeKey(whole[key] or {})
@@ -147,7 +148,8 @@ def _is_whole(line: TraceLine) -> bool:
 
 def _with_ancestors(tree: ObservedTree) -> ObservedTree:
     """Add the keys that lie between two listed keys, without values."""
-    whole, listed = dict(tree), set(map(key_path, tree))
+    whole = dict(tree)
+    listed = set(map(key_path, tree))
     for key in [key for key, values in tree.items() if values is not None]:
         path = key_path(key)
         for depth in range(1, len(path)):
@@ -161,7 +163,8 @@ def with_whole_keys(header: Header, lines: Sequence[TraceLine]) -> Sequence[Trac
     """Return the lines of a trace without `exact` and `whole_tree`."""
     if not any(map(_is_whole, lines)):
         return lines
-    names, expanded = ValueNames(header), list(lines)
+    names = ValueNames(header)
+    expanded = list(lines)
     by_time = sorted(range(len(lines)), key=lambda index: lines[index].at or 0)
     for index in by_time:
         names.learn(lines[index])

@@ -129,7 +129,8 @@ def _system(variant: PlantedBug | ValidVariant) -> ModelSystem:
 
 def _bug(bug: PlantedBug) -> GalleryCase:
     also_broken = tuple(ALSO_BROKEN.get(bug.name, {}))
-    follows, judge = bug.rulebook.reading, bug.judged_by
+    follows = bug.rulebook.reading
+    judge = bug.judged_by
     return GalleryCase(
         name=bug.name,
         kind=Kind.BUG,

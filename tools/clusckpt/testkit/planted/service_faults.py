@@ -74,7 +74,8 @@ def _half_restored(outcome: Outcome) -> ClusterState:
     }
     for name, given in sorted(failures):
         for entry in state.resources[name].checkpoints.values() if name in state.resources else ():
-            copy, node = state.copies.get((name, entry.name)), state.owner_of(name)
+            copy = state.copies.get((name, entry.name))
+            node = state.owner_of(name)
             there = find(state.nodes[node].registry, entry.root) if entry.root else None
             if entry.given == given and isinstance(copy, RegistryKey) and there is not None:
                 half = put_key(state.nodes[node].registry, entry.root, there.with_values_of(copy))

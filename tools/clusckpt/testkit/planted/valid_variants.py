@@ -92,7 +92,8 @@ def recaptured(
     A tree without a copy gets none, because a tree that did not change while online must not be
     captured. Key containers are not watched (A39).
     """
-    registry, copies = state.nodes[state.owner_of(name)].registry, state.copies
+    registry = state.nodes[state.owner_of(name)].registry
+    copies = state.copies
     resource = state.resources[name]
     for entry in resource.checkpoints.values() if state.quorum is Quorum.ONLINE else ():
         there = find(registry, entry.root) if entry.root else None
@@ -106,7 +107,8 @@ def written_into(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
     """Make a tree equal to the stored copy, keeping the letter case of existing names."""
     if there is None:
         return copy
-    values, subkeys = copy.values, copy.subkeys
+    values = copy.values
+    subkeys = copy.subkeys
     for folded, value in copy.values.items():
         known = there.values.get(folded, value)
         values = values.insert(folded, Value(known.name, value.type, value.content))

@@ -156,7 +156,8 @@ def _control_code_command(event: ClusterResourceControl) -> str:
 
 def _cmdlet(event: ClusterResourceControl) -> str:
     """Return the cmdlet that addresses exactly the input of a control code, if there is one."""
-    code, given = control_code(event.code).published_name, event.input or ""
+    code = control_code(event.code).published_name
+    given = event.input or ""
     container = parse_container(given) if code.endswith("_CRYPTO_CHECKPOINT") else None
     if not ("_GET_" in code or given):
         return ""

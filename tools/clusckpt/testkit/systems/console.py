@@ -128,7 +128,8 @@ class ConsoleSystem:
         def ask(question: str, check: Check) -> str:
             return self._ask("observe", question, check)
 
-        registry, containers = self._up(wanted.registry), self._up(wanted.containers)
+        registry = self._up(wanted.registry)
+        containers = self._up(wanted.containers)
         observable = replace(wanted, registry=registry, containers=containers)
         first = self._dialogue.asked
         while True:

@@ -84,7 +84,8 @@ def non_empty(answer: str) -> str | None:
 Ask = Callable[[str, Check], str]
 """Asks a question and returns an answer that the validator has accepted."""
 
-_ABSENT, _NO_KEY = "absent", "no key"
+_ABSENT = "absent"
+_NO_KEY = "no key"
 _UNSEEN: Final = "unseen"
 _VALUE = 'text in double quotes, a number, {"type": …, "hex": …}, absent, no key, or unseen'
 _RESOURCE_STATES = tuple(map(state_label, ResourceState))

@@ -38,7 +38,8 @@ def _diagnose(command: Sequence[str], error: Exception) -> tuple[str, str]:
     """Return the cause of the failure and a hint."""
     if not command or not command[0]:
         return "no command was given", f"give a program and its arguments, such as {_EXAMPLE}"
-    program, number = command[0], getattr(error, "errno", None)
+    program = command[0]
+    number = getattr(error, "errno", None)
     if advice := _quoting_hint(command):
         return f"program {quoted(program)} not found", advice
     if number in _NOT_EXECUTABLE:

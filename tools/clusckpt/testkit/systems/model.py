@@ -117,7 +117,8 @@ class ModelSystem:
         try:
             possible = self._behaviour(state, event, self._rules)
         except UnknownControlCode as error:
-            detail, advice = str(error), "remove the control code from the program"
+            detail = str(error)
+            advice = "remove the control code from the program"
             fault = Fault(FaultKind.UNSUPPORTED, type(event).__name__, detail, advice)
             raise SystemFault(fault) from error
         except (KeyError, ValueError, TooManyOrders) as error:

@@ -59,7 +59,8 @@ def observation_of(view: StateView, wanted: ObserveParams, reading: Reading) -> 
     """
     state = view.state
     asked = wanted if state.is_served else ObserveParams(backup_files=wanted.backup_files)
-    resources, groups = state.resources, state.groups
+    resources = state.resources
+    groups = state.groups
     return Observation(
         states={
             name: state_label(resources[fold(name)].state)

@@ -146,7 +146,8 @@ class ObjectSystem:
 
     def __init__(self, factory: Factory, *, plain_clusters: bool = False) -> None:
         """Create no object before the first reset."""
-        self._factory, self._plain_clusters = factory, plain_clusters
+        self._factory = factory
+        self._plain_clusters = plain_clusters
         self.target: Any = None
         self._nodes: tuple[str, ...] = ()
         self._predicates: tuple[Predicate, ...] = ()
@@ -194,7 +195,9 @@ class ObjectSystem:
         ):
             _refuse("reset", "a Python class is not given dependencies or restricted owners")
         self.close()
-        self._nodes, self._down, self._failed = start.cluster.nodes, set(), set()
+        self._nodes = start.cluster.nodes
+        self._down = set()
+        self._failed = set()
         self._groups = {resource.name: resource.group for resource in resources}
         self._roots = {
             (resource.name, fold(root.key))

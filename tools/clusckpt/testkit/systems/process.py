@@ -397,7 +397,8 @@ class ProcessSystem:
         self._running = RpcClient(process, self.noise, self._timeout_s)
 
     def _end(self) -> None:
-        running, self._running = self._running, None
+        running = self._running
+        self._running = None
         if running is not None:
             running.process.end()
 

@@ -93,7 +93,8 @@ def _is_live_member(entry: Path, group: ProcessGroup) -> bool:
     """Return whether a process is alive and either belongs to the group or has its marker."""
     try:
         fields = (entry / "stat").read_bytes().rpartition(b")")[2].split()
-        state, pgrp = fields[0], int(fields[2])
+        state = fields[0]
+        pgrp = int(fields[2])
         if state in (b"Z", b"X"):
             return False
         mark = f"{MARK}={group.mark}".encode()

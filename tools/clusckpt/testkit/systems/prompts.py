@@ -132,7 +132,8 @@ class Dialogue:
             AnswerUndone: if the person undoes the previous answer.
             UnusableInput: if the saved answer does not fit, or the file cannot be written.
         """
-        instructions, self._pending_lines = self._pending_lines, []
+        instructions = self._pending_lines
+        self._pending_lines = []
         if self.asked < len(self._known):
             answered = self._known[self.asked]
             self._check_saved(answered, question, check)
@@ -161,7 +162,8 @@ class Dialogue:
         line = self._line("> ")
         if not line.startswith(KEY_PREFIX):
             return line.strip()
-        lines, size = [line], len(line)
+        lines = [line]
+        size = len(line)
         while size <= MAX_ANSWER_LENGTH and any(lines[-2:]):
             lines.append(
                 line := self._line("" if line else "enter one more empty line to finish > ")

@@ -135,7 +135,8 @@ class ReferenceCluster(ModelCluster):
 
     def _resolved(self, header: Header) -> Header:
         """Resolve the links of a design, and remember how it spelled each rewritten root."""
-        design, resolved = header.cluster, with_links_resolved(header.cluster)
+        design = header.cluster
+        resolved = with_links_resolved(header.cluster)
         self._has_links = design.platform == "x64"
         self._spellings: tuple[Path, ...] = tuple(filter(may_be_linked, registry_roots(resolved)))
         self._given: dict[tuple[Folded, Folded], str] = {}
@@ -223,7 +224,8 @@ class ReferenceCluster(ModelCluster):
             return f"{fault.came}; {fault.advice}"
         if fold(resource) not in self.snapshot.resources:
             return f"{quoted(resource)} was deleted"
-        owner, own = self.snapshot.owner(resource), self.checkpoints(resource)
+        owner = self.snapshot.owner(resource)
+        own = self.checkpoints(resource)
         if not self.snapshot.nodes[fold(owner)].up:
             return f"the owner {owner} is down"
         if "DELETE" in code:

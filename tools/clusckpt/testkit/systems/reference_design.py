@@ -40,7 +40,8 @@ _KEYWORDS: Final[Mapping[str, tuple[type, str]]] = {
 
 def _checked(name: str, value: object) -> Any:  # noqa: ANN401 - its type depends on the name
     """Return the value of a keyword as built-in objects, or raise `UnusableInput`."""
-    (kind, example), source = _KEYWORDS[name], FileLine(PLACE, None, (name,))
+    (kind, example) = _KEYWORDS[name]
+    source = FileLine(PLACE, None, (name,))
     try:
         return to_struct(
             plain(dict(value) if isinstance(value, Mapping) else value, source), kind, source

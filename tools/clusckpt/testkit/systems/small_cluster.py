@@ -92,7 +92,8 @@ class SmallCluster:
         known = [definition.name for definition in fields(self)]
         for name in changes:
             if name not in known:
-                came, allowed = f"unknown field {quoted(name)}", ", ".join(known)
+                came = f"unknown field {quoted(name)}"
+                allowed = ", ".join(known)
                 advice = did_you_mean(name, known, "remove it")
                 raise UnusableInput(FIXTURE_NAME, None, came, allowed, advice)
         return replace(self, **changes)

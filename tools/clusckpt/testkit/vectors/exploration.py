@@ -102,7 +102,8 @@ class Explorer:
 
     def __init__(self, model: Model, start: Start) -> None:
         """Build and number the initial state."""
-        self._model, self._watch = model, start.watch
+        self._model = model
+        self._watch = start.watch
         self._numbers: dict[ClusterState, int] = {}
         self._states: list[ClusterState] = []
         self._moves: dict[int, list[tuple[bool, _Route]]] = {}
@@ -202,7 +203,8 @@ class Explorer:
         return self._outcomes[known]
 
     def _route(self, event: AnyEvent, outcome: Outcome) -> _Route:
-        number, log = self._number(outcome.state), outcome.logged if self._watch.logged else Log()
+        number = self._number(outcome.state)
+        log = outcome.logged if self._watch.logged else Log()
         notes = Notes(_notes(event, outcome)) if self._model.is_noted else Notes()
         return _Route(number, log, notes, outcome.status, _listed(outcome), _sizes(outcome))
 
@@ -216,13 +218,15 @@ class Explorer:
 def _joined(first: _Route, then: _Route, answer: _Route | None = None) -> _Route:
     """Concatenate two paths. The response is that of `answer` if given, otherwise of `then`."""
     response = answer or then
-    log, notes = first.log | then.log, first.notes | then.notes
+    log = first.log | then.log
+    notes = first.notes | then.notes
     return _Route(then.state, log, notes, response.status, response.listed, response.sizes)
 
 
 def _listed(outcome: Outcome) -> Listed:
     """Return the output of a successful list code, grouped by rank unless a bug changed it."""
-    listing, output = outcome.listing, outcome.output
+    listing = outcome.listing
+    output = outcome.output
     if output is None or outcome.status is not Status.ERROR_SUCCESS:
         return None
     if listing is not None and output == frozenset(listing.strings):

@@ -45,7 +45,8 @@ def agrees(line: TraceLine, whole: Observation) -> bool:
     """
     if line.observed is None:
         return True
-    seen, there = msgspec.to_builtins(line.observed), msgspec.to_builtins(whole)
+    seen = msgspec.to_builtins(line.observed)
+    there = msgspec.to_builtins(whole)
     looked = [part for part in result_paths(line) if part[0] not in _LEFT_OUT]
     return all(_same(part, seen, there) for part in looked)
 
@@ -54,7 +55,8 @@ def _same(part: ResultPath, seen: Any, there: Any) -> bool:  # noqa: ANN401 - an
     for name in part:
         if not isinstance(there, dict) or name not in there:
             return False
-        seen, there = seen[name], there[name]
+        seen = seen[name]
+        there = there[name]
     if _is_registry_value(part):
         return _value(part[-1], seen) == _value(part[-1], there)
     if isinstance(seen, dict):  # An empty listing shows only that the key or the copy exists.
@@ -220,7 +222,8 @@ def _order(visible: VisibleResult) -> tuple[bytes, str]:
 
 def _with_near_miss(file: VectorFile, found: Slice, path_step: PathStep) -> VectorFile:
     """Add the last line's result to the final step of the file, as a forbidden result."""
-    case, line = file.cases[0], found.trace.lines[-1]
+    case = file.cases[0]
+    line = found.trace.lines[-1]
     step = case.steps[-1]
     right = step.allowed[step.chosen]
     seen = _patched(file.observations[right.observed], line)
@@ -248,12 +251,15 @@ def _patched(right: Observation, line: TraceLine) -> Observation:
     for part in result_paths(line):
         if part == RETURNED or part[0] in {"output", "bytes_returned"}:
             continue
-        place, held = whole, seen
+        place = whole
+        held = seen
         for name in part[:-1]:
             if not isinstance(place.get(name), dict):
                 place[name] = {}
-            place, held = place[name], held[name]
-        before, now = place.get(part[-1]), held[part[-1]]
+            place = place[name]
+            held = held[name]
+        before = place.get(part[-1])
+        now = held[part[-1]]
         if now != {} or before is None:  # An empty listing does not contradict a fuller one.
             place[part[-1]] = now
     return msgspec.convert(whole, Observation)

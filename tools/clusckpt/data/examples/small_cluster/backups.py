@@ -34,7 +34,8 @@ def restore_backup(members: Membership, parameters: Parameters) -> int:
 
     The other nodes leave the cluster. Group owners are not part of a backup.
     """
-    node, path = fold(parameters["node"]), parameters["path"]
+    node = fold(parameters["node"])
+    path = parameters["path"]
     if set(members.up) - {node} and not parameters.get("force", False):
         return status.CLUSTER_NODE_UP
     if node not in members.up:

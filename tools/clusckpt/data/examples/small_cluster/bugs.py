@@ -96,8 +96,10 @@ def deletes_what_is_not_listed(
     return status.SUCCESS if answer == status.FILE_NOT_FOUND else answer
 
 
-_watch, _set_value = rules.when_a_tree_changes, Registry.set_value
-_store, _stop = Quorum.store, requests.stop
+_watch = rules.when_a_tree_changes
+_set_value = Registry.set_value
+_store = Quorum.store
+_stop = requests.stop
 
 
 def watches_the_native_view(host: Host, key: str, *, is_whole: bool) -> None:
@@ -164,7 +166,8 @@ def restores_dependents_first(host: Host, resource: Resource) -> None:
 def misses_another_case(registry: Registry, key: str, name: str, content: Content) -> int:
     """A write to an existing value in another letter case does not count as a change."""
     known = registry.keys.get(fold(key))
-    old, changes = known["values"].get(fold(name)) if known else None, registry.changes
+    old = known["values"].get(fold(name)) if known else None
+    changes = registry.changes
     answer = _set_value(registry, key, name, content)
     if old is not None and old["name"] != name:
         registry.changes = changes

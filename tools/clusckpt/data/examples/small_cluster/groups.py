@@ -12,10 +12,12 @@ from .resources import Parameters, bring_online, in_order, served, take_offline
 
 def move_group(members: Membership, parameters: Parameters) -> int:
     """Handle MoveClusterGroup: move to the given node, or else to the most preferred host."""
-    group, database = fold(parameters["group"]), served(members)
+    group = fold(parameters["group"])
+    database = served(members)
     if group not in database["groups"]:
         return status.GROUP_NOT_FOUND
-    owner, hosts = database["groups"][group]["owner"], hosts_of(members, database, group)
+    owner = database["groups"][group]["owner"]
+    hosts = hosts_of(members, database, group)
     if parameters.get("node") is None:
         hosts = [node for node in hosts if node != owner]
     else:

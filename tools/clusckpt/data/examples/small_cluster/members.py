@@ -35,7 +35,8 @@ class NodeProcess:
         Raises:
             NodeEnded: the process is no longer there.
         """
-        requests, answers = self._process.stdin, self._process.stdout
+        requests = self._process.stdin
+        answers = self._process.stdout
         if requests is None or answers is None:
             raise NodeEnded
         try:

@@ -26,7 +26,9 @@ class Membership:
             KeyError, TypeError, ValueError: the parameters are not what the protocol says.
         """
         database = start.database_of(parameters["cluster"])
-        self.directory, self._delay, self._pool = directory, delay, pool
+        self.directory = directory
+        self._delay = delay
+        self._pool = pool
         self.nodes: dict[str, str] = {fold(node): node for node in parameters["cluster"]["nodes"]}
         self.quorum = start.prepared(directory / "quorum", database)
         self.up: dict[str, NodeProcess] = {}

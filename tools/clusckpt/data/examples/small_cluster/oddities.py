@@ -26,7 +26,8 @@ _INVALID_DATA: Final = 13
 
 def captures_at_once(host: Host, key: str, *, is_whole: bool) -> None:
     """Capture a change before its call returns. No rule requires a delay."""
-    delay, host.timer.delay = host.timer.delay, 0.0
+    delay = host.timer.delay
+    host.timer.delay = 0.0
     _noticed_by_rule(host, key, is_whole=is_whole)
     host.timer.delay = delay
     rules.when_the_timer_runs(host)

@@ -117,7 +117,8 @@ class Registry:
         if not is_key(key) or length(name) > MAX_VALUE_NAME_LENGTH:
             return status.INVALID_PARAMETER
         missing = create(self.keys, key)
-        values, value = self.keys[fold(key)]["values"], Value(name=name, content=content)
+        values = self.keys[fold(key)]["values"]
+        value = Value(name=name, content=content)
         if not missing and values.get(fold(name)) == value:
             return status.SUCCESS
         values[fold(name)] = value

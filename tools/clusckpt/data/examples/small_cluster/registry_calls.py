@@ -12,7 +12,8 @@ def registry_call(members: Membership, parameters: Parameters) -> int:
     Raises:
         ValueError: there is no such node.
     """
-    node, key = fold(parameters["node"]), parameters["key"]
+    node = fold(parameters["node"])
+    key = parameters["key"]
     if node not in members.nodes:
         allowed = ", ".join(members.nodes.values())
         message = f"unknown node {parameters['node']!r}; expected one of {allowed}"

@@ -15,7 +15,8 @@ Request = dict[str, Any]
 
 def write(host: Host, request: Request) -> int:
     """Make a registry call and, if it changes anything, schedule a capture."""
-    key, before = request["key"], host.registry.changes
+    key = request["key"]
+    before = host.registry.changes
     answer = change_registry(host, request)
     if host.registry.changes != before:
         rules.when_a_tree_changes(host, key, is_whole=request["call"] == "RegDeleteTree")
@@ -24,7 +25,8 @@ def write(host: Host, request: Request) -> int:
 
 def change_registry(host: Host, request: Request) -> int:
     """Make a registry call without scheduling a capture."""
-    key, registry = request["key"], host.registry
+    key = request["key"]
+    registry = host.registry
     match request["call"]:
         case "RegCreateKeyEx":
             return registry.create_key(key)
@@ -44,7 +46,8 @@ def look(host: Host, request: Request) -> dict[str, Any]:
 
 def subkeys(host: Host, request: Request) -> list[str]:
     """Return the names of a key's direct subkeys."""
-    parent, keys = fold(request["key"]), host.registry.keys
+    parent = fold(request["key"])
+    keys = host.registry.keys
     return [key["name"] for path, key in keys.items() if path.rpartition(SEPARATOR)[0] == parent]
 
 

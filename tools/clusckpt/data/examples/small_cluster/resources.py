@@ -98,7 +98,9 @@ def take_offline(members: Membership, database: Database, names: Iterable[str]) 
 
 def create_resource(members: Membership, parameters: Parameters) -> int:
     """Handle CreateClusterResource. The resource is offline, and every node can host it."""
-    name, group, database = fold(parameters["resource"]), fold(parameters["group"]), served(members)
+    name = fold(parameters["resource"])
+    group = fold(parameters["group"])
+    database = served(members)
     if group not in database["groups"]:
         return status.GROUP_NOT_FOUND
     if name in database["resources"]:

@@ -72,7 +72,8 @@ def capture_by_timer(host: Host, resource: Resource, entry: Entry) -> bool:
 def capture_asynchronously(host: Host, resource: Resource, entry: Entry) -> bool:
     """With `--asynchronous`: store what the last run read, and read the tree if it has changed."""
     due = fold(resource["name"]), entry["file"]
-    snapshot, tree = host.timer.in_flight.pop(due, None), host.registry.tree(entry["root"])
+    snapshot = host.timer.in_flight.pop(due, None)
+    tree = host.registry.tree(entry["root"])
     if snapshot is not None:
         host.quorum.store(resource, entry, snapshot)
     if tree is None or tree == snapshot:

@@ -27,8 +27,11 @@ from .registry_calls import registry_call
 MAX_LINE_BYTES: Final = 64 << 20
 """In bytes."""
 
-PARSE_ERROR, INVALID_REQUEST, METHOD_NOT_FOUND = -32700, -32600, -32601
-INVALID_PARAMS, NOT_READY = -32602, -32000
+PARSE_ERROR = -32700
+INVALID_REQUEST = -32600
+METHOD_NOT_FOUND = -32601
+INVALID_PARAMS = -32602
+NOT_READY = -32000
 INTERNAL_ERROR: Final = -32603
 
 Call = Callable[[Membership, dict[str, Any]], int | dict[str, Any] | None]
@@ -88,7 +91,9 @@ class Service:
 
         Node processes are started with the arguments `for_nodes`.
         """
-        self._directory, self._delay, self._resets = directory, delay, 0
+        self._directory = directory
+        self._delay = delay
+        self._resets = 0
         self._pool = Pool(for_nodes)
         self._members: Membership | None = None
         self.ended = False
@@ -135,7 +140,8 @@ class Service:
 
     def _end(self) -> None:
         if self._members is not None:
-            members, self._members = self._members, None
+            members = self._members
+            self._members = None
             members.leave()
 
 

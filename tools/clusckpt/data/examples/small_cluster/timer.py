@@ -51,6 +51,8 @@ class Timer:
         """If the timer has expired, stop it and return the checkpoints to capture."""
         if self.at is None or self.clock() < self.at:
             return []
-        due, self.due, self.at = sorted(self.due), set(), None
+        due = sorted(self.due)
+        self.due = set()
+        self.at = None
         self.runs += 1
         return due

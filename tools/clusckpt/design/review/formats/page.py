@@ -68,7 +68,8 @@ def witness_figure(finding: Finding, rules: Rulebook) -> Figure | None:
         return None
     trace = parse_trace(finding.witness.trace, "witness")
     header = _reduced_header(trace.header, finding.conflicts[0].roots)
-    name, end = f"run-{finding.fingerprint}", len(trace.lines)
+    name = f"run-{finding.fingerprint}"
+    end = len(trace.lines)
     return figure(name, build_diagram(header, trace.lines, rules), marked=end, is_recorded=False)
 
 
@@ -139,7 +140,8 @@ def page(
         rules: the rules under which its witnesses ran.
         hashes: the SHA-256 of each input.
     """
-    shown, record = review.findings[:MAX_FINDINGS], Record(review)
+    shown = review.findings[:MAX_FINDINGS]
+    record = Record(review)
     placements = Placements(cluster, replicates=rules.spreads_copies)
     return render_template(
         "review.html.j2",

@@ -151,9 +151,13 @@ def _literal(data: Data) -> str:
         calls = (" ".join([name, *map(_literal, arguments)]) for name, arguments in data.calls)
         return "{" + "".join(f"\n{INDENT}{call}" for call in calls) + "\n}"
     if isinstance(data, Mapping):
-        opening, separator, parts = "@{", "; ", [f"{k} = {_literal(v)}" for k, v in data.items()]
+        opening = "@{"
+        separator = "; "
+        parts = [f"{k} = {_literal(v)}" for k, v in data.items()]
     else:
-        opening, separator, parts = "@(", ", ", [_literal(item) for item in data]
+        opening = "@("
+        separator = ", "
+        parts = [_literal(item) for item in data]
     closing = "}" if isinstance(data, Mapping) else ")"
     line = separator.join(parts)
     if len(line) <= WIDTH and "\n" not in line:

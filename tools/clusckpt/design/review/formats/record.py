@@ -72,7 +72,8 @@ class Record:
     def rows(self, cluster: Cluster, placements: Placements) -> Iterator[Row]:
         """Yield each checkpoint, and after those of a resource its other warnings."""
         for resource in cluster.resources:
-            name, nodes = resource.name, placements.of_resource(resource.name)
+            name = resource.name
+            nodes = placements.of_resource(resource.name)
             others = warnings = self._warnings.get(name, [])
             for entry in entries_of(resource):
                 key = entry if isinstance(entry, str) else entry.key

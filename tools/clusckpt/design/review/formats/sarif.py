@@ -244,7 +244,8 @@ class _LogBuilder:
 
     def _checkpoint_location(self, root: Root) -> JsonObject:
         origin = self.origins.get((fold(root.resource), fold(root.given)), self._default_origin())
-        resource, group = shortened(root.resource), shortened(root.group)
+        resource = shortened(root.resource)
+        group = shortened(root.group)
         logical = {"name": resource, "fullyQualifiedName": f"{group}/{resource}"}
         place = self._location(origin, f"{root.resource} checkpoints {root.given}")
         return place | {"logicalLocations": [logical]}
@@ -305,7 +306,8 @@ def _rules(review: ReviewDocument) -> Iterator[JsonObject]:
 def _rule(
     level: str, name: str, title: str, sentence: str, more: str, precision: str
 ) -> JsonObject:
-    sentence, more = _literal(sentence), _literal(more)
+    sentence = _literal(sentence)
+    more = _literal(more)
     return {
         "id": name,
         "name": title,

@@ -61,7 +61,8 @@ class ScriptPlans:
 
     def __init__(self, findings: Iterable[Finding], cluster: Cluster) -> None:
         """Assign each change and each step to its group."""
-        self._cluster, self._index = cluster, DesignIndex(cluster)
+        self._cluster = cluster
+        self._index = DesignIndex(cluster)
         self._groups = {fold(group.name): group for group in cluster.groups}
         self._work: dict[Folded, _Work] = {}
         for finding in findings:
@@ -69,7 +70,8 @@ class ScriptPlans:
         renamed = [change for work in self._work.values() for change in work.renamed]
         narrowed = [change for work in self._work.values() for change in work.narrowed]
         repaired = changed_cluster(cluster, renamed, narrowed)
-        self._repaired, self._hosts = DesignIndex(repaired), hosts_of_groups(repaired)
+        self._repaired = DesignIndex(repaired)
+        self._hosts = hosts_of_groups(repaired)
 
     def _work_of(self, resource: str) -> _Work:
         group = fold(self._index.resources[fold(resource)].group)
@@ -153,7 +155,8 @@ class ScriptPlans:
     def _keys(self, change: RenamedRoot) -> tuple[str, str]:
         if change.kind is CheckpointKind.CRYPTO:
             return change.before, change.after
-        view, platform = change.view, self._cluster.platform
+        view = change.view
+        platform = self._cluster.platform
         return physical_key(change.before, view, platform), physical_key(
             change.after, view, platform
         )
@@ -175,7 +178,8 @@ class ScriptPlans:
         If the view is unknown, `Twin` is where the key would be in the 32-bit view (A12).
         """
         before, after = self._keys(change)
-        listed, twin = change.before, ""
+        listed = change.before
+        twin = ""
         if change.kind is CheckpointKind.CRYPTO:
             listed, before, after = map(_without_type, (listed, before, after))
         elif "view" in self._index.resources[fold(change.resource)].not_known:
@@ -236,7 +240,8 @@ def _calls(steps: Iterable[ScriptStep]) -> Iterator[tuple[str, Sequence[Data]]]:
 
 def _call(step: ScriptStep) -> tuple[str, Sequence[Data]]:
     action, subject, arguments = step
-    kind, untyped = "".join(arguments).partition(SEPARATOR)[0], _without_type("".join(arguments))
+    kind = "".join(arguments).partition(SEPARATOR)[0]
+    untyped = _without_type("".join(arguments))
     calls: dict[Action, tuple[str, Sequence[Data]]] = {
         "export": ("Export-Everywhere", arguments),
         "stop": ("Stop-Member", [subject]),

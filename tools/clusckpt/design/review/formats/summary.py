@@ -70,7 +70,8 @@ def summary_of(review: ReviewDocument) -> Summary:
         headline = f"{headline}{joint} {join_names(warnings, 'and')}"
         verdict = verdict if new and verdict != "owner-change" else "warning"
     elif verdict in {"holds", "accepted"} and any(move.unknown for move in review.failovers):
-        verdict, headline = "undecided", f"{headline}, but the effect of a failover is unknown"
+        verdict = "undecided"
+        headline = f"{headline}, but the effect of a failover is unknown"
     return Summary(verdict, headline, tuple(_sentences(review, new)))
 
 

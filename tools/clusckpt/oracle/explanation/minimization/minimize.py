@@ -87,7 +87,8 @@ def coarse_subtraces(
         violation: the first violation of the trace.
         lines: the last `RECENT_OCCURRENCES` occurrences of each event up to the violation.
     """
-    violating, occurrences = violating_part(lines[-1], violation), 1
+    violating = violating_part(lines[-1], violation)
+    occurrences = 1
     while len(lines) > MAX_SHORT_TRACE_LINES:
         kept = latest_occurrences(lines, occurrences)
         for subset in (*_wrong_value_subsets(kept, violating), kept):
@@ -220,9 +221,11 @@ def minimize_trace(
     """
     trials = TrialRunner(rules, violation, max_work, progress, follower)
     trace = tuple(_lines_through(lines, violation.line)) if isinstance(lines, Iterator) else lines
-    start, whole = header, trace
+    start = header
+    whole = trace
     if related := _related_trace(header, trace, trials, needed):
-        header, trace = related.header, related.lines
+        header = related.header
+        trace = related.lines
     slicer = _Slicer(trials, *_coarse_pass(trials, header, trace, needed))
     is_shortest = slicer.shrink()
     if (
@@ -286,7 +289,8 @@ def _coarse_pass(
 
     This also sets the origin that all trials must keep and, with `keeps_header`, their header.
     """
-    wanted, platform = trials.wanted, header.cluster.platform
+    wanted = trials.wanted
+    platform = header.cluster.platform
     recent = latest_occurrences(_lines_through(trace, wanted.line), RECENT_OCCURRENCES)
     sighting = sighting_of(violating_part(recent[-1], wanted), platform)
     write = origin = None
@@ -335,7 +339,8 @@ class _Slicer:
         self._baseline: list[TrialSummary] = []
         self._with_lifecycle = False
         self._violating = lines[-1]
-        self.header, self.lines = header, lines
+        self.header = header
+        self.lines = lines
 
     def shrink(self) -> bool:
         """Shrink the slice to a fixed point. Return False if the budget ran out first."""
@@ -392,7 +397,8 @@ class _Slicer:
     def _remove_unconnected(self) -> None:
         for header, lines in connected_subtraces(self.header, self.lines, self._violating):
             if self._trials.reproduces(header, lines):
-                self.header, self.lines = header, lines
+                self.header = header
+                self.lines = lines
                 return
 
     def _remove_results(self, is_removable: Callable[[int, ResultPath], bool]) -> None:

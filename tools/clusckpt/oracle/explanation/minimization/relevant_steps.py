@@ -25,7 +25,8 @@ _MAX_CLAIMS: Final = 32
 """A line that shows more is left to the minimizer, which first finds out what is wrong."""
 
 _TREES: Final = (Part.REGISTRY, Part.COPY)
-_EXISTS, _UNCHANGED = object(), object()
+_EXISTS = object()
+_UNCHANGED = object()
 
 
 def relevant_steps(
@@ -41,7 +42,8 @@ def relevant_steps(
     replaced it, 3. Later subsequences keep all writes to Port, and the lifetimes before them.
     Each one has the `needed` writes.
     """
-    earlier, last = _with_instant_stops(steps[:-1]), steps[-1]
+    earlier = _with_instant_stops(steps[:-1])
+    last = steps[-1]
     claims = _claims(cluster, last, violation)
     if not 0 < len(claims) <= _MAX_CLAIMS:
         return
@@ -51,7 +53,9 @@ def relevant_steps(
         if isinstance(event := step.event, events.RegistryWrite)
         and step.returned in SUCCESS_OR_OMITTED
     ]
-    near, by_claim, origin = set[int](), list[list[int]](), 0
+    near = set[int]()
+    by_claim = list[list[int]]()
+    origin = 0
     essential: set[int] = set()
     for (path, name), seen in claims.items():
         effects = ((index, _effect(event, key, path, name)) for index, key, event in writes)
@@ -96,7 +100,8 @@ def relevant_steps(
 
 
 def _claims(cluster: Cluster, line: TraceLine, violation: Violation) -> _Claims:
-    event, claims = line.event, _Claims()
+    event = line.event
+    claims = _Claims()
     if violation.is_about_status and isinstance(
         event, events.RegDeleteValue | events.RegDeleteTree
     ):

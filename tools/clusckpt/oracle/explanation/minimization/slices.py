@@ -50,9 +50,12 @@ def slice_of(
         is_saved: whether the slice will be written to a file, which justifies more work.
         progress: as for `minimize_trace`.
     """
-    header, lines, violation = trace.header, trace.lines, report.violations[0]
+    header = trace.header
+    lines = trace.lines
+    violation = report.violations[0]
     steps: Sequence[TraceLine] = ()
-    quick_work, needed = QUICK_SLICE_WORK, violation.cause.lines if violation.cause else []
+    quick_work = QUICK_SLICE_WORK
+    needed = violation.cause.lines if violation.cause else []
     if report.run:
         found = (
             None
@@ -66,7 +69,8 @@ def slice_of(
         steps, violation = found
         if len(steps) <= min(_FEW_STEPS, report.accepted // 2):
             quick_work //= 4  # The selection has done most of the work.
-        header, lines = exact_header(header), _plain_run(steps)
+        header = exact_header(header)
+        lines = _plain_run(steps)
         needed = [line for line in lines if _is_among(steps[line.number - FIRST_LINE], needed)]
     try:
         minimized = minimize_trace(
@@ -103,7 +107,8 @@ def _steps_to_slice(
     steps. The violation that is returned with them has the line numbers of `_plain_run`. The result
     is None if only a guard rejects the last step, because no plain trace can show that.
     """
-    header, history = trace.header, trace.history
+    header = trace.header
+    history = trace.history
     follower = OrdinaryFollower if is_strict else follower_for
     if isinstance(steps[-1], Step) and steps[-1].broken:
         return None

@@ -74,7 +74,8 @@ def keep_results(line: TraceLine, kept: Collection[ResultPath]) -> TraceLine:
     {'B': 'Online'}
     """
     seen: dict[str, Any] = {}
-    fields, kept = _fields(line), set(kept)
+    fields = _fields(line)
+    kept = set(kept)
     for part in result_paths(line):
         if part in kept and part != RETURNED:
             _copy_result(seen, part, fields)
@@ -98,7 +99,8 @@ def _leaf_paths(part: ResultPath, value: object, levels: int) -> Iterator[Result
 
 def _copy_result(target: dict[str, Any], part: ResultPath, source: Any) -> None:  # noqa: ANN401 - any JSON
     for name in part[:-1]:
-        target, source = target.setdefault(name, {}), source[name]
+        target = target.setdefault(name, {})
+        source = source[name]
     target[part[-1]] = source[part[-1]]
 
 
@@ -154,7 +156,9 @@ class TrialRunner:
         follower: FollowerFactory = follower_for,
     ) -> None:
         """Set the rulebook, the violation to reproduce and the work budget."""
-        self.rules, self.wanted, self.follower = rules, wanted, follower
+        self.rules = rules
+        self.wanted = wanted
+        self.follower = follower
         self.count = 0
         self.is_faithful: Callable[[Header, Lines], bool] = lambda _header, _lines: True
         self._budget = max_work
@@ -188,7 +192,8 @@ class TrialRunner:
         # Each round repeats many trials of the previous one. A cached trial is still charged to
         # the budget, so that the slice does not depend on the cache.
         key = sha256(repr((header, lines)).encode()).digest()
-        work, budget = BASE_TRIAL_WORK + 2 * self.last_work, self._budget
+        work = BASE_TRIAL_WORK + 2 * self.last_work
+        budget = self._budget
         outcome, used = self._cache.get(key, (None, 0))
         if outcome is not None and used <= min(work, budget):
             self._budget -= used
@@ -203,7 +208,8 @@ class TrialRunner:
         follower = self.follower(header, self.rules)
         for line in lines:
             used = follower.breadth + (0 if isinstance(line.event, RegistryWrite) else roots)
-            self._budget, work = self._budget - used, work - used
+            self._budget = self._budget - used
+            work = work - used
             if self._budget < 0:
                 raise BudgetExhausted
             if work < 0:

@@ -116,12 +116,15 @@ class FactoredFollower(ProductFollower):
         """
         super().expect_steps(expected)
         now = self._now
-        self._has_bounds, now.is_thorough, now.lines = False, True, list(expected)
+        self._has_bounds = False
+        now.is_thorough = True
+        now.lines = list(expected)
         now.states = replace(now.states, max_controls=MAX_PRODUCTS, keeps_unfinished=True)
 
     def _earlier_lines(self) -> list[TraceLine]:
         if self._now.source is not None:
-            self._now.lines, self._now.source = [*islice(self._now.source, self._now.count)], None
+            self._now.lines = [*islice(self._now.source, self._now.count)]
+            self._now.source = None
         return self._now.lines
 
     def _follow(self, line: TraceLine) -> None:
@@ -194,7 +197,8 @@ class FactoredFollower(ProductFollower):
         self._now.undecided = super().result()
         with suppress(*UNDECIDED_ERRORS):
             self._now.states = self._nearest(line)[0]
-            self._now.why_undecided, self._now.last_observation = "", line.observed
+            self._now.why_undecided = ""
+            self._now.last_observation = line.observed
             self._now.explained += 1
 
     def _nearest(self, line: TraceLine) -> tuple[FactoredStates, Rejection | None]:
@@ -232,7 +236,8 @@ class FactoredFollower(ProductFollower):
                 return self._apply(line)
             if self._header.missing:  # `missing` has its own arguments
                 raise
-            bound, earlier = self._now.upper_bound, self._earlier_lines()
+            bound = self._now.upper_bound
+            earlier = self._earlier_lines()
             rejection = (
                 bound.rejection(self._now.states, reason.component, earlier, line)
                 if self._has_bounds

@@ -101,7 +101,9 @@ class OneValue:
         """Return what a write can mean for the reduced data. A forgotten change is optional."""
         path = key_path(event.key, event.view, self.platform)
         parent = self._kept_parent(path)
-        node, key, touched = event.node, join_path(parent), self.touched(event.node, parent)
+        node = event.node
+        key = join_path(parent)
+        touched = self.touched(event.node, parent)
         match event:
             case events.RegSetValueEx(name=name, value=data):
                 first: AnyEvent = events.RegCreateKeyEx(node, key)

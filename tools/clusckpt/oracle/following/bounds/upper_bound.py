@@ -35,7 +35,8 @@ class UpperBound:
 
     def __init__(self, header: Header, rules: Rulebook) -> None:
         """Start without views."""
-        self._header, self._rules = header, rules
+        self._header = header
+        self._rules = rules
         self._views: dict[object, tuple[View | None, int]] = {}
         self._questions = 0
 
@@ -52,7 +53,8 @@ class UpperBound:
         A view has every sampled state. It is therefore not asked what the sample can explain.
         """
         self._questions += 1
-        seen, units = line.observed or Observation(), units_of(sample, number)
+        seen = line.observed or Observation()
+        units = units_of(sample, number)
         needs_snapshots = sample.needs_snapshots or seen.stored or self._rules.spreads_copies
         for unit in units:
             about = structs.replace(projected(seen, unit), states=seen.states, groups=seen.groups)
@@ -74,7 +76,8 @@ class UpperBound:
         self, sample: FactoredStates, unit: Cell, earlier: Sequence[TraceLine], line: TraceLine
     ) -> Iterator[OneValue]:
         """Yield each observed value of a unit that the sample cannot explain, even taken alone."""
-        seen, platform = line.observed or Observation(), self._header.cluster.platform
+        seen = line.observed or Observation()
+        platform = self._header.cluster.platform
         if not is_reducible(self._rules, (*earlier, line)):
             return
         for node, tree in seen.registry.items():
@@ -137,7 +140,8 @@ class UpperBound:
         self, sample: FactoredStates, number: int, lines: Sequence[TraceLine]
     ) -> Component | None:
         """Return a sampled component as an exact one, if the views allow no state that it lacks."""
-        component, layout = sample.components[number], sample.layout
+        component = sample.components[number]
+        layout = sample.layout
         is_coupled = any(layout.cells[cell] == number for cell in layout.coupled)
         if not component.is_idle or is_coupled or component.products[0].control.state.backups:
             return None
@@ -200,7 +204,8 @@ def _has_all_states(product: Product, view: View, unit: Cell) -> bool:
             ):
                 return False
             for name in unit.resources:
-                mine, theirs = control.resources.get(name), state.resources.get(name)
+                mine = control.resources.get(name)
+                theirs = state.resources.get(name)
                 if mine and theirs and name in view.tied:
                     theirs = replace(
                         theirs,

@@ -106,8 +106,11 @@ class View:
         `settled` means that every move ends within its line.
         """
         spend(500 + 100 * len(header.cluster.resources))
-        self._groups, self._restricting = groups, set[Folded]()
-        self._unit, self._only, self._cluster = unit, only, header.cluster
+        self._groups = groups
+        self._restricting = set[Folded]()
+        self._unit = unit
+        self._only = only
+        self._cluster = header.cluster
         self.outline = outline = Outline(header.cluster, rules)
         self.tied = [
             name
@@ -126,14 +129,17 @@ class View:
 
     def copy(self) -> "View":
         """Return a view that can follow a line without affecting this one."""
-        other, states = copy(self), self.states
-        other.outline, layout = self.outline.copy(), deepcopy(states.layout)
+        other = copy(self)
+        states = self.states
+        other.outline = self.outline.copy()
+        layout = deepcopy(states.layout)
         router = Router(layout, states.components[0].model.rules, states.router.platform)
         other.states = replace(states, layout=layout, router=router)
         return other
 
     def _reduced(self, header: Header) -> Header:
-        cluster, start = header.cluster, initial_state(structs.replace(header, registry={}))
+        cluster = header.cluster
+        start = initial_state(structs.replace(header, registry={}))
         kept = [
             structs.replace(entry, dependencies=tuple(filter(self._has, entry.dependencies)))
             for entry in cluster.resources
@@ -176,7 +182,8 @@ class View:
         Raises:
             TooManyCandidates, TooManyOrders, NoLikelyState: if the view is too large itself.
         """
-        outline, event = self.outline, line.event
+        outline = self.outline
+        event = line.event
         if isinstance(event, events.DeleteClusterResource) and (
             fold(event.resource) in self._restricting
         ):
@@ -196,7 +203,8 @@ class View:
             )
             slow_move = is_pending_move(line) and not self._is_settled
             rejection = self._apply(projected, alternatives, slow_move=slow_move)
-            self._relaxation, self._earlier = relaxation, seen
+            self._relaxation = relaxation
+            self._earlier = seen
         outline.end_line(line, shown)
         return rejection
 
@@ -207,7 +215,8 @@ class View:
         while True:
             try:
                 if request is not None:
-                    self.states, request = regrouped(self.states, request), None
+                    self.states = regrouped(self.states, request)
+                    request = None
                 relaxed = self._relaxed(self.states)
                 applier = _Applier(self, relaxed, line, alternatives, slow_move=slow_move)
                 self.states, rejection = applier.result(self._earlier)
@@ -355,7 +364,9 @@ class _Applier(LineApplier):
         *,
         slow_move: bool,
     ) -> None:
-        self._view, self._alternatives, self._slow_move = view, alternatives, slow_move
+        self._view = view
+        self._alternatives = alternatives
+        self._slow_move = slow_move
         # The line's own event may name a resource that the view does not have.
         route = states.route(structs.replace(line, event=events.CaptureDelayPasses()))
         super().__init__(states, line, route)

@@ -21,7 +21,8 @@ def buffer_mismatches(
     candidate: Candidate, line: TraceLine, seen: Observation
 ) -> Iterator[Mismatch]:
     """Yield the mismatches in the output buffer and in lpcbBytesReturned."""
-    event, outcome = line.event, candidate.outcome
+    event = line.event
+    outcome = candidate.outcome
     if not isinstance(event, ClusterResourceControl) or outcome is None:
         return
     listing = outcome.listing

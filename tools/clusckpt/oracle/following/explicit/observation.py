@@ -131,7 +131,8 @@ class ObservationComparer:
 
     def __init__(self, line: TraceLine, reading: Reading) -> None:
         """Prepare to compare a line's observation with the candidates after that line."""
-        self._line, self._reading = line, reading
+        self._line = line
+        self._reading = reading
         self._cache: dict[tuple[int, str, str], tuple[Copy, list[Mismatch]]] = {}
 
     def mismatches(self, candidate: Candidate) -> Iterator[Mismatch]:
@@ -284,7 +285,8 @@ def _list_mismatches(
 
 def _expected_list(candidate: Candidate, line: TraceLine, resource: Folded) -> tuple[str, ...]:
     """Return the result of this line's GET control code, or else the resource's registry roots."""
-    event, outcome = line.event, candidate.outcome
+    event = line.event
+    outcome = candidate.outcome
     is_queried = isinstance(event, ClusterResourceControl) and fold(event.resource) == resource
     if is_queried and outcome is not None and outcome.listing is not None:
         return outcome.listing.strings
@@ -308,7 +310,8 @@ def _key_mismatch(
     shown = wrong
     if wrong and expected is None:  # That a key lacks some values does not explain why it is wrong.
         shown = {name: value for name, value in wrong.items() if value is not None}
-    got, allowed = describe_observed(shown), describe_key(expected, wrong)
+    got = describe_observed(shown)
+    allowed = describe_key(expected, wrong)
     return create(what, got, allowed, seen=wrong, expected=expected)
 
 

@@ -95,7 +95,8 @@ class Bursts:
 
     def defer(self, states: FactoredStates, line: TraceLine) -> bool:
         """Accept a write or read without the model if all states allow it; else return false."""
-        event, seen = line.event, line.observed
+        event = line.event
+        seen = line.observed
         if isinstance(event, events.Observe) and isinstance(line, Step) and not line.closes:
             return seen is None or self._explains(states, seen)
         if not isinstance(event, events.RegistryWrite) or (
@@ -110,7 +111,8 @@ class Bursts:
         burst = self._by_key.get(name) or self._start(states, event)
         if burst is None or (seen and not burst.is_at_rest):
             return False
-        path, tree = burst.paths[name], None
+        path = burst.paths[name]
+        tree = None
         if not isinstance(event, events.RegSetValueEx):
             tree = _after_other_write(burst, event, path, line.returned)
         elif line.returned in SUCCESS_OR_OMITTED and (value := valid_value(event)):
@@ -156,7 +158,8 @@ class Bursts:
 
         A test may read all its keys after every write. Without this, each write would add rows.
         """
-        path, layout = key_path(text), states.layout
+        path = key_path(text)
+        layout = states.layout
         cell = layout.cell_of_key(path)
         component = states.components[number := layout.cells[cell]]
         is_plain = len(cell.roots) <= 1 and not (
@@ -166,7 +169,8 @@ class Bursts:
             return False
         for burst in self._bursts[number].values():
             if burst.cell == cell and burst.top.owner == fold(node):
-                top, tree = burst.top.path, latest[1] if burst is latest[0] else burst.trees[-1]
+                top = burst.top.path
+                tree = latest[1] if burst is latest[0] else burst.trees[-1]
                 return lies_under(top, path) and observed_matches(find(tree, path[len(top) :]), key)
         part = Observation(registry={node: {text: key}})
         every = (product.cells[cell] for product in component.products)
@@ -178,7 +182,8 @@ class Bursts:
             return False
         for node, tree in seen.registry.items():
             for text, key in tree.items():
-                burst, path = self._by_key.get((node, text, "native")), key_path(text)
+                burst = self._by_key.get((node, text, "native"))
+                path = key_path(text)
                 cell = states.layout.cell_of_key(path)
                 if burst is None and cell in self.cells(states.layout.cells[cell]):
                     burst = self._start(states, events.RegCreateKeyEx(node, text))
@@ -198,10 +203,8 @@ class Bursts:
         component = states.components[number]
         if cell in states.layout.coupled:
             return None
-        control, cell_states = (
-            component.products[0].control.state,
-            component.products[0].cells[cell],
-        )
+        control = component.products[0].control.state
+        cell_states = component.products[0].cells[cell]
         has_one_reader = _has_one_reader(control, cell, place.owner, component.model.rules)
         if not (cell_states.is_planned or (has_one_reader and component.is_at_rest)):
             return None
@@ -305,10 +308,8 @@ def _apply_bursts(bursts: Iterable[Burst], component: Component) -> Component:
         changed: dict[Cell, CellStates] = {}
         for burst in bursts:
             cell = burst.cell
-            states, context = (
-                changed.get(cell, product.cells[cell]),
-                component.context(product, cell),
-            )
+            states = changed.get(cell, product.cells[cell])
+            context = component.context(product, cell)
             keys = tuple(burst.keys)[-MAX_REGISTRY_CHANGES:]
             writes: Iterable[Tree] = summarized(burst.trees[1:])
             if component.model.rules.spreads_copies:

@@ -119,7 +119,9 @@ class CellStates:
 
     def covers(self, other: "CellStates") -> bool:
         """Whether these states allow every future that the others allow."""
-        rows, relaxed, count = self.rows, self.model.relaxed, 0
+        rows = self.rows
+        relaxed = self.model.relaxed
+        count = 0
         for count, row in enumerate(() if self is other else other.rows):
             if row not in rows and (relaxed(row[0]), row[1]) not in rows:
                 spend(2 + count)
@@ -147,7 +149,9 @@ class CellStates:
         """
         rows = dict(self.rows)
         for start, history in self.rows.items():
-            row, changes, visited = start, history, set[Row]()
+            row = start
+            changes = history
+            visited = set[Row]()
             while row not in visited:
                 visited.add(row)
                 spend(3)
@@ -158,9 +162,12 @@ class CellStates:
         return rows
 
     def _closure(self, context: Context) -> Rows:
-        edges, extended = self.model.internal_edges, self.model.extended
+        edges = self.model.internal_edges
+        extended = self.model.extended
         max_shapes = MAX_SHAPES // _cost(self.rows)
-        rows, waiting, shapes = dict(self.rows), list(self.rows), {shape for shape, _ in self.rows}
+        rows = dict(self.rows)
+        waiting = list(self.rows)
+        shapes = {shape for shape, _ in self.rows}
         while waiting:
             shape, trees = row = waiting.pop()
             steps = edges(shape, context, self.precision)
@@ -355,7 +362,8 @@ class CellStates:
 
     def changed(self, change: Callable[[ClusterState], ClusterState]) -> "CellStates":
         """Apply a function to each state. It must not look inside a variable."""
-        model, rows = self.model, {}
+        model = self.model
+        rows = {}
         for row, history in self.rows.items():
             state, variables = opaque_state(row)
             cell = row[0].cell

@@ -156,7 +156,8 @@ class Component(Struct, frozen=True):
         spend(30 + 5 * len(self.products))
         products = []
         for product in self.products:
-            state, provenance = product.control.state, product.control.provenance
+            state = product.control.state
+            provenance = product.control.provenance
             products.append(
                 replace(product, control=Candidate(state, provenance, began=provenance.clock))
             )
@@ -185,7 +186,8 @@ class Component(Struct, frozen=True):
         if self.is_idle or self.is_sample:
             return replace(self, products=[*map(self.with_closed_cells, self.products)])
         known: dict[object, list[Product]] = defaultdict(list)
-        waiting, count = deque(self.products), 0
+        waiting = deque(self.products)
+        count = 0
         while waiting:
             product = self.with_closed_cells(waiting.popleft())
             similar = known[candidate_key(product.control, with_log=with_log)]
@@ -272,7 +274,8 @@ class Component(Struct, frozen=True):
     ) -> Product | None:
         """Let the cells follow one outcome of the control state; None if one of them cannot."""
         spend(20 + len(product.cells) // 4)
-        before, changed = product.control, {}
+        before = product.control
+        changed = {}
         cause = cause_of(before.state, event)
         starts = isinstance(event, events.MoveClusterGroup | events.BringOnline)
         # Every member of a group has a say in where it fails back.

@@ -66,7 +66,10 @@ class Diagnosis:
         extra: ClusterState | None = None,
     ) -> None:
         """Find the mismatches. `extra` has cell data that the check of the control state needs."""
-        self._component, self._checks, self._line, self._extra = component, checks, line, extra
+        self._component = component
+        self._checks = checks
+        self._line = line
+        self._extra = extra
         self._order = {place: index for index, place in enumerate(_places(line.observed))}
         self._is_truncated = False
         control = [(product, self._control_case(product)) for product in component.products]
@@ -99,7 +102,9 @@ class Diagnosis:
 
     def _cases(self, product: Product, cell: Cell) -> list[_Case]:
         """Compare the rows of a cell with the observation. The nearest case comes first."""
-        states, seen, cases = product.cells[cell], self._checks[cell], []
+        states = product.cells[cell]
+        seen = self._checks[cell]
+        cases = []
         places = [place for place, _ in observed_keys(seen)]
         # Rows that look the same, and got there by the same rules, are compared once.
         groups: dict[object, Rows] = defaultdict(dict)
@@ -170,7 +175,8 @@ class Diagnosis:
 
     def forced(self) -> Component:
         """Return the nearest states, changed to agree with the observation."""
-        least, products = distance(self._nearest_mismatches(self._compared[0][1])), []
+        least = distance(self._nearest_mismatches(self._compared[0][1]))
+        products = []
         for product, cases in self._compared:
             if distance(self._nearest_mismatches(cases)) == least:
                 cells = {
@@ -206,7 +212,8 @@ def _remoteness(cases: Mapping[Cell | None, list[_Case]]) -> list[int]:
 
 def _with_starts(candidate: Candidate, product: Product) -> Candidate:
     """Add the changes of resource states to a cell's provenance. They show what has run."""
-    provenance, control = candidate.provenance, product.control.provenance.latest
+    provenance = candidate.provenance
+    control = product.control.provenance.latest
     latest = provenance.latest
     for name in candidate.state.resources:
         if changes := control.get(place := (Part.STATE, name, None)):

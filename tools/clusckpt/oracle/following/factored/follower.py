@@ -154,7 +154,8 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
         Each backup holds one of several possible copies, so together they multiply the states.
         """
-        later, event = self._now.later, line.event
+        later = self._now.later
+        event = line.event
         if isinstance(line, Step):
             try:
                 if (line.planned or line.planned_roots) and not self.has_ended:
@@ -207,7 +208,8 @@ class ProductFollower(BaseFollower[FactoredStates]):
             self._give_up(reason, line)
 
     def _apply(self, line: TraceLine) -> tuple[FactoredStates, Rejection | None]:
-        later, index = self._now.later, self._now.explained
+        later = self._now.later
+        index = self._now.explained
         if later and not all(later.reads_backup(path, index) for path in backups_read_by(line)):
             raise NoLikelyState  # `can_reread` did not name this line, so the backup may be gone
         states, rejection = self._attempt(
@@ -222,7 +224,9 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
     def _guesses(self, line: TraceLine) -> bool:
         """Drop states that would make a line slow; return whether any were. See `guesses`."""
-        now, later, event = self._now, self._now.later, line.event
+        now = self._now
+        later = self._now.later
+        event = line.event
         if not later or self.unaccepted:
             return False
         changes: list[Callable[[Component], Component | None]] = [
@@ -254,7 +258,8 @@ class ProductFollower(BaseFollower[FactoredStates]):
         now.last = line
         if self.has_ended or self._header.missing or not now.bursts.defer(now.states, line):
             return False
-        now.last_observation, now.deferred = line.observed, line
+        now.last_observation = line.observed
+        now.deferred = line
         now.explained += not now.rejections
         return True
 
@@ -380,7 +385,8 @@ class ProductFollower(BaseFollower[FactoredStates]):
 
     def witnesses(self, line: TraceLine) -> Iterator[Witness]:
         """Split the line just followed, and yield each part with the runs that explain it."""
-        states, seen = self._now.states, line.observed or Observation()
+        states = self._now.states
+        seen = line.observed or Observation()
         if line is self._now.deferred and not (seen.states or seen.owners):
             return
         route = states.route(line)
@@ -421,7 +427,8 @@ def what_to_observe(
     """
     seen = line.observed or Observation()
     resources = [entry for entry in cluster.resources if layout.component_of(entry.name) in numbers]
-    states, owners = {*map(fold, seen.states)}, {*map(fold, seen.owners)}
+    states = {*map(fold, seen.states)}
+    owners = {*map(fold, seen.owners)}
     copies = {(fold(name), fold(root)) for name, roots in seen.stored.items() for root in roots}
     missing = {
         "the states of": {entry.name for entry in resources if fold(entry.name) not in states},

@@ -51,7 +51,8 @@ class LookAhead:
     def upcoming(self, index: int) -> Sequence[TraceLine]:
         """Return the next lines from an index on. The index must not decrease between calls."""
         self._rest = self._rest or iter(self._lines)
-        passed, self._first = index - self._first, index
+        passed = index - self._first
+        self._first = index
         known = min(passed, len(self._window))
         for _ in range(known):
             self._window.popleft()

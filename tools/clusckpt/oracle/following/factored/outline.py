@@ -48,7 +48,8 @@ class Outline:
 
     def __init__(self, cluster: Cluster, rules: Rulebook) -> None:
         """Start with every resource offline."""
-        self._rules, self._is_as_declared = rules, True
+        self._rules = rules
+        self._is_as_declared = True
         self._groups = {fold(entry.name): fold(entry.group) for entry in cluster.resources}
         direct = {fold(entry.name): {*map(fold, entry.dependencies)} for entry in cluster.resources}
         self.providers: dict[Folded, set[Folded]] = {}
@@ -67,7 +68,8 @@ class Outline:
     def copy(self) -> "Outline":
         """Return an outline that can record lines without affecting this one."""
         other = copy(self)
-        other.failed, other.persistent = set(self.failed), dict(self.persistent)
+        other.failed = set(self.failed)
+        other.persistent = dict(self.persistent)
         other._restarting = set(self._restarting)  # noqa: SLF001 - same class
         return other
 
@@ -101,7 +103,8 @@ class Outline:
         if traits.can_change("access"):
             self.restores_can_fail |= not self._rules.survives_failures
         if traits.can_change("resources"):
-            self.persistent[name], self._is_as_declared = None, False
+            self.persistent[name] = None
+            self._is_as_declared = False
         if traits.starts == "any":
             self.persistent = dict.fromkeys(self.persistent)
         if name and traits.origin != "service" and traits.can_change("states"):

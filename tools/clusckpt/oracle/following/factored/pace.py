@@ -150,7 +150,8 @@ class LineTiming:
     def _shows_slow_move(self, state: ClusterState, group: Folded, seen: Observation) -> bool:
         if group not in state.groups:
             return False
-        owner, members = state.groups[group].owner, state.members(group)
+        owner = state.groups[group].owner
+        members = state.members(group)
         shown = {name: label for name, (label, _) in self.after.states.items()}
         now = {fold(name): label for name, label in seen.states.items()}
         running = [name for name in members if state.resources[name].state is ResourceState.ONLINE]
@@ -184,7 +185,8 @@ def advanced(
     seen = line.observed or Observation()
     if moment is Moment.BEFORE_EVENT and line.event.traits.can_change("states", "owners", "nodes"):
         seen = Observation()  # it may show the effect of the event
-    with_log, count = bool(seen.logged), 0
+    with_log = bool(seen.logged)
+    count = 0
     visited: dict[object, list[Product]] = defaultdict(list)
     kept: dict[object, list[Product]] = defaultdict(list)
     for start in component.products:
@@ -220,7 +222,8 @@ def _after_step(
     component: Component, product: Product, event: InternalEvent, urgency: _Urgency
 ) -> list[Product]:
     """Take a step. If it is due, the model adds the restores and saves that a plan lacks."""
-    found, name = [*component.after_internal(product, event)], resource_of(event)
+    found = [*component.after_internal(product, event)]
+    name = resource_of(event)
     if found or urgency is not _Urgency.DUE:
         return found
     cells = [c for c, states in product.cells.items() if states.is_planned and name in c.resources]
@@ -256,7 +259,9 @@ class _StepChooser:
         seen: Observation,
         moment: Moment,
     ) -> None:
-        self._component, self._pace, self._moment = component, pace, moment
+        self._component = component
+        self._pace = pace
+        self._moment = moment
         self._start = state = start.control.state
         self._unfinished = pace.before if moment is Moment.BEFORE_EVENT else pace.after
         self._kept_offline = (
@@ -291,7 +296,8 @@ class _StepChooser:
         self, product: Product, restarts: frozenset[InternalEvent]
     ) -> tuple[list[_Successor], bool]:
         """Return the states after the next steps, and whether no step is due."""
-        component, state = self._component, product.control.state
+        component = self._component
+        state = product.control.state
         possible = [
             event
             for event in component.model.control_events(state)
@@ -375,7 +381,8 @@ class _StepChooser:
         """Return the optional steps to postpone, and those among them that enable a needed step."""
         if self._used is None:
             return (), ()
-        wanted, groups = {name for name in self._used if name in state.resources}, set[Folded]()
+        wanted = {name for name in self._used if name in state.resources}
+        groups = set[Folded]()
         is_observed = self._moment is Moment.BEFORE_OBSERVATION
         for group in filter(state.groups.__contains__, self._pace.slow_movers):
             label = self._groups.get(group) if is_observed else None
@@ -420,7 +427,8 @@ class _StepChooser:
         group = fold(event.group)
         if state.groups[group].target is not None:
             return _Urgency.FORBIDDEN if self._stays(group, state) else self._of_move(group, state)
-        owner, shown = state.groups[group].owner, self._shown_owner(group)
+        owner = state.groups[group].owner
+        shown = self._shown_owner(group)
         if shown == owner or (shown and fold(getattr(event, "node", shown)) != shown):
             return _Urgency.FORBIDDEN
         if shown:
@@ -446,7 +454,8 @@ class _StepChooser:
 
     def _of_move(self, group: Folded, state: ClusterState) -> _Urgency:
         """Return the urgency of the next step by which a moving group leaves its node."""
-        members, stays = state.members(group), self._stays(group, state)
+        members = state.members(group)
+        stays = self._stays(group, state)
         has_left = not stays and (
             group in self._owners or _STARTING in map(self._states.get, members)
         )
@@ -463,7 +472,8 @@ class _StepChooser:
 
     def _of_stop(self, name: Folded, state: ClusterState) -> _Urgency:
         """Return the urgency of the next step in stopping a resource of a moving group."""
-        resource, shown = state.resources[name], self._seen_state(name, state)
+        resource = state.resources[name]
+        shown = self._seen_state(name, state)
         if shown == state_label(resource.state):
             # Online alone is also true of the new node, so it does not hold the resource here.
             if self._stays(resource.group, state):
@@ -478,7 +488,8 @@ class _StepChooser:
     def _of_progress(self, name: Folded, state: ClusterState) -> _Urgency:
         """Return the urgency of a resource's next change of state, other than a stop for a move."""
         resource = state.resources[name]
-        group, owner = resource.group, state.owner_of(name)
+        group = resource.group
+        owner = state.owner_of(name)
         shown = self._shown_state(name, state)
         if shown == state_label(resource.state):
             return _Urgency.FORBIDDEN
@@ -506,7 +517,8 @@ class _StepChooser:
 
     def _shown_state(self, name: Folded, state: ClusterState) -> str | None:
         """Return the state in which this line, or else a later one, shows a resource."""
-        group, shown = state.resources[name].group, self._seen_state(name, state)
+        group = state.resources[name].group
+        shown = self._seen_state(name, state)
         # An observation may come too early for a failover. Only a pending state excuses more.
         if self._moment is Moment.AFTER_OBSERVATION and not any(
             state.resources[member].state in PENDING for member in state.members(group)

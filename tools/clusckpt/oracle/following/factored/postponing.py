@@ -46,10 +46,12 @@ def enabling_steps(
 
 def _awaited(state: ClusterState, name: Folded) -> AbstractSet[Folded]:
     """Return the resources that must start or stop before a resource can go on."""
-    members, is_moving = state.members(state.resources[name].group), state.is_moving(name)
+    members = state.members(state.resources[name].group)
+    is_moving = state.is_moving(name)
     if is_moving and state.resources[name].state in STOPPED:
         return {*members}
-    found, waiting = set[Folded](), [name]
+    found = set[Folded]()
+    waiting = [name]
     while waiting:
         current = waiting.pop()
         for other in members:

@@ -61,7 +61,8 @@ def initial_components(
     cells: dict[int, dict[Cell, CellStates]] = defaultdict(dict)
     for cell, data in _split(state, layout):
         cells[layout.cells[cell]][cell] = CellStates({model.row(data, cell): NO_HISTORY}, model)
-    groups, resources = defaultdict(list), defaultdict(list)
+    groups = defaultdict(list)
+    resources = defaultdict(list)
     for name, number in layout.groups.items():
         groups[number].append((name, state.groups[name]))
     for name, number in layout.resources.items():
@@ -126,7 +127,8 @@ def merged(components: Sequence[Component]) -> Component:
 
 
 def _merged_products(first: Product, second: Product) -> Product:
-    a, b = first.control, second.control
+    a = first.control
+    b = second.control
     spend(20 + 3 * (size_of(a.state) + size_of(b.state)))
     provenance = Provenance(
         a.provenance.latest.update(b.provenance.latest), max(a.provenance.clock, b.provenance.clock)
@@ -181,7 +183,8 @@ def _with_cell(
     uncovered: tuple[ClusterState, ChangeLog],
 ) -> Component:
     """Replace cells by a larger one, which also takes data that was uncovered."""
-    model, products = component.model, []
+    model = component.model
+    products = []
     for product in component.products:
         cells = dict(product.cells)
         rows: Rows = {}
@@ -204,7 +207,9 @@ class Regrouping:
         self, layout: Layout, components: Mapping[int, Component], request: LayoutTooFine
     ) -> None:
         """Work out which cells and components are involved."""
-        self._layout, self._components, self._request = layout, dict(components), request
+        self._layout = layout
+        self._components = dict(components)
+        self._request = request
         self._replaced = layout.overlapping(request.new_cell) if request.new_cell else []
         self._couple = list(request.couple)
         self._uncovered = self._known_uncovered() if request.new_cell else None
@@ -230,8 +235,11 @@ class Regrouping:
         Raises:
             TooManyCandidates: if the result is too large. The layout is then unchanged.
         """
-        layout, components, new = self._layout, self._components, self._request.new_cell
-        number, couple = self.numbers[0], self._couple
+        layout = self._layout
+        components = self._components
+        new = self._request.new_cell
+        number = self.numbers[0]
+        couple = self._couple
         components[number] = merged([components.pop(old) for old in self.numbers])
         if new and self._uncovered:
             cell = union_of([new, *self._replaced])
@@ -252,7 +260,8 @@ class Regrouping:
     def _split_from_uncovered(
         self, cell: Cell, uncovered: ClusterState, history: ChangeLog
     ) -> None:
-        components, number = self._components, self.numbers[0]
+        components = self._components
+        number = self.numbers[0]
         replaced = [old for old in self._replaced if old not in self._layout.coupled]
         components[number] = _with_cell(
             components[number], cell, replaced, (cell_data(uncovered, cell), history)

@@ -66,7 +66,9 @@ class Router:
 
     def __init__(self, layout: Layout, rules: Rulebook, platform: Platform) -> None:
         """Route by a layout. A change of the layout needs a new router."""
-        self._layout, self._rules, self.platform = layout, rules, platform
+        self._layout = layout
+        self._rules = rules
+        self.platform = platform
         self._latest: tuple[TraceLine, Route] | None = None
 
     def route(self, line: TraceLine, components: Iterable[int]) -> Route:
@@ -76,7 +78,8 @@ class Router:
         return self._latest[1]
 
     def _route(self, line: TraceLine, components: Iterable[int]) -> Route:
-        event, layout = line.event, self._layout
+        event = line.event
+        layout = self._layout
         cell = self._cell(event)
         if event.traits.reach == "cluster":
             targets = [0] if event is UNREAD_BACKUP else [*components]
@@ -100,7 +103,8 @@ class Router:
         return path in self._layout.roots_below and self._layout.cell_of_key(path) == UNCOVERED
 
     def _cell(self, event: AnyEvent) -> Cell | None:
-        layout, reach = self._layout, event.traits.reach
+        layout = self._layout
+        reach = event.traits.reach
         named: Any = event  # it has the fields of its reach
         if reach == "key":
             return layout.cell_of_key(key_path(named.key, named.view, self.platform))
@@ -119,7 +123,9 @@ class Router:
         return None
 
     def _cell_of_code(self, event: events.ClusterResourceControl) -> Cell | None:
-        code, resource, layout = control_code(event.code), fold(event.resource), self._layout
+        code = control_code(event.code)
+        resource = fold(event.resource)
+        layout = self._layout
         if not code.needs_all_access or resource not in layout.resources:
             return None
         roots: set[FoldedPath] = {()}
@@ -140,7 +146,8 @@ class Router:
             needed = union_of([single_cell(resource, name, root) for root in roots])
             if cell is None or union_of([cell, needed]) != cell:
                 raise LayoutTooFine([layout.resources[resource]], new_cell=needed)
-            rules, count = self._rules, len(layout.checkpoints_of[resource])
+            rules = self._rules
+            count = len(layout.checkpoints_of[resource])
             is_full = count > (rules.reading.product.most_checkpoints or count)
             if is_full or couples_roots(rules, count) or not rules.reading.lists_in_any_order:
                 self._require_coupled(layout.cells_of(resource))

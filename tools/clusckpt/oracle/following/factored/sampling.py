@@ -156,7 +156,8 @@ class _Sampler:
             for event in due:
                 if not self._is_as_seen(product.control.state, resource_of(event)):
                     for after in islice(self._after(product, event), 1):
-                        product, taken[event] = after, 1
+                        product = after
+                        taken[event] = 1
             if product is before:
                 break
         return product

@@ -70,7 +70,8 @@ class Shape:
         """The cell's data with numbers for trees. It is built on demand, which is seldom."""
         if isinstance(self.source, ClusterState):
             return self.source
-        data, naming = self.source.state, self.naming
+        data = self.source.state
+        naming = self.naming
         return renamed_data(data, placeholders(naming), naming) if naming else data
 
     @cached_property
@@ -111,7 +112,8 @@ class Shape:
             return None
         depth = 0
         while depth < len(place.path) and (entry := tree.subkeys.get(place.path[depth])):
-            tree, depth = entry[1], depth + 1
+            tree = entry[1]
+            depth = depth + 1
         return number_in(tree), depth
 
     def filled(self, trees: Sequence[RegistryKey]) -> ClusterState:
@@ -121,7 +123,8 @@ class Shape:
 
 def numbered(state: ClusterState, cell: Cell) -> tuple[ClusterState, tuple[RegistryKey, ...]]:
     """Number the trees of a state in order of appearance; return the result and the trees."""
-    nodes, trees = {}, tuple[RegistryKey, ...]()
+    nodes = {}
+    trees = tuple[RegistryKey, ...]()
     for name, node in sorted(state.nodes.items()):
         nodes[name], trees = _numbered_node(node, cell, trees)
     mapper, numbers = _numbering(cell, trees)
@@ -154,7 +157,8 @@ class _TreeMapper:
     """Applies a function to every tree of a cell's state, in a fixed order."""
 
     def __init__(self, cell: Cell, change: Callable[[RegistryKey], RegistryKey]) -> None:
-        self._parents, self._change = parents(cell), change
+        self._parents = parents(cell)
+        self._change = change
 
     def state(self, state: ClusterState) -> ClusterState:
         nodes = {name: self.node(node) for name, node in sorted(state.nodes.items())}

@@ -199,7 +199,8 @@ class LineApplier:
 
     def __init__(self, states: FactoredStates, line: TraceLine, route: Route) -> None:
         """Take the internal steps before the event."""
-        self._line, self._route = line, route
+        self._line = line
+        self._route = route
         self._seen = seen = line.observed or Observation()
         self._status = None if line.returned is None else status_number(line.returned)
         self._with_log = bool(seen.logged)
@@ -229,7 +230,9 @@ class LineApplier:
 
     def _used_cells(self, moment: Moment) -> Collection[Cell] | None:
         """Return the cells that the line goes on to use; None if every resource may matter."""
-        route, layout, event = self._route, self._states.layout, self._line.event
+        route = self._route
+        layout = self._states.layout
+        event = self._line.event
         if moment is Moment.AFTER_OBSERVATION:
             return ()
         if moment is Moment.BEFORE_OBSERVATION:
@@ -262,7 +265,8 @@ class LineApplier:
             self._route.components,
             lambda component: component.map_cells(partial(_mark_line_start, self.mismatched)),
         )
-        self._before, self._trusts_sample = self._begun(marked), trusts_sample
+        self._before = self._begun(marked)
+        self._trusts_sample = trusts_sample
         return self._rejected(earlier)
 
     def accepted(self) -> FactoredStates | None:
@@ -288,7 +292,8 @@ class LineApplier:
 
     def _rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Rejection | None]:
         """Return the nearest states and the rejection."""
-        states, line = self._after_event(self._status), self._line
+        states = self._after_event(self._status)
+        line = self._line
         rejection = None
         if failing := self._exact(self._empty_components(states)):
             states, rejection = self._wrong_result(failing[0])
@@ -314,7 +319,8 @@ class LineApplier:
         return states, rejection
 
     def _wrong_result(self, number: int) -> tuple[FactoredStates, Rejection]:
-        every, line = self._after_event(None), self._line
+        every = self._after_event(None)
+        line = self._line
         if outcomes := [product.control for product in every.components[number].products]:
             return self._before if call_failed(line) else every, wrong_status(outcomes, line)
 
@@ -350,10 +356,12 @@ class LineApplier:
         return exact
 
     def _after_event(self, status: int | None) -> FactoredStates:
-        states, line = self._before, self._line
+        states = self._before
+        line = self._line
         slow_move = is_pending_move(line) and not states.settled
         if slow_move and states.pace and isinstance(line.event, events.MoveClusterGroup):
-            component, group = states.components[self._route.targets[0]], fold(line.event.group)
+            component = states.components[self._route.targets[0]]
+            group = fold(line.event.group)
             slow_move = states.pace.admits_slow_move(component, group, self._seen)
         after = after_event(states, line.event, status, self._route, slow_move=slow_move)
         return after.mapped(self._route.targets, states.pace.excused) if states.pace else after
@@ -465,7 +473,8 @@ def after_event(
     With `slow_move`, a move may only have begun.
     """
     route = route or states.route(TraceLine(0, event))
-    targets, cell = route.targets, route.cell
+    targets = route.targets
+    cell = route.cell
     if states.router.is_above_a_root(event):
         place = place_of(event, states.router.platform)
         states = _with_parent(states, place)
@@ -511,7 +520,8 @@ _NOTHING: Final = ClusterState(HashTrieMap(), HashTrieMap(), HashTrieMap())
 
 def _with_parent(states: FactoredStates, place: Place) -> FactoredStates:
     """Make `UNCOVERED` show whether a key above a root exists: a restore may have created it."""
-    layout, uncertain = states.layout, []
+    layout = states.layout
+    uncertain = []
 
     def created(state: ClusterState) -> ClusterState:
         registry = state.nodes[place.owner].registry

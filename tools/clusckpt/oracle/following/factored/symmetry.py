@@ -74,7 +74,8 @@ def placeholders(naming: Naming) -> Naming:
 
 def renamed_data(data: ClusterState, old: Naming, new: Naming) -> ClusterState:
     """Return the data of a cell under other names."""
-    resource, name = data.resources[old.resource], new.checkpoint.name
+    resource = data.resources[old.resource]
+    name = new.checkpoint.name
     flags: dict[str, Any] = {
         flag: frozenset({name}) for flag in PROGRESS_FIELDS if getattr(resource, flag)
     }
@@ -134,7 +135,8 @@ class ControlNaming:
 
     def anonymous(self) -> ClusterState:
         """Return the state with placeholders."""
-        names, state = self.resources, self.state
+        names = self.resources
+        state = self.state
         resources = {
             names[name]: replace(
                 resource,
@@ -150,7 +152,8 @@ class ControlNaming:
 
     def named(self, later: ClusterState) -> ClusterState:
         """Replace the placeholders in the label of an event of `anonymous_event`."""
-        resources, groups = self.state.resources, self.state.groups
+        resources = self.state.resources
+        groups = self.state.groups
         for name, old in self.state.resources.items():
             if new := later.resources.get(self.resources[name]):
                 resources = resources.insert(

@@ -111,7 +111,8 @@ class Transitions:
 
     def __init__(self, rules: Rulebook, *, restores_succeed: bool = False) -> None:
         """Start with empty caches. `restores_succeed`: no restore fails in an uncoupled cell."""
-        self.rules, self._restores_succeed = rules, restores_succeed
+        self.rules = rules
+        self._restores_succeed = restores_succeed
         self._shapes: WeakValueDictionary[object, Shape] = WeakValueDictionary()
         self._contexts: WeakValueDictionary[object, Context] = WeakValueDictionary()
         cached = lru_cache(CACHE_SIZE)
@@ -316,7 +317,8 @@ class Transitions:
 
     def _edges(self, shape: Shape, context: Context, event: AnyEvent) -> list[Edge]:
         """Return the outcomes of an event that does not look inside trees."""
-        source, naming = shape.source, shape.naming
+        source = shape.source
+        naming = shape.naming
         if (
             naming
             and isinstance(source, Shape)
@@ -346,7 +348,8 @@ class Transitions:
         self, shape: Shape, context: Context, top: Place, number: int, keys: tuple[FoldedPath, ...]
     ) -> Edge:
         """Return the outcome of writes to `keys` that give the tree at `top` another number."""
-        source, naming = shape.source, shape.naming
+        source = shape.source
+        naming = shape.naming
         if (
             naming
             and isinstance(source, Shape)
@@ -367,7 +370,8 @@ class Transitions:
 
         Their labels have no meaning, because the control state takes no part.
         """
-        source, naming = shape.source, shape.naming
+        source = shape.source
+        naming = shape.naming
         if (
             naming
             and isinstance(source, Shape)

@@ -63,11 +63,14 @@ class Version(Struct, frozen=True, cache_hash=True):
 
     def narrowed(self, indexes: tuple[int, ...]) -> "dict[Tree, Tree]":
         """Return the substitution that limits this variable to some of its options."""
-        earlier, later = self.earlier, self.later
+        earlier = self.earlier
+        later = self.later
         if self.is_later:
-            earlier, later = earlier[: bisect_left(earlier, indexes[-1])], indexes
+            earlier = earlier[: bisect_left(earlier, indexes[-1])]
+            later = indexes
         else:
-            earlier, later = indexes, later[bisect_right(later, indexes[0]) :]
+            earlier = indexes
+            later = later[bisect_right(later, indexes[0]) :]
         substitution: dict[Tree, Tree] = {
             Version(self.versions, self.earlier, self.later, is_later): Version(
                 self.versions, earlier, later, is_later

@@ -89,7 +89,8 @@ def _observed_trees(line: TraceLine) -> Iterator[ObservedTree]:
 
 def _groups_of(header: Header, line: TraceLine) -> Iterator[Folded]:
     """Yield the groups that a line names, directly or through a resource or a key."""
-    seen, event = line.observed or Observation(), line.event
+    seen = line.observed or Observation()
+    event = line.event
     yield from map(fold, [*seen.owners, *seen.groups])
     if hasattr(event, "group"):
         yield fold(event.group)

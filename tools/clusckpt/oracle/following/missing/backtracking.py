@@ -88,7 +88,10 @@ class _BestFirstSearch(Generic[States]):
         run: Sequence[ExplainedLine],
         rejected: int,
     ) -> None:
-        self._header, self._lines, self._run, self._rejected = header, lines, run, lines[rejected]
+        self._header = header
+        self._lines = lines
+        self._run = run
+        self._rejected = lines[rejected]
         self._ordering = Ordering(lines)
         self._kept = max(len(run) - MAX_LOOKBACK, 0)
         revised = [lines[step.index] for step in run[self._kept :] if step.before or step.after]
@@ -206,7 +209,8 @@ class _BestFirstSearch(Generic[States]):
             heappush(self._queue, (cost + more, rank, next(self._counter), node, move))
 
     def _after_line(self, node: _PartialRun[States], index: int) -> _PartialRun[States] | None:
-        line, step = self._lines[index], ExplainedLine(index)
+        line = self._lines[index]
+        step = ExplainedLine(index)
         self._budget -= 1
         states = apply_lines(node.states, [line])
         if states is None:

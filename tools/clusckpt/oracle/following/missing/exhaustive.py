@@ -89,14 +89,17 @@ class _ExhaustiveSearch:
     def __init__(
         self, missing: Sequence[AnyEvent], rules: Rulebook, max_steps: int, *, settled: bool
     ) -> None:
-        self._missing, self._rules, self._budget = missing, rules, max_steps
+        self._missing = missing
+        self._rules = rules
+        self._budget = max_steps
         self._settled = settled
         self._edges: dict[ClusterState, list[tuple[Events, Outcome]]] = {}
 
     def after(self, paths: Iterable[_Path], index: int, line: TraceLine) -> Iterator[_Path]:
         """Yield the paths that explain one more line."""
         with_log = bool(line.observed and line.observed.logged)
-        results, slow_move = [], is_pending_move(line) and not self._settled
+        results = []
+        slow_move = is_pending_move(line) and not self._settled
         for path in self._closure(paths, with_log=with_log):
             run = (*path.run, ExplainedLine(index, path.pending))
             for outcome in sorted_outcomes(
@@ -114,7 +117,8 @@ class _ExhaustiveSearch:
 
     def _closure(self, paths: Iterable[_Path], *, with_log: bool) -> Iterator[_Path]:
         """Yield the cheapest path to each state that internal steps and missing events reach."""
-        counter, known = count(), set()
+        counter = count()
+        known = set()
         queue = [(path.cost, next(counter), path) for path in paths]
         heapify(queue)
         while queue:

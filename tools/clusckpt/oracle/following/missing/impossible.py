@@ -43,7 +43,9 @@ class TraceFacts:
 
     def __init__(self, header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> None:
         """Collect the facts on demand."""
-        self._header, self._lines, self._rules = header, lines, rules
+        self._header = header
+        self._lines = lines
+        self._rules = rules
         self._start = initial_state(header)
         self._calls = {type(line.event) for line in lines} | {
             call for call in get_args(events.AnyEvent) if call.traits.missing in header.missing
@@ -55,7 +57,8 @@ class TraceFacts:
 
     def is_never_enabled(self, event: events.AnyEvent) -> bool:
         """Return whether the reading has no state in which the Cluster service takes this step."""
-        rules, reading = self._rules, self._rules.reading
+        rules = self._rules
+        reading = self._rules.reading
         if isinstance(event, events.RestoreCheckpoint):
             is_continuous = reading.product.restore_when == "continuous"
             return is_continuous and not self._can_change(*_CHECKPOINTS)
@@ -170,7 +173,8 @@ class TraceFacts:
         Writes affect them only through a restore that fails. If none can, a violation of this
         trace, which has no missing writes, is a violation of the whole trace.
         """
-        start, header = self._start, self._header
+        start = self._start
+        header = self._header
         lacks_copy = any(
             (name, checkpoint) not in start.copies
             for name in start.resources

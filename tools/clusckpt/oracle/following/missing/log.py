@@ -38,7 +38,8 @@ class IncompleteLog:
 
     def __init__(self, header: Header, rules: Rulebook) -> None:
         """Start without lines."""
-        self._header, self._rules = header, rules
+        self._header = header
+        self._rules = rules
         self.lines: list[TraceLine] = []
         self.run: list[ExplainedLine] = []
         self._replayed = 0
@@ -113,7 +114,8 @@ class IncompleteLog:
 
     def _unobserved(self, rejected: int) -> Iterator[str]:
         """Yield what recent lines do not observe, and that would reveal a missing event."""
-        cluster, kinds = self._header.cluster, self._header.missing
+        cluster = self._header.cluster
+        kinds = self._header.missing
         for line in reversed(self.lines[: rejected + 1]):
             seen = line.observed or Observation()
             for group in cluster.groups if "ownership" in kinds else ():

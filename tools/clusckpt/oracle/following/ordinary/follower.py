@@ -61,7 +61,8 @@ class OrdinaryFollower(ProductFollower):
             settled=is_settled(header),
             restores_succeed=not exceptions.failed_restores,
         )
-        self._unfinished, self._slow = unfinished or {}, exceptions.slow
+        self._unfinished = unfinished or {}
+        self._slow = exceptions.slow
         self._may_guess = may_guess
         start = self._now.shown = self._unfinished.get(-1, Unfinished())
         self._now.pace = LineTiming(
@@ -78,11 +79,13 @@ class OrdinaryFollower(ProductFollower):
 
     def _set_pace(self, line: TraceLine) -> None:
         """Set the unfinished work: what later lines show, and the calls in progress."""
-        now, pace = self._now, self._now.pace
+        now = self._now
+        pace = self._now.pace
         if self._unfinished:
             now.shown = self._unfinished.get(now.index, now.shown)
             now.index += 1
-        pace.before, pace.after = pace.after, now.shown
+        pace.before = pace.after
+        pace.after = now.shown
         if now.calls:
             busy = frozenset(now.calls.values())
             pace.after = replace(now.shown, groups=now.shown.groups | busy, busy=busy)

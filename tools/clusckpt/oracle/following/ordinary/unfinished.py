@@ -55,13 +55,16 @@ def unfinished_work(
         or (moves and line.observed)
     ]
     reader = _Reader(cluster, [line for _, line, _ in relevant], rules)
-    work, found = Unfinished(), {}
+    work = Unfinished()
+    found = {}
     for index, line, moves in reversed(relevant):
         earlier = reader.before_event(reader.before_observation(work, line.observed), line)
         if moves or work.moves:
             earlier = replace(earlier, moves=reader.slow_moves(work.moves, line, moves))
         if earlier != work:
-            found[index], found[-1], work = work, earlier, earlier
+            found[index] = work
+            found[-1] = earlier
+            work = earlier
     return found
 
 
@@ -130,7 +133,9 @@ class _Reader:
 
     def slow_moves(self, later: _Moves, line: TraceLine, before: _Moves) -> _Moves:
         """Return `Unfinished.moves` before a line, given its later value and the moves begun."""
-        event, seen, found = line.event, line.observed or Observation(), dict(later)
+        event = line.event
+        seen = line.observed or Observation()
+        found = dict(later)
         owners = {fold(group): fold(node) for group, node in seen.owners.items()}
         for name, label in seen.states.items():
             if label in _PENDING and fold(name) in self._groups:
@@ -198,7 +203,8 @@ class _Reader:
         self, work: Unfinished, event: events.Event, name: Folded, group: Folded
     ) -> Unfinished:
         """A start that later lines show did not begin before a request to stop, and vice versa."""
-        labels, failovers = (_STARTING, _OFFLINE), work.failovers
+        labels = (_STARTING, _OFFLINE)
+        failovers = work.failovers
         match event:
             case events.OnlineClusterResource():
                 ended = {name, *self._outline.providers.get(name, ())}

@@ -84,7 +84,9 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     )
     excluded = (*capabilities.excluded_inputs, *predicates) if reset else ()
     program = Program(start_without(excluded, program.start), program.events)
-    confined, fault, refused = sandbox.confine(program), None, list[Fault]()
+    confined = sandbox.confine(program)
+    fault = None
+    refused = list[Fault]()
     run = None
     try:
         for start in _fallback_starts(confined.start, capabilities):
@@ -205,10 +207,12 @@ def _make_calls(
         # Checking takes time, so it is postponed until a burst of writes has ended.
         if not answered or continues_burst(calls, index):
             continue
-        (*burst, (last, answer)), answered = answered, []
+        (*burst, (last, answer)) = answered
+        answered = []
         for write in burst:
             yield _validated_line(len(run.lines) + 2, *write, Observation(), names)
-        number, beside = len(run.lines) + 2, _observation_after(last, asked)
+        number = len(run.lines) + 2
+        beside = _observation_after(last, asked)
         if sparing:
             beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
         seen, fault = observe_trees(system, capabilities, run.program, beside)

@@ -98,7 +98,9 @@ class CheckedRun(LiveCheck):
         """
         policy = Policy(tuple(rulebooks), calls_finish=True, tries_open_choices=tries_open_choices)
         super().__init__(program.header, policy, reconsider)
-        self.program, self.predicates, self._noted_calls = program, predicates, noted_calls
+        self.program = program
+        self.predicates = predicates
+        self._noted_calls = noted_calls
         self.valid_keys: dict[bytes, tuple[str, ObservedKey]] = {}
         self.sent: list[AnyEvent] = []
         self.show_progress: Callable[[str], None] = lambda _: None

@@ -31,8 +31,10 @@ def observe_trees(
     The fault is about a key that can be read and is not listed. Raise it only if the oracle accepts
     the observation, because a key that should not exist is a violation, which says more.
     """
-    seen, unlisted = system.observe(asked), list[SystemFault]()
-    platform, registry = program.start.cluster.platform, dict(seen.registry)
+    seen = system.observe(asked)
+    unlisted = list[SystemFault]()
+    platform = program.start.cluster.platform
+    registry = dict(seen.registry)
     if LIST_SUBKEYS not in capabilities.calls or not registry:
         return seen, None
     roots = {key_path(key, view, platform) for _, key, view in named_roots(program)}

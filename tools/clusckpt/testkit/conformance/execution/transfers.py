@@ -48,12 +48,14 @@ def transfers(start: ResetParams, lines: Sequence[TraceLine]) -> Iterator[Transf
             data = {event.name: event.value} if isinstance(event, events.RegSetValueEx) else {}
             _write(known, event.node, key_path(event.key, event.view, start.cluster.platform), data)
         for holder, seen in _trees(line.observed or Observation()):
-            previous, latest[holder] = latest.get(holder, {}), seen
+            previous = latest.get(holder, {})
+            latest[holder] = seen
             for key, named in seen.items():
                 if key in previous and previous[key] == named:
                     continue
                 path = key_path(key)
-                before, after = known.get((holder, path)), _present(named)
+                before = known.get((holder, path))
+                after = _present(named)
                 known[holder, path] = after
                 if before != after and holder != writer:
                     old = before or {}

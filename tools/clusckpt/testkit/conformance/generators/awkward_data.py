@@ -106,7 +106,8 @@ def _text(text: str) -> bytes:
 
 
 def _typed_data() -> Iterator[tuple[int, bytes]]:
-    types, every_byte = RegistryType, bytes(range(256))
+    types = RegistryType
+    every_byte = bytes(range(256))
     for kind in types:
         yield from ((kind, every_byte[65 : 65 + size]) for size in (0, 1, 4, 8, 9))
     yield from ((kind, data) for kind in _UNKNOWN_TYPES for data in (b"", b"\1\2\3\4"))

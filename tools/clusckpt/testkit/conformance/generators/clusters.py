@@ -113,7 +113,8 @@ def starts(
         nodes: the number of nodes, if the implementation has a fixed one.
     """
     application = "App" if plain else draw(st.sampled_from(_APPLICATIONS))
-    nodes, resources = nodes or draw(st.integers(2, 3)), draw(st.integers(1, 3))
+    nodes = nodes or draw(st.integers(2, 3))
+    resources = draw(st.integers(1, 3))
     names = application_names(application, nodes, resources, draw(st.integers(1, resources)))
     entries = _resources(draw, names)
     owned = tuple(
@@ -129,7 +130,9 @@ def starts(
 
 
 _MAIN: Final = "Software\\App"
-_BESIDE, _ALIKE, _BELOW = f"{_MAIN}2", "Software\\Other\\App", f"{_MAIN}\\Sub"
+_BESIDE = f"{_MAIN}2"
+_ALIKE = "Software\\Other\\App"
+_BELOW = f"{_MAIN}\\Sub"
 
 _MAX_ROOT_NAME: Final = 100
 """Other names are made by appending to that of a root."""

@@ -107,7 +107,8 @@ def de_bruijn(size: int) -> list[int]:
     >>> de_bruijn(2)
     [0, 0, 0, 1, 1, 1, 0, 1]
     """
-    order, unused = [0, 0, 0], set(product(range(size), repeat=3)) - {(0, 0, 0)}
+    order = [0, 0, 0]
+    unused = set(product(range(size), repeat=3)) - {(0, 0, 0)}
     while unused:
         order.append(max(last for last in range(size) if (*order[-2:], last) in unused))
         unused.remove((*order[-3:],))
@@ -125,7 +126,8 @@ def history_programs(
     """Return the programs for a cluster's first root. The arguments are as for `short_programs`."""
     if not any(resource.registry_checkpoints for resource in start.cluster.resources):
         return []
-    series, hosts = _series(start, operations, exclusions, own_value), _Writer(start).hosts
+    series = _series(start, operations, exclusions, own_value)
+    hosts = _Writer(start).hosts
     short = short_programs(start, hosts, operations, exclusions, own_value, any_cluster=any_cluster)
     # The first program shows whether the system accepts this number of nodes.
     return [*series[:1], *(HistoryProgram(p, is_short=True) for p in short), *series[1:]]
@@ -140,7 +142,8 @@ def _series(
     """Return the small histories, and then the other series of trees."""
     if not {"online", "set_value", "delete_value", "delete_key"} <= {*operations}:
         return []
-    keeps_a_value, is_alone = "empty-keys" in exclusions, not _Writer(start).hosts[1:]
+    keeps_a_value = "empty-keys" in exclusions
+    is_alone = not _Writer(start).hosts[1:]
     kinds = [kind for kind, needed in _NEEDS.items() if needed <= {*operations}]
     kinds = [kind for kind in kinds if not (is_alone and kind in {"failover", "move"})]
     if not (restores := [kind for kind in kinds if kind != "capture"]):
@@ -152,7 +155,8 @@ def _series(
         return Program(start, (writer.online, *(call for step in steps for call in step)))
 
     values = (1, 2) if own_value is None else (own_value, own_value)
-    tiny, programs = tiny_trees(*values), list[HistoryProgram]()
+    tiny = tiny_trees(*values)
+    programs = list[HistoryProgram]()
     order = [tiny[number] for number in de_bruijn(len(tiny))]
     for kind in kinds:
         # Only a restore shows a capture, so one comes before and after it. Then only every second

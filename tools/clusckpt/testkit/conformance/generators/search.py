@@ -136,7 +136,8 @@ def budget(*texts: str) -> Budget:
     """
     if not texts:
         return DEFAULT_BUDGET
-    programs, seconds = None, None
+    programs = None
+    seconds = None
     for text in texts:
         match = _BUDGET_PATTERN.fullmatch(text)
         number = int(match["number"]) if match else 0

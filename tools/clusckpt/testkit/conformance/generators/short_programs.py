@@ -45,9 +45,11 @@ def short_programs(
         any_cluster: whether a program may start with other resources and roots.
     """
     resource = next(r for r in start.cluster.resources if r.registry_checkpoints)
-    name, root = resource.name, resource.registry_checkpoints[0].key
+    name = resource.name
+    root = resource.registry_checkpoints[0].key
     owner = initial_state(Program(start, ()).header).owner(name)
-    online, wait = event_of("online", name), event_of("wait")
+    online = event_of("online", name)
+    wait = event_of("wait")
     others = [node for node in hosts if node != owner]
     endings = (
         [event_of("crash", owner)] * bool(others),
@@ -89,7 +91,8 @@ def short_programs(
         yield from program(*history, event_of("add_checkpoint", name, root), *changes, *end)
 
     # No request is sent while the quorum is full, so only a crash restores the copy.
-    full, has_room = QuorumChange("full"), QuorumChange("online")
+    full = QuorumChange("full")
+    has_room = QuorumChange("online")
     crash = endings[0] * ("crash" in operations)
     yield from program(online, full, write(1), wait, *crash, has_room)
 

@@ -166,7 +166,8 @@ class Swarm:
             chosen.append(max(better, key=lambda feature: len(tested[feature])))
         builder = _Builder(chosen, self._capabilities, self._random)
         program = builder.program()
-        self._current, self._pairs_by_value = chosen, builder.pairs_by_value
+        self._current = chosen
+        self._pairs_by_value = builder.pairs_by_value
         self._untried = self._untried.difference(*builder.pairs_by_value.values())
         return program
 
@@ -208,7 +209,9 @@ class _Builder:
     def __init__(
         self, features: Sequence[Feature], capabilities: Capabilities, random: Random
     ) -> None:
-        self._features, self._capabilities, self._random = features, capabilities, random
+        self._features = features
+        self._capabilities = capabilities
+        self._random = random
         self._nodes = node_names(capabilities.nodes or 2)
         self._owner, self._other = self._nodes[:2]
         self._view: View = "32" if Feature.VIEW_32 in features else "native"
@@ -335,7 +338,8 @@ class _Builder:
 
     def _change(self) -> None:
         """Change data in every enabled way, waiting each time so no later capture hides a miss."""
-        features, wait = self._features, events.CaptureDelayPasses()
+        features = self._features
+        wait = events.CaptureDelayPasses()
         pairs = pairs_of(self._in_effect) & _testable_pairs(features)
         self.pairs_by_value[next(self._values)] = pairs
         self._block_subkeys()

@@ -87,7 +87,9 @@ class Walk:
             operations: the methods that the system has, named as in `objects.OPERATIONS`.
             swarm: `SWARM_BYTES` random bytes. Zeros leave everything switched on.
         """
-        self._run, self._read, self._operations = run, 0, operations
+        self._run = run
+        self._read = 0
+        self._operations = operations
         self._cluster = KnownCluster(run.program.start.cluster)
         self._update()
         is_off = iter([one_in(3, byte) for byte in swarm])
@@ -98,9 +100,12 @@ class Walk:
             kept = [item for item in weights if not next(is_off) or item in _ALWAYS_ON]
             return [item for item in kept for _ in range(weights[item])]
 
-        self._situations, self._edits = enabled(_SITUATIONS), enabled(EDITS)
-        self._exits, self._second_edits = enabled(_EXITS), enabled(_SECOND_EDITS)
-        cluster, registry = self._cluster, run.program.start.registry
+        self._situations = enabled(_SITUATIONS)
+        self._edits = enabled(EDITS)
+        self._exits = enabled(_EXITS)
+        self._second_edits = enabled(_SECOND_EDITS)
+        cluster = self._cluster
+        registry = run.program.start.registry
         self._tree = Tree(
             {
                 key: values
@@ -137,7 +142,8 @@ class Walk:
 
         With `only_value`, the step writes that value or earlier ones, and invents no data.
         """
-        self._choices, self._only_value = Choices(*choices), only_value
+        self._choices = Choices(*choices)
+        self._only_value = only_value
         self._random.seed(~self._choices.seed)
         self._update()
         for burst in self._calls() if self._resource else ():
@@ -161,7 +167,8 @@ class Walk:
         return method_of(event) in self._operations
 
     def _calls(self) -> Bursts:
-        cluster, focus = self._cluster, self._choices.focus
+        cluster = self._cluster
+        focus = self._choices.focus
         if one_in(3, focus):
             self._resource, self._root = pick(self._pairs, focus * 3 % 256)
         if cluster.down and one_in(4, self._choices.node * 4 % 256):
@@ -456,7 +463,8 @@ class Walk:
     def move(self) -> Bursts:
         """Move the group. A node that is down joins first, as before a failback."""
         others = [node for node in self._cluster.nodes if node != self._owner] or [self._owner]
-        stale, self._stale_node = self._stale_node, None
+        stale = self._stale_node
+        self._stale_node = None
         target = stale if stale and stale in others else self._pick_node(others)
         if target in self._cluster.down:
             yield [events.NodeJoin(target)]

@@ -26,7 +26,8 @@ class Blocker:
 
     def __init__(self, cluster: KnownCluster, tree: Tree, operations: Collection[str]) -> None:
         """Use the kinds of block that the system has the operations for."""
-        self._cluster, self._tree = cluster, tree
+        self._cluster = cluster
+        self._tree = tree
         kinds = Block("", "", is_denial=False), Block("", "", is_denial=True)
         self._kinds = [kind.is_denial for kind in kinds if method_of(kind.call()) in operations]
 

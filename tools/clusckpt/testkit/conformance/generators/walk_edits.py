@@ -136,8 +136,11 @@ class Editor:
         one_value: bool,
     ) -> None:
         """Choose the key and the value name. `serial` is a number that no earlier edit had."""
-        self._tree, self._root, self._choices = tree, root, choices
-        self._serial, self._only_value = serial, only_value
+        self._tree = tree
+        self._root = root
+        self._choices = choices
+        self._serial = serial
+        self._only_value = only_value
         self._random = Random(choices.seed)  # noqa: S311 - not used for security
         self._is_drawn = choices.drawn >= 128  # noqa: PLR2004 - half of the time
         latest = tree.latest if tree.latest and is_under(root, tree.latest[0]) else None
@@ -150,7 +153,8 @@ class Editor:
             self._key, self._name = self._new_slot()
 
     def _new_slot(self) -> tuple[str, str]:
-        key, name = pick(_SUBKEYS, self._choices.key * 7 % 256), pick(_NAMES, self._choices.name)
+        key = pick(_SUBKEYS, self._choices.key * 7 % 256)
+        name = pick(_NAMES, self._choices.name)
         if self._is_drawn:
             drawn = SEPARATOR + draw_key_name(self._random)
             second = SEPARATOR + draw_key_name(self._random)
@@ -255,7 +259,8 @@ class Editor:
 
     def write_in_other_case(self) -> Bursts:
         """Write through another spelling of the key or of the value name."""
-        key, name = self._key, self._name
+        key = self._key
+        name = self._name
         slots = (
             (key, other_case(name)),
             (other_case(key), name),
@@ -273,7 +278,9 @@ class Editor:
 
     def write_burst(self, counts: Sequence[int] = _REPEATS) -> Bursts:
         """Write one value several times, or several values or subkeys, without a pause."""
-        key, name, value = self._key, self._name, self._choices.value
+        key = self._key
+        name = self._name
+        value = self._choices.value
         yield [
             self._set(
                 self._number(index),
@@ -349,7 +356,8 @@ class Editor:
         """
         pattern = pick(_CONFLICTS, self._choices.detail)
         is_root = "k" in pattern and len(self._key) == len(self._root)
-        key, name = f"{self._root}\\Sub" if is_root else self._key, self._name
+        key = f"{self._root}\\Sub" if is_root else self._key
+        name = self._name
         if one_in(2, self._choices.value):
             yield from self.prepare((key, name))
         elif pattern[0] != "s":
@@ -368,7 +376,8 @@ class Editor:
     def delete_beside_match(self) -> Bursts:
         """Delete a key or value whose name, read as a pattern, also matches a sibling's."""
         own = pick(_PATTERNS_FOR_AAB, self._choices.detail)
-        key, sibling = f"{self._root}\\{own}", f"{self._root}\\aab"
+        key = f"{self._root}\\{own}"
+        sibling = f"{self._root}\\aab"
         deletion: AnyEvent = RegDeleteTree("", key)
         slots = [(key, "Port"), (sibling, "Port"), (f"{sibling}\\Deep", "Port")]
         if one_in(3, self._choices.value):

@@ -135,7 +135,8 @@ def draw_text(random: Random) -> str:
 def draw_bytes(random: Random) -> bytes:
     """Draw one or more bytes: noise, runs of zeros, a repeated block, or text."""
     size = _length(random, _MAX_DATA) if random.getrandbits(1) else random.randrange(1, 17)
-    noise, zeros = random.randbytes(size), bytes(size)
+    noise = random.randbytes(size)
+    zeros = bytes(size)
     return random.choice(
         (noise, noise, zeros, noise + zeros, zeros + noise, noise * 2, draw_text(random).encode())
     )

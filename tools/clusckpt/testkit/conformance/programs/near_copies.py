@@ -103,7 +103,8 @@ def draw_near_copy(random: Random) -> tuple[WrittenValue, WrittenValue]:
         case 1:
             data = draw_bytes(random)
             cut = random.choice((1, len(data) // 2, random.randrange(len(data))))
-            head, tail = data[:cut], data[cut:]
+            head = data[:cut]
+            tail = data[cut:]
             other = random.choice((tail + head, head, tail, data + head, data + b"\0", data[::-1]))
             pair = [raw(RegistryType.REG_BINARY, content) for content in (data, other)]
         case _:

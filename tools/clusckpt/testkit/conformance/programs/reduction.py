@@ -64,7 +64,8 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
             rejected.add(digest)
         return digest not in rejected
 
-    before, attempts = None, _Attempts(fails)
+    before = None
+    attempts = _Attempts(fails)
     while program != before and not attempts.has_stalled:
         before = program
         program = _with_fewer_items(_with_fewer_calls(program, attempts), attempts)
@@ -141,7 +142,8 @@ def _simplified(
 
 
 def _with_fewer_calls(program: Program, fails: _Attempts) -> Program:
-    start, calls = program.start, program.events
+    start = program.start
+    calls = program.events
     fails.wasted = 0
     return Program(
         start, minimal_subsequence(calls, lambda c: bool(c) and fails(Program(start, c)))
@@ -150,7 +152,8 @@ def _with_fewer_calls(program: Program, fails: _Attempts) -> Program:
 
 def _with_fewer_items(program: Program, fails: _Attempts) -> Program:
     """Remove roots, and then keys and values, from the initial state."""
-    first, events = program.start, program.events
+    first = program.start
+    events = program.events
     fails.wasted = 0
     roots = minimal_subsequence(
         _roots(first), lambda fewer: fails(Program(_with_roots(first, fewer), events))
@@ -220,7 +223,8 @@ def _with_uniform_writes(program: Program) -> Iterator[Program]:
     ):
         indices, writes = zip(*group, strict=True)
         if is_write and len([*counted_runs([*map(astuple, writes)])]) > _MAX_RUNS_LEFT_ALONE:
-            first, numbers = writes[0], range(1, len(writes) + 1)
+            first = writes[0]
+            numbers = range(1, len(writes) + 1)
             values = [replace(first, name=f"Name{number}") for number in numbers]
             keys = [replace(first, key=f"{first.key}\\Key{number}") for number in numbers]
             for burst in (values, keys):
@@ -239,9 +243,11 @@ def _without_detours(program: Program) -> Iterator[Program]:
     Examples are a crash with its join, or a move. After those the group is on another node, so the
     later calls are also tried with two nodes exchanged.
     """
-    events, nodes = program.events, program.start.cluster.nodes
+    events = program.events
+    nodes = program.start.cluster.nodes
     for index, event in enumerate(events if len(events) > _MAX_CALLS_LEFT_ALONE else ()):
-        before, is_move = events[:index], isinstance(event, MoveClusterGroup | NodeCrash)
+        before = events[:index]
+        is_move = isinstance(event, MoveClusterGroup | NodeCrash)
         for end in range(index + 1, min(index + _MAX_DETOUR + 1, len(events))):
             if end > index + 1:
                 yield Program(program.start, (*before, *events[end:]))
@@ -257,7 +263,9 @@ def _with_nodes_exchanged(event: AnyEvent, first: str, second: str) -> AnyEvent:
 
 def _with_root_at_the_start(program: Program) -> Iterator[Program]:
     """Yield a variant of a program that begins with a root in place of a call that adds it."""
-    start, first, rest = program.start, next(iter(program.events), None), program.events[1:]
+    start = program.start
+    first = next(iter(program.events), None)
+    rest = program.events[1:]
     if isinstance(first, ClusterResourceControl) and first.code == _ADD and first.input and rest:
         added = first.resource, RegistryCheckpoint(first.input)
         yield Program(_with_roots(start, [*_roots(start), added]), rest)
@@ -273,7 +281,8 @@ def _rewritten(
     values: Mapping[WrittenValue, WrittenValue] | None = None,
 ) -> Program:
     """Replace keys, value names and data everywhere. Plain data of the initial state stays."""
-    names, values = names or {}, values or {}
+    names = names or {}
+    values = values or {}
     fields: dict[str, Callable[[Any], object]] = {
         **dict.fromkeys(("key", "input", "checkpoint"), key),
         "name": lambda old: names.get(old, old),
@@ -337,7 +346,8 @@ _MAX_NAMES_LEFT_ALONE: Final = 8
 
 def _free_names(program: Program) -> dict[str, str]:
     """Return the names that may change, each with the word that a plain name for it starts with."""
-    entries, found = _entries(program), dict[str, str]()
+    entries = _entries(program)
+    found = dict[str, str]()
     roots = [root.key for _, root in _roots(program.start)]
     outside = (key for key in dict(entries) if not any(is_under(root, key) for root in roots))
     fixed = {*map(fold, chain(*(root.split(SEPARATOR) for root in roots), *map(_top, outside)))}
@@ -393,7 +403,8 @@ def _with_plain_names(program: Program) -> Iterator[Program]:
 
     Many names are numbered in order, even plain ones, so that a report can show a loop.
     """
-    words, spellings = _free_names(program), dict[str, list[str]]()
+    words = _free_names(program)
+    spellings = dict[str, list[str]]()
     for name in words:
         spellings.setdefault(fold(name), []).append(name)
 

@@ -67,7 +67,8 @@ class Sandbox:
             or is_shared(path)
             or path[1] in {"MICROSOFT", "WOW6432NODE", "CLASSES"}
         ):
-            source, allowed = "--key-prefix", "a subkey of Software that Windows does not own"
+            source = "--key-prefix"
+            allowed = "a subkey of Software that Windows does not own"
             problem = f"an unusable prefix {quoted(text)}"
             raise UnusableInput(source, None, problem, allowed, "use Software\\ClusckptTest")
         return cls(prefix)

@@ -135,14 +135,16 @@ def write_slices(result: Result, directory: Path, log: Callable[[str], None]) ->
         stem = stems[id(finding)]
         log(f"slicing the trace of {stem}")
         with secondary_output(f"write the slice of {stem}"):
-            trace, reading = saved_trace(finding, result), readings[finding.shown_reading]
+            trace = saved_trace(finding, result)
+            reading = readings[finding.shown_reading]
             if reason := slice_trace(trace, reading, directory, stem, SLICE_UNITS // len(findings)):
                 log(f"no test vector written for {stem}: {reason}")
 
 
 def slice_trace(trace: Trace, reading: Reading, directory: Path, stem: str, units: int) -> str:
     """Write a trace's slice and vector. Return why there is no vector, or an empty string."""
-    rules, show = rulebook_for(trace.header, reading), progress_lines()
+    rules = rulebook_for(trace.header, reading)
+    show = progress_lines()
     violation = replay(trace.header, trace.lines, rules).violation
     if violation is None:
         return f"the trace alone does not violate {reading.name}"
@@ -161,7 +163,8 @@ def slice_trace(trace: Trace, reading: Reading, directory: Path, stem: str, unit
 
 def named_findings(result: Result) -> list[tuple[str, Finding]]:
     """Return each finding with its file stem: `RULE`, or `reading-N-RULE` for a refuted reading."""
-    named, counts = [], Counter[str]()
+    named = []
+    counts = Counter[str]()
     for finding in result.violations:
         counts[finding.rule] += 1
         suffix = f"-{counts[finding.rule]}" if counts[finding.rule] > 1 else ""

@@ -246,7 +246,8 @@ def _additions(result: Result) -> tuple[str, ...]:
 
 
 def _fault_record(recorded: RecordedFault, result: Result) -> FaultRecord:
-    fault, calls = recorded.fault, recorded.sent
+    fault = recorded.fault
+    calls = recorded.sent
     steps = [] if calls is None else program_lines(recorded.program.start, calls)
     output = output_lines("raised" if fault.kind is FaultKind.RAISES else "stderr", fault.output)
     advice = exclusion_advice(recorded.program.start, calls or (), [result.plan.sandbox.prefix])

@@ -43,7 +43,8 @@ def covered_items(start: ResetParams, lines: Sequence[TraceLine]) -> frozenset[C
     data = _CheckpointedData.of(program, moved)
     covered = {kind for kind, is_among in _DATA.items() if any(map(is_among, data.values))}
     covered |= {kind for kind, is_so in _KEYS.items() if is_so(data)}
-    cluster, called = KnownCluster(start.cluster), list[AnyEvent]()
+    cluster = KnownCluster(start.cluster)
+    called = list[AnyEvent]()
     for index, line in enumerate(lines[: moved[-1].line + 1] if moved else ()):
         if has_succeeded(line) and _has_effect(line.event, cluster, data):
             called.append(line.event)
@@ -140,7 +141,8 @@ def _at_starts(start: ResetParams, lines: Sequence[TraceLine]) -> Iterator[Cover
     cluster = KnownCluster(start.cluster)
     dependents = {entry.name for entry in start.cluster.resources if entry.dependencies}
     for line in lines:
-        event, seen = line.event, line.observed
+        event = line.event
+        seen = line.observed
         running = {block.node: cluster.hosted_roots(block.node) for block in cluster.blocks}
         stopped = dependents - cluster.online
         cluster.follow(line)
@@ -275,7 +277,8 @@ def _lifecycle_item(name: str, *kinds: Event) -> tuple[CoverageItem, _EventPredi
     return CoverageItem("life cycles", name, frozenset(kinds)), _in_order(*kinds)
 
 
-_ONLINE, _WRITE = events.OnlineClusterResource, events.RegSetValueEx
+_ONLINE = events.OnlineClusterResource
+_WRITE = events.RegSetValueEx
 _CONTROL = events.ClusterResourceControl
 
 _LIFECYCLES: Final[dict[CoverageItem, _EventPredicate]] = dict(

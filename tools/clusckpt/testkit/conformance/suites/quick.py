@@ -154,7 +154,10 @@ class _QuickRun:
     def __init__(
         self, session: Session, plan: Plan, options: QuickOptions, log: Callable[[str], None]
     ) -> None:
-        self._session, self._plan, self._options, self._log = session, plan, options, log
+        self._session = session
+        self._plan = plan
+        self._options = options
+        self._log = log
         self._skipped = {case.name: reason for case in CASES if (reason := self._why_skipped(case))}
         self._done: dict[str, Execution] = {}
         self._progress = self._load()
@@ -179,7 +182,8 @@ class _QuickRun:
 
     def _load(self) -> Progress:
         """Return the saved progress if this run continues it, and otherwise none."""
-        capabilities, options = self._session.capabilities, self._options
+        capabilities = self._session.capabilities
+        options = self._options
         tested = capabilities.implementation
         fresh = Progress(
             f"{SUITE} on {tested.name} {tested.version} under {self._plan.sandbox.prefix}",
@@ -235,7 +239,8 @@ class _QuickRun:
                 (folder / PROGRESS_FILE).unlink(missing_ok=True)
 
     def result(self) -> Result:
-        began, session = time.monotonic(), self._session
+        began = time.monotonic()
+        session = self._session
         shrinker = Shrinker(self._plan.max_shrinks)
         decided: tuple[DecidedRecord, ...] = ()
         try:
@@ -345,8 +350,10 @@ class _QuickRun:
         return self._refused_resets.get(names, "")
 
     def _run_cases(self, cases: list[Case]) -> None:
-        session, capabilities = self._session, self._session.capabilities
-        whole, lines = start_of(cases, capabilities, session.predicates), list[TraceLine]()
+        session = self._session
+        capabilities = self._session.capabilities
+        whole = start_of(cases, capabilities, session.predicates)
+        lines = list[TraceLine]()
         for case in cases:
             self._log(f"[{CASES.index(case) + 1}/{len(CASES)}] {case.name}")
             start = (
@@ -422,7 +429,8 @@ class _QuickRun:
         """For each ambiguity that a case probes, yield the choices that its trace rules out."""
         for ambiguity, record in AMBIGUITIES.items():
             if cases := [case for case in CASES if ambiguity in case.ambiguities]:
-                choices, refuted = [choice.name for choice in record.choices], set[str]()
+                choices = [choice.name for choice in record.choices]
+                refuted = set[str]()
                 for execution in filter(None, (self._done.get(case.name) for case in cases)):
                     failing = {
                         choice for choice in choices if self._refutes(execution, ambiguity, choice)

@@ -94,7 +94,8 @@ class Finding:
     @property
     def counterexample(self) -> tuple[Trace, Violation]:
         """The latest violation of the rule under these readings, and the trace that ends in it."""
-        trace, violation = self.execution.trace, self._latest_violation()[1]
+        trace = self.execution.trace
+        violation = self._latest_violation()[1]
         lines = tuple(line for line in trace.lines if line.number <= violation.line)
         return Trace(trace.header, lines), violation
 

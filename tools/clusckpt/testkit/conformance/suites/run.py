@@ -104,7 +104,9 @@ class _SearchLoop:
     """Runs batches of programs, and collects and shrinks the violations that they find."""
 
     def __init__(self, session: Session, plan: Plan, progress: Progress) -> None:
-        self.session, self.plan, self.progress = session, plan, progress
+        self.session = session
+        self.plan = plan
+        self.progress = progress
         self.programs = self.not_run = self._consecutive_not_run = 0
         self.swarm = Swarm(session.capabilities, plan.seed)
         self._latest: Execution | None = None
@@ -174,7 +176,9 @@ class _SearchLoop:
 
     def _search_catalogue(self) -> None:
         """Run the programs of awkward data. They come on top of the budget."""
-        session, plan, limit = self.session, self.plan, self.plan.budget.programs
+        session = self.session
+        plan = self.plan
+        limit = self.plan.budget.programs
         if (limit and limit < MIN_BUDGET_FOR_CATALOGUE) or not self.programs or self._must_stop:
             return
         own = session.capabilities
@@ -189,13 +193,16 @@ class _SearchLoop:
             self.programs, self.not_run = counts
 
     def _plain_start(self, count: int) -> ResetParams:
-        nodes, layout = node_names(count), (("R1", "G1", (DEFAULT_ROOT,)),)
+        nodes = node_names(count)
+        layout = (("R1", "G1", (DEFAULT_ROOT,)),)
         cluster = walk_cluster(layout, nodes, nodes[0], self.session.capabilities.platform or "x64")
         return ResetParams(cluster, {nodes[0]: {DEFAULT_ROOT: {"v": 1}}})
 
     def _histories(self, nodes: int) -> list[HistoryProgram]:
-        start, own = self._plain_start(nodes), self.session.capabilities
-        is_wanted, calls = self._can_walk and not self.plan.by_hand, (*self._operations, *own.calls)
+        start = self._plain_start(nodes)
+        own = self.session.capabilities
+        is_wanted = self._can_walk and not self.plan.by_hand
+        calls = (*self._operations, *own.calls)
         excluded = (*own.excluded_inputs, *self.session.predicates)
         return history_programs(start, calls, excluded, any_cluster=True) if is_wanted else []
 
@@ -240,7 +247,8 @@ class _SearchLoop:
         """Shrink and save the latest program's violation, if it is of a new rule."""
         if self._failure is None:
             return
-        (rule, execution), self._failure = self._failure, None
+        (rule, execution) = self._failure
+        self._failure = None
         names = tuple(reading.name for reading in self.plan.readings)
         finding = self._shrink(
             Finding(rule, names, execution, steady=True), self.session.run_program
@@ -254,7 +262,8 @@ class _SearchLoop:
 
     def _search_by_hand(self) -> None:
         """Run the manual programs, and show the person the progress."""
-        session, plan = self.session, self.plan
+        session = self.session
+        plan = self.plan
         programs = [*select_manual_programs(session.capabilities, plan.readings[0], plan.rules)]
         programs = programs[: plan.budget.programs]
         for number, program in enumerate(programs, start=1):
@@ -266,10 +275,13 @@ class _SearchLoop:
 
     def _batch(self, batch: int) -> Batch:
         """Return a batch's settings. Scenarios take turns, each with its simplest program first."""
-        own, focus, size = self.session.capabilities, None, BATCH_SIZE
+        own = self.session.capabilities
+        focus = None
+        size = BATCH_SIZE
         if self.scenarios:
             turn, index = divmod(batch, len(self.scenarios))
-            focus, size = self.scenarios[index], BATCH_SIZE + 1 if turn else 1
+            focus = self.scenarios[index]
+            size = BATCH_SIZE + 1 if turn else 1
         return Batch(own.calls, focus, self.plan.seed + batch, size, own.nodes, own.platform)
 
     def _is_over(self, idle_batches: int = 0) -> bool:
@@ -337,7 +349,8 @@ class _SearchLoop:
         return short if short.violation else None
 
     def _matters(self, report: Report | None) -> bool:
-        rules, observes = self.plan.rules, self.session.capabilities.observes
+        rules = self.plan.rules
+        observes = self.session.capabilities.observes
         wrong = report and report.violation
         named = {wrong.rule, *wrong.suspects[:1]} if wrong else set()
         # Without stored copies, what is blamed on a capture may have been the restore.

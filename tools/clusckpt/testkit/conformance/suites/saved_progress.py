@@ -20,7 +20,8 @@ from clusckpt_spec.formats.adapter import Capabilities
 
 PROGRESS_FILE: Final = "progress.json"
 
-_CODE, _MOVE = "ClusterResourceControl", "MoveClusterGroup"
+_CODE = "ClusterResourceControl"
+_MOVE = "MoveClusterGroup"
 _EARLIER_NEEDS: Final = {"dependency-order": _CODE, "32-bit-view": _MOVE, "key-container": _MOVE}
 """The calls that cases no longer need since quick/4."""
 

@@ -97,7 +97,8 @@ class Session:
         With `sparing`, only what the oracle cannot predict is observed. With `own_choices`, the
         system may differ from a reading wherever no document decides.
         """
-        self._sparing, self._sandbox = sparing, sandbox
+        self._sparing = sparing
+        self._sandbox = sandbox
         self._choices = {
             reading.name: OwnChoices(reading, self.replay, _has_many_roots)
             for reading in readings
@@ -106,7 +107,8 @@ class Session:
         self.with_untried_choices: set[str] = set()
         self.answered: set[str] = set()
         self.with_status: set[str] = set()
-        self.system, self.capabilities = system, capabilities
+        self.system = system
+        self.capabilities = capabilities
         self.predicates = (*predicates, *own_predicates(system, capabilities))
         self.readings = tuple(readings)
         self.rulebooks: dict[str, Rulebook] = {
@@ -191,7 +193,8 @@ class Session:
 
     def own_choices(self, reading: Reading) -> dict[AmbiguityID, str]:
         """Return the open choices in which the system has differed from a reading."""
-        current, base = self.rulebooks[reading.name].reading, for_products(reading)
+        current = self.rulebooks[reading.name].reading
+        base = for_products(reading)
         return {name: choice for name, choice in current.choices.items() if choice != base[name]}
 
     def _record(self, execution: Execution) -> Execution:
@@ -315,7 +318,8 @@ class Session:
         """If a trace violates all remaining readings, check it under the refuted ones too."""
         if execution.violation is None or len(execution.judgement.reports) == len(self.readings):
             return execution
-        trace, known = execution.trace, execution.judgement.reports
+        trace = execution.trace
+        known = execution.judgement.reports
         reports = {
             name: known.get(name)
             or with_causes(prepare(trace.header, trace.lines, rules), self.replay(trace, rules))

@@ -31,7 +31,8 @@ class Shrinker:
 
     def __init__(self, max_resets: int, is_late: Callable[[], bool] = lambda: False) -> None:
         """Set the limit for each failure. With 0, a failure is only run once more."""
-        self._max_resets, self._is_late = max_resets, is_late
+        self._max_resets = max_resets
+        self._is_late = is_late
         self.interrupted = self.lost = False
 
     def shrunk(self, finding: Finding, run: Callable[[Program], Execution]) -> Finding:
@@ -43,7 +44,8 @@ class Shrinker:
         """
         if self.interrupted or self.lost:
             return replace(finding, steady=not self.lost)
-        best, other = finding, finding.counterexample[1].or_else
+        best = finding
+        other = finding.counterexample[1].or_else
         # If two rules are left open, a needless call may be all that suggests the first.
         rules = {finding.rule, other.rule} if other else {finding.rule}
 
@@ -60,7 +62,8 @@ class Shrinker:
             reproduces,
             lambda: f"{best.rule}: {counted(len(best.execution.trace.lines), 'call')} left",
         )
-        steady, is_cut_short = True, True
+        steady = True
+        is_cut_short = True
         try:
             steady = reproduces(finding.execution.program)
             if steady and self._max_resets:
@@ -75,7 +78,8 @@ class Shrinker:
         except _LimitReached:
             pass
         except SystemLost:
-            self.lost, steady = True, False
+            self.lost = True
+            steady = False
         except KeyboardInterrupt:
             self.interrupted = True
         return replace(best, steady=steady, is_partly_shrunk=is_cut_short)
@@ -117,7 +121,8 @@ class Shrinker:
         self, reproduces: Callable[[Program], bool], status: Callable[[], str]
     ) -> Callable[[Program], bool]:
         """Return a test that shows progress, and raises `_LimitReached` at the limit."""
-        counter, show = count(), progress_lines()
+        counter = count()
+        show = progress_lines()
 
         def still_fails(program: Program) -> bool:
             if (resets := next(counter)) >= self._max_resets or self._is_late():

@@ -25,11 +25,9 @@ from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.register import RuleID
 
-ADD, DELETE, GET = (
-    "ADD_REGISTRY_CHECKPOINT",
-    "DELETE_REGISTRY_CHECKPOINT",
-    "GET_REGISTRY_CHECKPOINTS",
-)
+ADD = "ADD_REGISTRY_CHECKPOINT"
+DELETE = "DELETE_REGISTRY_CHECKPOINT"
+GET = "GET_REGISTRY_CHECKPOINTS"
 ADDS = (ADD, "ADD_REGISTRY_CHECKPOINT_32BIT", "ADD_REGISTRY_CHECKPOINT_64BIT")
 ALTERNATE = "Software\\Wow6432Node\\A"
 KEYS = {ROOT: ("v",), ALTERNATE: ("v",)}
@@ -58,7 +56,8 @@ FOLLOWED: dict[str, Part] = {
 
 def _calls() -> dict[str, ClusterResourceControl]:
     """Return control code calls that vary the access, caller, node, encoding and output buffer."""
-    plain, ask = code(ADD), code(GET, None)
+    plain = code(ADD)
+    ask = code(GET, None)
     change = msgspec.structs.replace
     unterminated = ROOT.encode("utf-16-le").hex()
     return {

@@ -38,14 +38,14 @@ from clusckpt_spec.formats.vectors import Start
 
 Part = Sequence[AnyEvent | PlannedEvent]
 
-ROOT, BELOW = "Software\\A", "Software\\A\\B"
+ROOT = "Software\\A"
+BELOW = "Software\\A\\B"
 BOX = "1\\\\Box"
-ONLINE, OFFLINE, FAIL = (
-    OnlineClusterResource("A"),
-    OfflineClusterResource("A"),
-    FailClusterResource("A"),
-)
-ARRIVING, LEAVING = PlannedEvent(ONLINE, "OnlinePending"), PlannedEvent(OFFLINE, "OfflinePending")
+ONLINE = OnlineClusterResource("A")
+OFFLINE = OfflineClusterResource("A")
+FAIL = FailClusterResource("A")
+ARRIVING = PlannedEvent(ONLINE, "OnlinePending")
+LEAVING = PlannedEvent(OFFLINE, "OfflinePending")
 FAILED = PlannedEvent(FAIL, "Failed")
 """A fails, and is not restarted yet."""
 
@@ -62,8 +62,10 @@ STATES: dict[str, Part] = {
 """Every state of A."""
 
 DELAY = CaptureDelayPasses()
-AWAY, BACK = MoveClusterGroup("GA", "N2"), MoveClusterGroup("GA", "N1")
-CRASH, JOIN = NodeCrash("N1"), NodeJoin("N1")
+AWAY = MoveClusterGroup("GA", "N2")
+BACK = MoveClusterGroup("GA", "N1")
+CRASH = NodeCrash("N1")
+JOIN = NodeJoin("N1")
 DROP = RegDeleteTree("N1", ROOT)
 
 SMALL = {ROOT: ("v", "w"), BELOW: ("v",)}

@@ -26,7 +26,8 @@ from clusckpt_spec.formats.events import (
 from clusckpt_spec.register import RuleID
 
 ADDS = ("ADD_CRYPTO_CHECKPOINT", "ADD_CRYPTO_CHECKPOINT_EX")
-DELETE, GET = "DELETE_CRYPTO_CHECKPOINT", code("GET_CRYPTO_CHECKPOINTS", None)
+DELETE = "DELETE_CRYPTO_CHECKPOINT"
+GET = code("GET_CRYPTO_CHECKPOINTS", None)
 NAMED = "1\\Microsoft Strong Cryptographic Provider\\Box"
 
 GIVEN: dict[str, str | None] = {

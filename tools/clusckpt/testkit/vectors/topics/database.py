@@ -94,7 +94,8 @@ BACKUP = Topic(
 )
 
 
-DELETE, CREATE = DeleteClusterResource("A"), CreateClusterResource("A", "GA")
+DELETE = DeleteClusterResource("A")
+CREATE = CreateClusterResource("A", "GA")
 ADD = code("ADD_REGISTRY_CHECKPOINT")
 
 BEFORE_DELETION: dict[str, Part] = {

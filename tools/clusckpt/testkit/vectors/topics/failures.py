@@ -34,7 +34,9 @@ from clusckpt_spec.formats.events import (
 from clusckpt_spec.register import RuleID
 
 OTHER = "Software\\C"
-FULL, LOST, ONCE_MORE = QuorumChange("full"), QuorumChange("lost"), QuorumChange("online")
+FULL = QuorumChange("full")
+LOST = QuorumChange("lost")
+ONCE_MORE = QuorumChange("online")
 
 HINDRANCES: dict[str, Part] = {
     "its key is open": (RegOpenKeyEx("N1", ROOT),),

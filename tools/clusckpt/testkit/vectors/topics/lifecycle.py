@@ -83,7 +83,8 @@ LIFE = Topic(
 )
 
 
-TOGETHER, B_ONLINE = MoveClusterGroup("GB", "N1"), OnlineClusterResource("B")
+TOGETHER = MoveClusterGroup("GB", "N1")
+B_ONLINE = OnlineClusterResource("B")
 
 FIRST: dict[str, Part] = {
     "A runs": (ONLINE, write(2)),

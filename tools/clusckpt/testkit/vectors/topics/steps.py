@@ -38,8 +38,10 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.register import RuleID
 
-CAPTURE, RESTORED = CaptureCheckpoint("A", ROOT), RestoreCheckpoint("A", ROOT)
-READ, STORE = TakeSnapshot("A", ROOT), StoreSnapshot("A", ROOT)
+CAPTURE = CaptureCheckpoint("A", ROOT)
+RESTORED = RestoreCheckpoint("A", ROOT)
+READ = TakeSnapshot("A", ROOT)
+STORE = StoreSnapshot("A", ROOT)
 
 BEFORE: dict[str, Part] = {
     "coming online": (ARRIVING,),
