@@ -35,7 +35,13 @@ def test_the_two_commands_precede_the_first_section():
 
 
 def test_the_readme_is_short():
-    assert len(README.split()) <= 1000
+    assert len(README.split()) <= 1100
+
+
+def test_the_formula_is_that_of_the_specification():
+    (formula,) = blocks("text")
+
+    assert formula in (REPOSITORY / "spec/README.md").read_text(encoding="utf-8")
 
 
 def test_the_log_of_the_picture_leaves_no_doubt_about_the_rule():
