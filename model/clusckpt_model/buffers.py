@@ -165,7 +165,7 @@ def encode_list(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes
             message = f"invalid MULTI_SZ item {string!r}: it must not be empty or contain NUL"
             raise MalformedList(message)
         text += string + _NUL
-    return (text + _NUL * (ending is Ending.DOUBLE)).encode(_ENCODING, _KEEP_SURROGATES)
+    return (text + (_NUL if ending is Ending.DOUBLE else "")).encode(_ENCODING, _KEEP_SURROGATES)
 
 
 def decode_list(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:

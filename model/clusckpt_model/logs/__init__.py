@@ -19,7 +19,8 @@ All other guards are our conventions for reading a log, which says less than the
 - `evidence`: what other lines show about how a run ends, and how long a start or a stop takes
 
 `definition` collects the actions of a log and searches for a run. The guards are written with
-`actions`, over the variables of `cluster`. `moments` has the order of lines.
+`actions`, over the variables that `cluster` declares and `variables` describes. `moments` has the
+order of lines.
 
 `clusckpt check` searches the same actions with a faster algorithm, and adds the rarer events, such
 as backups. The tests compare the two searches. Those share the guards, so the guards themselves

@@ -63,7 +63,8 @@ def begins_to_stop(log: Log, resource: Resource) -> Action:
     save = AT_ONCE if log.reading.overwrites_pending_changes else EVENTUALLY
     for checkpoint in resource.checkpoints:
         is_due = [log.rules.saves_at_offline, checkpoint.restored.is_set, ~is_terminated]
-        action.includes(without_deadlines(checkpoint)).sets(checkpoint.due, save, when=is_due)
+        action.includes(without_deadlines(checkpoint))
+        action.sets(checkpoint.due, save, when=is_due)
     return action.sets(resource.state, STOPPING).clears(resource.started_by)
 
 
@@ -108,11 +109,9 @@ def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Itera
             checkpoint.listed.is_set,
         ]
         restore = Action(events.RestoreCheckpoint(*names)).needs("restore", is_owed)
-        yield (
-            restore.includes(written_back(log, checkpoint, node))
-            .sets(checkpoint.restored)
-            .clears(*checkpoint.deadlines)
-        )
+        restore.includes(written_back(log, checkpoint, node))
+        restore.sets(checkpoint.restored)
+        yield restore.clears(*checkpoint.deadlines)
 
         is_intact = log.reading.may_monitor_recreated_root or checkpoint.severed.is_unset
         can_read = [here, checkpoint.restored.is_set, is_intact, exists, checkpoint.due.is_set]
@@ -121,9 +120,8 @@ def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Itera
         yield capture.sets(checkpoint.has_copy).clears(*checkpoint.deadlines)
 
         failure = Action().needs("capture", ~exists, checkpoint.severed.is_set, ~has_room)
-        yield failure.needs("capture", [here, checkpoint.due.is_below(OPTIONAL)]).sets(
-            checkpoint.due, OPTIONAL
-        )
+        failure.needs("capture", [here, checkpoint.due.is_below(OPTIONAL)])
+        yield failure.sets(checkpoint.due, OPTIONAL)
         if has_snapshots:
             read = Action(events.TakeSnapshot(*names)).includes(
                 copied(log, checkpoint.path, node, snapshot)
@@ -190,7 +188,9 @@ def touched(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
     That includes a change while the resource is starting or stopping. Some readings forbid its
     capture, but an application can log `Started` late and `Stopped` early.
     """
-    is_allowed = bool(checkpoint.resource.starters) or not log.reading.overwrites_pending_changes
+    is_allowed = (
+        bool(checkpoint.resource.confirming_resources) or not log.reading.overwrites_pending_changes
+    )
     is_restored = [is_allowed, *watched(log, checkpoint, node)[:-1]]
     return Action().sets(checkpoint.due, AtMost(OPTIONAL), when=is_restored)
 

@@ -40,7 +40,7 @@ PARTLY_ONLINE: Final = "PartialOnline"
 START_FAILED: Final = "a start has failed"
 FAILED_TWICE: Final = "it has failed, and so has a retry"
 FAILURES: Final = FAILED, START_FAILED, FAILED_TWICE
-"""The values of `Resource.unseen` after a failure."""
+"""The values of `Resource.unpolled_change` after a failure."""
 
 SHOWN_FOR_GROUP: Final = "only a poll of its group has shown that, and may be about another member"
 """A value of `Resource.died_on`."""
@@ -82,8 +82,12 @@ class Group:
         self.target = Var(table, "target")
         self.left = Var(table, "left")  # the node that the last request told it to leave
         self.pinned = Var(table, "pinned")  # it does not move without a request or a crash
-        self.moved_unseen = Var(table, "moved unseen")  # no line has shown its new node yet
-        self.unseen = Var(table, "unseen")  # it fails over by itself; a poll must show that
+        self.new_owner_not_yet_logged = Var(
+            table, "new owner not yet logged"
+        )  # no line has shown its new node yet
+        self.unpolled_change = Var(
+            table, "unpolled change"
+        )  # it fails over by itself; a poll must show that
         self.is_steady = Var(table, "is steady")  # no poll would show that, so it cannot
         self.stays = Var(table, "stays")  # a failure does not move it before the next poll
         self.busy_with = Var(table, "busy with")  # the last line that gave it work
@@ -102,16 +106,22 @@ class Resource:
         # indirect ones too
         self.providers = list[Resource]()
         self.dependents = list[Resource]()
-        self.starters = list[Resource]()  # whose `Started` shows it online: itself, or dependents
+        self.confirming_resources = list[
+            Resource
+        ]()  # whose `Started` shows it online: itself, or dependents
         table = self._table = f"resource {name}"
         self.state = Var(table, "state")
         self.wanted = Var(table, "wanted")  # its persistent state is Online
         self.held = Var(table, "held")  # it does not start again by itself on this node
         self.must_stop = Var(table, "must stop")  # a request has asked for that
         self.cause = Var(table, "cause")  # the kind of line that its next start follows
-        self.unconfirmed = Var(table, "unconfirmed")  # no line has shown this start yet
+        self.start_not_yet_logged = Var(
+            table, "start not yet logged"
+        )  # no line has shown this start yet
         self.started_by = Var(table, "started by")  # a deadline, if it was seen online before that
-        self.unseen = Var(table, "unseen")  # it failed or stops by itself; a poll must show that
+        self.unpolled_change = Var(
+            table, "unpolled change"
+        )  # it failed or stops by itself; a poll must show that
         self.is_steady = Var(table, "is steady")  # no poll would show that, so it cannot
         self.gave_up_on = Var(table, "gave up on")  # the node of an abandoned start
         # unlogged
@@ -119,14 +129,16 @@ class Resource:
         self.may_die = Var(table, "may die")
         self.leave_by = Var(table, "leave by")  # the time by which a request has stopped it
         self.started_on = Var(table, "started on")  # until a line shows the end of that lifetime
-        self.unnoticed_on = Var(table, "unnoticed on")  # it died there, and no line shows that
+        self.unlogged_death_node = Var(
+            table, "unlogged death node"
+        )  # it died there, and no line shows that
         self.polled = Var(table, "polled")  # the last state that a poll has shown in this run
         self.stale = Var(table, "stale")  # its state before a logged end; polls may still show it
         self.stop_deadline = Var(DEADLINES, table)
         self.open_writes = f"open writes of {name}"  # a table
 
     @property
-    def is_bystander(self) -> bool:
+    def has_no_log_or_checkpoint(self) -> bool:
         """Whether it has neither a log nor a checkpoint, in a group with a log, as a disk has."""
         return self.group.is_logging and not (self.is_logging or self.checkpoints)
 
@@ -269,7 +281,7 @@ class Log:
         """For each line in `_index`, the one that begins first among it and those after it."""
         for resource in self.resources.values():
             shown_by = [resource] if resource.is_logging else resource.dependents
-            resource.starters += (other for other in shown_by if other.is_logging)
+            resource.confirming_resources += (other for other in shown_by if other.is_logging)
         self.data_tables: dict[tuple[Hashable, FoldedPath], int] = {}
         self.table = cache(self._table)
         self.covering = cache(self._covering)

@@ -102,13 +102,14 @@ class Accesses:
         self.open_since = dict[Var, None]()
         self._below = defaultdict[FoldedPath, dict[Item, None]](dict)
         deleted = {path for (path, name), data in self._counts if name is None and data is None}
-        for (path, name), _ in self._counts if deleted else ():
-            keys = [path[: n + 1] for n in range(len(path))]
-            for depth, top in enumerate(keys):
-                if top in deleted:
-                    self._below[top] |= dict.fromkeys(
-                        [(path, name), *((k, None) for k in keys[depth:])]
-                    )
+        if deleted:
+            for (path, name), _ in self._counts:
+                keys = [path[: n + 1] for n in range(len(path))]
+                for depth, top in enumerate(keys):
+                    if top in deleted:
+                        self._below[top] |= dict.fromkeys(
+                            [(path, name), *((k, None) for k in keys[depth:])]
+                        )
 
     @property
     def written_data(self) -> Iterable[tuple[Item, object]]:
@@ -156,7 +157,11 @@ class Accesses:
                 when=[is_severed, *is_watched, log.item(node, checkpoint.path).is_set],
             )
             # The sources let a change undo a restore, but `Started` is taken at its word.
-            is_early = [not resource.starters, resource.state.is_(STARTING), *is_watched[1:-1]]
+            is_early = [
+                not resource.confirming_resources,
+                resource.state.is_(STARTING),
+                *is_watched[1:-1],
+            ]
             undone = None if log.reading.overwrites_pending_changes else MAY_RESTORE_AGAIN
             on_change.sets(checkpoint.restored, undone, when=is_early)
         return _Change(checkpoints, action.effects, on_change.effects, deadlines.effects)
@@ -216,7 +221,7 @@ class Accesses:
             effect.includes(finds(target.is_set))
         if status is None or status == Status.ERROR_SUCCESS:
             return [effect], returns, None
-        return [Action().includes(sign), *[effect] * (status == UNKNOWN)], returns, None
+        return [Action().includes(sign), *([effect] if status == UNKNOWN else [])], returns, None
 
     def _excuses(self, write: Moment, checkpoints: list[Checkpoint], deadline: float) -> _Excuses:
         without_run = set[Resource]()
@@ -267,14 +272,16 @@ class Accesses:
         of_node = Var(("open writes", moment.node), moment.first)
         of_node_since = self._since(of_node.table)
         begin = AtMost(moment.begin)
-        call.sets(of_node).sets(of_node_since, begin)
+        call.sets(of_node)
+        call.sets(of_node_since, begin)
         owners = [of_node]
         for resource in dict.fromkeys(
-            r for checkpoint in change.checkpoints for r in checkpoint.resource.starters
+            r for checkpoint in change.checkpoints for r in checkpoint.resource.confirming_resources
         ):
             owners.append(Var(resource.open_writes, moment.first))
             is_running = [resource.state.is_(*RUNNING), resource.group.owner.is_(moment.node)]
-            call.sets(owners[-1], when=is_running).clears(of_node, when=is_running)
+            call.sets(owners[-1], when=is_running)
+            call.clears(of_node, when=is_running)
             call.sets(self._since(resource.open_writes), begin, when=is_running)
             call.sets(of_node_since, of_node_since, when=is_running)
         late = Action(effect.event, subject=moment).needs("unknown", *(v.is_set for v in owners))
@@ -294,16 +301,16 @@ class Accesses:
         is_near = False
         overlaps = False
         is_overtaken = False
-        for starter in resource.starters:
-            first = start = log.next(moment, events.Started, starter)
+        for confirming in resource.confirming_resources:
+            first = start = log.next(moment, events.Started, confirming)
             if first and first.node != node and not precedes(moment, first):
                 is_overtaken = True
-                start = log.next(moment, events.Started, starter, skip=1)
+                start = log.next(moment, events.Started, confirming, skip=1)
             if start and start.node == node:
                 is_here = True
                 overlaps = overlaps or not precedes(moment, start)
-                is_near |= may_be_starting(log, moment, starter, start) or any(
-                    precedes(end, start) for end in logged_ends(log, moment, starter, node)
+                is_near |= may_be_starting(log, moment, confirming, start) or any(
+                    precedes(end, start) for end in logged_ends(log, moment, confirming, node)
                 )
         return _NextStart(is_here, is_here and not is_near, overlaps, is_overtaken)
 
@@ -328,12 +335,12 @@ class Accesses:
             return alive, alone, early
         is_starting = [start.overlaps, resource.state.is_(STARTING, ONLINE), here]
         excuses = checkpoint.listed.is_unset, _is_running(resource, node), is_starting, *others
-        alive.needs("sign of life", resource.unnoticed_on.is_not(node), *excuses)
-        for starter in resource.starters:
-            has_ended = starter.died_on(node).is_(None, SHOWN_FOR_GROUP)
-            is_alone = has_ended, starter.started_on.is_(None, node)
+        alive.needs("sign of life", resource.unlogged_death_node.is_not(node), *excuses)
+        for confirming in resource.confirming_resources:
+            has_ended = confirming.died_on(node).is_(None, SHOWN_FOR_GROUP)
+            is_alone = has_ended, confirming.started_on.is_(None, node)
             alone.needs("two lifetimes", *is_alone, *excuses)
-        is_confirmed = resource.unconfirmed.is_unset
+        is_confirmed = resource.start_not_yet_logged.is_unset
         reasons: list[Option] = [start.overlaps, *([not start.is_far, *other] for other in others)]
         # After a death, a pending poll can be one that lags behind the old lifetime's `Started`.
         reasons.append([is_confirmed, start.is_here or resource.died_on(node).is_unset])
@@ -367,7 +374,7 @@ class Accesses:
         for (checkpoint, node), path in covered.items():
             if not isinstance(moment.line.event, events.RunEvent):
                 reader.includes(self._reader(moment, checkpoint, node, path))
-            elif log.resource_of(moment.line.event) not in checkpoint.resource.starters:
+            elif log.resource_of(moment.line.event) not in checkpoint.resource.confirming_resources:
                 reader.guards += self._reader(moment, checkpoint, node, path).guards
         return reader.includes(data)
 
@@ -376,14 +383,18 @@ class Accesses:
     ) -> Action:
         """Return the guards and effects that a read has besides the check of its data.
 
-        A read can see a restore only shortly before `Started`, and it can show that the application
-        is still running.
+        Without these guards, hidden steps could explain almost any read:
+
+        - `1 read N2 1`, `900 Started A N2`: the read cannot have seen the restore of that start,
+          which comes only shortly before its `Started`.
+        - `1 Started A N1`, `2 set N1 5`, a read by N1 at second 500, `501 Started A N2 1`: the read
+          shows that A was still running, so it cannot have died before the 5 was captured.
         """
         resource = checkpoint.resource
         action = Action()
         start = self._next_start(resource, moment, node)
         here = resource.group.owner.is_(node)
-        is_confirmed = resource.unconfirmed.is_unset
+        is_confirmed = resource.start_not_yet_logged.is_unset
         action.needs(
             "early read", not start.is_far, is_confirmed, checkpoint.restored.is_unset, ~here
         )
@@ -392,7 +403,9 @@ class Accesses:
             # The next lifetime can read before its `Started`, but only after its restore.
             excuses = checkpoint.listed.is_unset, [is_new, checkpoint.restored.is_set, here]
             others = self._others(checkpoint, node, path)
-            action.needs("sign of life", resource.unnoticed_on.is_not(node), *excuses, *others)
+            action.needs(
+                "sign of life", resource.unlogged_death_node.is_not(node), *excuses, *others
+            )
         # A write that is slow to return has happened by now, so its delay has begun.
         is_due = [checkpoint.due.is_below(OPTIONAL), resource.state.is_(ONLINE), here]
         return action.sets(checkpoint.due, AtMost(self._deadline(moment.end)), when=is_due)
@@ -426,4 +439,4 @@ def _is_past_start(resource: Resource) -> list[Test]:
 def _is_running(resource: Resource, node: Folded) -> list[Test]:
     state = resource.state
     owner = resource.group.owner
-    return [state.is_(ONLINE, STOPPING), owner.is_(node), resource.unconfirmed.is_unset]
+    return [state.is_(ONLINE, STOPPING), owner.is_(node), resource.start_not_yet_logged.is_unset]

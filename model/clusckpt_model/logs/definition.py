@@ -131,7 +131,8 @@ class Definition:
         if resource and isinstance(event, events.FailClusterResource | events.Died):
             is_steady = failures.steady(self.unexplained, moment, resource.group)
             for action in actions:  # The resource may retry, and fail again.
-                action.includes(is_steady).clears(resource.is_steady)
+                action.includes(is_steady)
+                action.clears(resource.is_steady)
         if group and type(event) in REQUESTS and status_of(moment.line) in ACCEPTED:
             parts.append((moment.as_part(Part.RETURN), [requests.returned(log, moment, group)]))
         if event.traits.starts != "none" or isinstance(event, REQUESTS):
@@ -176,7 +177,8 @@ class Definition:
         if isinstance(event, events.NodeCrash):
             action = lifetimes.crash(log, moment, moment.node)
         elif isinstance(event, events.NodeJoin):
-            action.needs("join", down(moment.node).is_set).clears(down(moment.node))
+            action.needs("join", down(moment.node).is_set)
+            action.clears(down(moment.node))
             for group in log.groups.values():
                 is_stranded = ([group.owner.is_(node), down(node).is_set] for node in log.nodes)
                 for test in is_stranded:
@@ -192,11 +194,12 @@ class Definition:
     def polled(self, moment: Moment, seen: Observation) -> Action:
         """Check the parts of an observation that are not data."""
         action = Action()
-        for group in self.log.groups.values() if seen.states or seen.owners or seen.groups else ():
-            news = self.unexplained.news(moment, group)
-            action.includes(polls.polled(self.log, moment, group, news))
-            if any(Poll.of(seen, group)):
-                action.includes(failures.steady(self.unexplained, moment, group))
+        if seen.states or seen.owners or seen.groups:
+            for group in self.log.groups.values():
+                news = self.unexplained.news(moment, group)
+                action.includes(polls.polled(self.log, moment, group, news))
+                if any(Poll.of(seen, group)):
+                    action.includes(failures.steady(self.unexplained, moment, group))
         return action
 
     def is_prompt(self, _moment: Moment, _group: Group, /) -> bool:

@@ -1,9 +1,9 @@
 """The hidden steps that no line states: deaths, failures, and failovers between two polls.
 
 A line has to need each of them. An application dies only if `evidence.may_die` has found such a
-line. Every other step leaves a mark, `Resource.unseen` or `Group.unseen`, which only a poll that
-`unexplained` has singled out removes. While a mark is set, the group takes no request, and no
-failure or crash is logged. So a poll cannot excuse what happened before those lines.
+line. Every other step leaves a mark, the `unpolled_change` of its resource or group, which only a
+poll that `unexplained` has singled out removes. While a mark is set, the group takes no request,
+and no failure or crash is logged. So a poll cannot excuse what happened before those lines.
 """
 
 from collections.abc import Iterator
@@ -35,7 +35,7 @@ def inferred_steps(log: Log, unexplained: Unexplained) -> Iterator[Action]:
     for resource in log.resources.values():
         if resource.group.is_logging:
             yield from _deaths(resource)
-        if not log.allows_failures or resource.is_bystander:
+        if not log.allows_failures or resource.has_no_log_or_checkpoint:
             continue
         if unexplained.evidence("failure", resource):
             alone = _one_at_a_time(log, resource)
@@ -80,7 +80,7 @@ def _one_at_a_time(log: Log, resource: Resource) -> Action:
     if resource in log.polled_by_name:
         return Action()
     others = (other for other in resource.group.members if other is not resource)
-    return Action().needs("death", [other.unseen.is_unset for other in others])
+    return Action().needs("death", [other.unpolled_change.is_unset for other in others])
 
 
 def _death(resource: Resource) -> Action:
@@ -98,12 +98,16 @@ def _deaths(resource: Resource) -> Iterator[Action]:
         here = group.owner.is_(node)
         death = _death(resource)
         if resource.is_logging:
-            death.needs("death", resource.may_die.is_set).clears(resource.wanted)
+            death.needs("death", resource.may_die.is_set)
+            death.clears(resource.wanted)
         else:
-            death.needs("death", *(r.unnoticed_on.is_(node) for r in group.members if r.is_logging))
+            death.needs(
+                "death", *(r.unlogged_death_node.is_(node) for r in group.members if r.is_logging)
+            )
             death.needs("death", resource.died_on(node).is_unset)
         death.needs("death", [here, state.is_(ONLINE), *is_captured(resource)])
-        death.includes(confirmed(resource)).includes(ended(resource, OFFLINE))
+        death.includes(confirmed(resource))
+        death.includes(ended(resource, OFFLINE))
         # Without its `Started`, this run may be the old lifetime, so its time limit still holds.
         is_doubtful = [resource.started_by.is_set, resource.died_on(node).is_set]
         for checkpoint in resource.checkpoints:
@@ -111,11 +115,12 @@ def _deaths(resource: Resource) -> Iterator[Action]:
             death.sets(checkpoint.missed, checkpoint.due)
             death.sets(checkpoint.missed, snapshot_due, when=snapshot_due.is_set)
             death.sets(checkpoint.missed, resource.started_by, when=is_doubtful)
-        yield death.sets(resource.died_on(node)).sets(resource.unnoticed_on, node)
+        yield death.sets(resource.died_on(node)).sets(resource.unlogged_death_node, node)
 
         abandon = _death(resource)
         abandon.needs("abandon", [resource.polled.is_set, here, state.is_(STARTING)])
-        abandon.includes(ended(resource, OFFLINE)).clears(resource.wanted, resource.cause)
+        abandon.includes(ended(resource, OFFLINE))
+        abandon.clears(resource.wanted, resource.cause)
         yield abandon.sets(resource.gave_up_on, node)
 
 
@@ -139,11 +144,12 @@ def _failures(resource: Resource) -> Iterator[Action]:
     A running application needs no such step, because it either dies or logs `Stopped`.
     """
     state = resource.state
-    unseen = resource.unseen
+    unseen = resource.unpolled_change
 
     def failure(mark: str, *tests: Test) -> Action:
         action = _death(resource).needs("death", resource.is_steady.is_unset)
-        action.needs("death", tests).includes(ended(resource, FAILED))
+        action.needs("death", tests)
+        action.includes(ended(resource, FAILED))
         return action.sets(unseen, mark).clears(resource.cause, resource.group.pinned)
 
     yield failure(START_FAILED, state.is_(STARTING), unseen.is_unset)
@@ -163,22 +169,22 @@ def _stop(resource: Resource) -> Action:
     group = resource.group
     has_stopped = [other.state.is_not(ONLINE) for other in group.members if other.is_logging]
     stop = Action(events.OfflineClusterResource(resource.name), is_inferred=not group.is_logging)
-    stop.needs("stop", [resource.unseen.is_unset, *_is_unasked(resource), *has_stopped])
+    stop.needs("stop", [resource.unpolled_change.is_unset, *_is_unasked(resource), *has_stopped])
     stop.includes(_dependents_stop(resource))
-    return stop.sets(resource.must_stop).sets(resource.unseen, STOPPING)
+    return stop.sets(resource.must_stop).sets(resource.unpolled_change, STOPPING)
 
 
 def _failovers(log: Log, group: Group) -> Iterator[Action]:
     """Yield the steps that begin a move which nobody has requested, in a group without a log."""
-    is_calm = [group.is_steady.is_unset, group.target.is_unset, group.unseen.is_unset]
+    is_calm = [group.is_steady.is_unset, group.target.is_unset, group.unpolled_change.is_unset]
     for member in group.members:
         is_calm += member.state.is_not(STOPPING), member.must_stop.is_unset
-        is_calm.append(member.unseen.is_not(*FAILURES))
+        is_calm.append(member.unpolled_change.is_not(*FAILURES))
     for node in group.hosts:
         move = events.MoveClusterGroup(group.name, log.start.nodes[node].name)
         action = Action(move, is_inferred=True)
         action.needs("unlogged move", [*is_calm, group.owner.is_not(node), down(node).is_unset])
-        yield action.sets(group.target, node).sets(group.unseen, ORDERLY)
+        yield action.sets(group.target, node).sets(group.unpolled_change, ORDERLY)
 
 
 def _cut_off(resource: Resource) -> Action:
@@ -187,8 +193,8 @@ def _cut_off(resource: Resource) -> Action:
     For a resource without a checkpoint, that is no different from a stop.
     """
     group = resource.group
-    is_leaving = [group.unseen.is_set, group.target.is_set]
+    is_leaving = [group.unpolled_change.is_set, group.target.is_set]
     action = _death(resource)
     action.needs("death", [*is_leaving, resource.state.is_(STARTING, ONLINE)])
     action.needs("death", is_captured(resource))
-    return action.includes(ended(resource, FAILED)).sets(group.unseen, ABRUPT)
+    return action.includes(ended(resource, FAILED)).sets(group.unpolled_change, ABRUPT)

@@ -48,7 +48,9 @@ _MAY_REJOIN: Final = "down, but a later Started implies that it joins"
 def ended(resource: Resource, state: str) -> Action:
     """End a resource's run, and discard its captures in progress and its open writes."""
     action = Action().sets(resource.state, state).sets(Var(resource.open_writes), NO_ENTRIES)
-    action.clears(resource.unconfirmed, resource.started_by, resource.may_stop, resource.may_die)
+    action.clears(
+        resource.start_not_yet_logged, resource.started_by, resource.may_stop, resource.may_die
+    )
     action.clears(resource.must_stop, resource.polled, resource.stop_deadline)
     for checkpoint in resource.checkpoints:
         action.clears(checkpoint.restored, checkpoint.severed, *checkpoint.deadlines)
@@ -57,20 +59,20 @@ def ended(resource: Resource, state: str) -> Action:
 
 def noticed(resource: Resource) -> Action:
     """Record that a line has shown the end of the resource's last lifetime, if that has ended."""
-    action = Action().clears(resource.unnoticed_on)
+    action = Action().clears(resource.unlogged_death_node)
     return action.clears(resource.started_on, resource.leave_by, when=resource.state.is_not(ONLINE))
 
 
 def confirmed(resource: Resource, *excuses: Option) -> Action:
     """Require that a start in progress was requested or shown by a line, or has an excuse."""
     return Action().needs(
-        "abandon", resource.unconfirmed.is_unset, resource.wanted.is_set, *excuses
+        "abandon", resource.start_not_yet_logged.is_unset, resource.wanted.is_set, *excuses
     )
 
 
-def nothing_unseen(group: Group) -> Action:
+def nothing_unpolled(group: Group) -> Action:
     """Require that polls have shown every failure and failover that was inferred in a group."""
-    marks = group.unseen, *(member.unseen for member in group.members)
+    marks = group.unpolled_change, *(member.unpolled_change for member in group.members)
     return Action().needs("death", [mark.is_unset for mark in marks])
 
 
@@ -85,19 +87,23 @@ def seen_online(
     is_start = isinstance(moment.line.event, events.Started)
     for shown in (*resource.providers, resource):
         if not shown.is_logging:
-            action.needs(guard, *excuses, shown.state.is_(ONLINE)).clears(shown.unconfirmed)
+            action.needs(guard, *excuses, shown.state.is_(ONLINE))
+            action.clears(shown.start_not_yet_logged)
             continue
         action.needs(guard, *excuses, shown.state.is_(ONLINE, STARTING))
         action.includes(fully_restored(shown, *excuses))
-        online = (
-            Action().sets(shown.state, ONLINE).includes(noticed(shown)).clears(shown.unconfirmed)
-        )
+        online = Action()
+        online.sets(shown.state, ONLINE)
+        online.includes(noticed(shown))
+        online.clears(shown.start_not_yet_logged)
         if not (is_start and shown is resource):
             online.includes(_before_started(log, moment, shown), when=shown.state.is_(STARTING))
-        is_news = (
-            shown.unnoticed_on.is_not(moment.node) if is_start else shown.unnoticed_on.is_unset
+        is_current = (
+            shown.unlogged_death_node.is_not(moment.node)
+            if is_start
+            else shown.unlogged_death_node.is_unset
         )
-        action.includes(online, when=shown is resource or is_news)
+        action.includes(online, when=shown is resource or is_current)
     return action
 
 
@@ -115,7 +121,11 @@ def _before_started(log: Log, moment: Moment, resource: Resource) -> Action:
 
 
 def started(log: Log, moment: Moment, resource: Resource) -> Action:
-    """Take a `Started` line."""
+    """Take a `Started` line: the resource has restored its keys, and is online on that node.
+
+    The line also settles what earlier steps left open. In `1 Started A N1`, `9 Started A N2`, the
+    search has inferred a death on N1, a move and a start, and the second line confirms all three.
+    """
     node = moment.node
     group = resource.group
     started_by = resource.started_by
@@ -124,12 +134,17 @@ def started(log: Log, moment: Moment, resource: Resource) -> Action:
     action.needs("started", resource.state.is_(STARTING), was_seen)
     action.includes(seen_online(log, moment, resource, "started"))
     action.includes(_either_order(log, moment, resource))
+    # Its earlier lifetime is over now. So is that of another member, if it died on another node.
     for other in group.members:
         if other is resource or not other.is_logging:
-            action.includes(noticed(other)).clears(other.died_on(node), other.gave_up_on)
+            action.includes(noticed(other))
+            action.clears(other.died_on(node), other.gave_up_on)
         else:
-            action.includes(noticed(other), when=other.unnoticed_on.is_not(None, node))
-    action.clears(group.pinned, group.left, group.moved_unseen).sets(group.busy_with, moment.first)
+            action.includes(noticed(other), when=other.unlogged_death_node.is_not(None, node))
+    # The line shows where the group is, so the group may move once more without a request.
+    action.clears(group.pinned, group.left, group.new_owner_not_yet_logged)
+    action.sets(group.busy_with, moment.first)
+    # A new lifetime begins. It may end without a line only if a later line needs that.
     action.clears(resource.cause, started_by, resource.may_stop, resource.leave_by)
     action.sets(resource.wanted, when=resource.state.is_(STARTING))
     action.sets(resource.may_die, may_die(log, moment, resource, node) or None)
@@ -149,16 +164,16 @@ def _either_order(log: Log, moment: Moment, resource: Resource) -> Action:
     for theirs in log.checkpoints:
         other = theirs.resource
         if other in starting or not (
-            other.starters and any(overlap(theirs.path, r) for r in roots)
+            other.confirming_resources and any(overlap(theirs.path, r) for r in roots)
         ):
             continue
-        excuses: list[Option] = [other.unconfirmed.is_unset, theirs.restored.is_unset]
-        for starter in other.starters:
-            start = log.next(moment, events.Started, (starter, moment.node))
+        excuses: list[Option] = [other.start_not_yet_logged.is_unset, theirs.restored.is_unset]
+        for confirming in other.confirming_resources:
+            start = log.next(moment, events.Started, (confirming, moment.node))
             is_close = moment.line.at is not None and log.is_near(
                 moment, start, SIMULTANEOUS_SECONDS
             )
-            excuses += starter.cause.is_set, is_close
+            excuses += confirming.cause.is_set, is_close
         action.needs("either order", *excuses, other.group.owner.is_not(moment.node))
     return action
 
@@ -168,7 +183,8 @@ def stopped(log: Log, moment: Moment, resource: Resource) -> Action:
     group = resource.group
     action = Action(moment.line.event)
     action.needs("stopped", [resource.state.is_(ONLINE), group.owner.is_(moment.node)])
-    action.includes(begins_to_stop(log, resource)).sets(group.busy_with, moment.first)
+    action.includes(begins_to_stop(log, resource))
+    action.sets(group.busy_with, moment.first)
     action.sets(resource.stop_deadline, stop_limit(log, moment, resource))
     action.clears(resource.started_on, resource.leave_by, group.pinned)
     action.clears(resource.wanted, when=group.target.is_unset)
@@ -179,7 +195,12 @@ def stopped(log: Log, moment: Moment, resource: Resource) -> Action:
 
 
 def terminated(resource: Resource) -> Action:
-    """Record a failure that the application outlives: it still logs `Stopped`."""
+    """Record a failure that the application outlives: it still logs `Stopped`.
+
+    The cluster terminates a failed resource, which saves nothing. So `2 set N1 5`,
+    `3 FailClusterResource A`, `4 Stopped A N1` may lose the 5, although `Stopped` usually means a
+    save. The resource stays online until that line, but no capture is due any longer.
+    """
     action = Action().sets(resource.must_stop, TERMINATED).sets(resource.cause, EXPECTED)
     for checkpoint in resource.checkpoints:
         action.includes(without_deadlines(checkpoint))
@@ -189,13 +210,14 @@ def terminated(resource: Resource) -> Action:
 def logged_death(log: Log, moment: Moment, resource: Resource, state: str) -> Action:
     """Take a line that ends a run without a save."""
     action = Action(moment.line.event).includes(ended(resource, state))
-    action.includes(nothing_unseen(resource.group))
+    action.includes(nothing_unpolled(resource.group))
     action.clears(
-        resource.started_on, resource.unnoticed_on, resource.leave_by, resource.gave_up_on
+        resource.started_on, resource.unlogged_death_node, resource.leave_by, resource.gave_up_on
     )
     for node in log.nodes:
-        action.clears(resource.died_on(node), when=resource.unnoticed_on.is_(node))
-    action.clears(resource.group.left).clears(resource.group.pinned, when=resource.group.is_logging)
+        action.clears(resource.died_on(node), when=resource.unlogged_death_node.is_(node))
+    action.clears(resource.group.left)
+    action.clears(resource.group.pinned, when=resource.group.is_logging)
     return action.sets(resource.cause, EXPECTED).sets(resource.stale, resource.state)
 
 
@@ -206,21 +228,20 @@ def crash(log: Log, moment: Moment, node: Folded) -> Action:
     action.sets(Var(("open writes", node)), NO_ENTRIES)
     for group in log.groups.values():
         here = group.owner.is_(node)
-        action.needs("unlogged move", group.moved_unseen.is_unset, ~here)
-        action.includes(nothing_unseen(group))
-        action.clears(group.left).clears(group.pinned, when=group.is_logging)
+        action.needs("unlogged move", group.new_owner_not_yet_logged.is_unset, ~here)
+        action.includes(nothing_unpolled(group))
+        action.clears(group.left)
+        action.clears(group.pinned, when=group.is_logging)
         for is_hit in (here, group.target.is_(node)):
-            action.clears(group.target, when=is_hit).sets(
-                group.busy_with, moment.first, when=is_hit
-            )
+            action.clears(group.target, when=is_hit)
+            action.sets(group.busy_with, moment.first, when=is_hit)
         for member in group.members:
             action.includes(confirmed(member, ~here))
             action.includes(ended(member, OFFLINE), when=[here, member.state.is_(*RUNNING)])
-            action.sets(member.stale, member.state, when=here).sets(
-                member.cause, EXPECTED, when=here
-            )
+            action.sets(member.stale, member.state, when=here)
+            action.sets(member.cause, EXPECTED, when=here)
             action.clears(member.died_on(node))
-            for place in (member.started_on, member.unnoticed_on):
+            for place in (member.started_on, member.unlogged_death_node):
                 action.clears(place, when=place.is_(node))
     return action
 
@@ -252,24 +273,26 @@ def _starts(resource: Resource) -> Iterator[Action]:
     )
     begin = Action(events.BringOnline(resource.name))
     begin.needs("start", resource.wanted.is_set, can_be_confirmed, *is_needed)
-    begin.needs("start", [state.is_(OFFLINE, FAILED), group.target.is_unset]).needs(
-        "start", *places
-    )
-    begin.needs("death", not group.is_logging, resource.unseen.is_not(*FAILURES))
-    begin.sets(state, STARTING).clears(resource.stale)
-    is_unasked = [group.is_logging, *(r.cause.is_not(REQUESTED) for r in resource.starters)]
+    begin.needs("start", [state.is_(OFFLINE, FAILED), group.target.is_unset])
+    begin.needs("start", *places)
+    begin.needs("death", not group.is_logging, resource.unpolled_change.is_not(*FAILURES))
+    begin.sets(state, STARTING)
+    begin.clears(resource.stale)
+    is_unasked = [
+        group.is_logging,
+        *(r.cause.is_not(REQUESTED) for r in resource.confirming_resources),
+    ]
     if resource.is_logging:  # Only a line brings it online.
-        yield begin.sets(resource.unconfirmed, when=is_unasked)
+        yield begin.sets(resource.start_not_yet_logged, when=is_unasked)
         return
     is_ready = [state.is_(STARTING), *(other.state.is_(ONLINE) for other in resource.providers)]
     finish = Action(events.DllOnline(resource.name)).needs("start", is_ready)
-    finish.needs("death", resource.unseen.is_unset)
+    finish.needs("death", resource.unpolled_change.is_unset)
     yield finish.includes(fully_restored(resource)).sets(state, ONLINE)
     is_forced = (other.state.is_(STARTING) for other in resource.dependents if other.is_logging)
-    begin.needs("start", resource.held.is_unset, *is_forced).sets(
-        group.pinned, when=not group.is_logging
-    )
-    yield begin.sets(resource.unconfirmed, when=[*is_unasked, resource.wanted.is_unset])
+    begin.needs("start", resource.held.is_unset, *is_forced)
+    begin.sets(group.pinned, when=not group.is_logging)
+    yield begin.sets(resource.start_not_yet_logged, when=[*is_unasked, resource.wanted.is_unset])
 
 
 def is_captured(resource: Resource) -> list[Test]:
@@ -289,11 +312,12 @@ def _stops(log: Log, resource: Resource) -> Iterator[Action]:
     )
     yield begin.includes(confirmed(resource)).includes(begins_to_stop(log, resource))
     finish = Action(events.DllOffline(resource.name)).needs("stop", state.is_(STOPPING))
-    finish.includes(has_shut_down(resource)).includes(ended(resource, OFFLINE))
+    finish.includes(has_shut_down(resource))
+    finish.includes(ended(resource, OFFLINE))
     finish.sets(state, FAILED, when=resource.must_stop.is_(TERMINATED))
     yield finish.sets(resource.stale, STOPPING, when=resource.stop_deadline.is_set)
     # Failed and Offline differ only in name once the persistent state is Offline.
-    is_given_up = [state.is_(FAILED), resource.wanted.is_unset, resource.unseen.is_unset]
+    is_given_up = [state.is_(FAILED), resource.wanted.is_unset, resource.unpolled_change.is_unset]
     yield Action().needs("stop", is_given_up).sets(state, OFFLINE)
 
 
@@ -308,7 +332,7 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
     is_free = [group.pinned.is_unset, target.is_unset]
     is_free += [] if group.is_logging else [group.stays.is_unset]
     is_lost = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
-    is_shown = [resource.unseen.is_not(*FAILURES) for resource in group.members]
+    is_shown = [resource.unpolled_change.is_not(*FAILURES) for resource in group.members]
     is_shown = is_shown if group.is_logging else []
     for node in group.hosts:
         is_unlogged = [node in group.shown_on, *([target.is_(_ANYWHERE)] if silent else is_free)]
@@ -316,22 +340,23 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
         move.needs("unlogged move", target.is_(node), is_unlogged, *is_lost)
         move.needs("unlogged move", [group.owner.is_not(node), *is_shown])
         move.includes(moves_to(group, node))
-        move.clears(target).sets(group.pinned, when=target.is_not(node))
+        move.clears(target)
+        move.sets(group.pinned, when=target.is_not(node))
         for member in group.members:
-            move.clears(member.held, member.stale).sets(
-                member.cause, EXPECTED, when=member.cause.is_set
-            )
+            move.clears(member.held, member.stale)
+            move.sets(member.cause, EXPECTED, when=member.cause.is_set)
         yield move
     if silent:  # They have to stop first, and a line has to show the move that they stop for.
         has_stopped = (r.state.is_not(STARTING, ONLINE) for r in group.members if r.is_logging)
         leave = Action().needs(
-            "unlogged move", [*is_free, group.moved_unseen.is_unset, *has_stopped]
+            "unlogged move", [*is_free, group.new_owner_not_yet_logged.is_unset, *has_stopped]
         )
         for member in silent:
-            is_off = member.wanted.is_unset, member.held.is_set, member.unnoticed_on.is_set
+            is_off = member.wanted.is_unset, member.held.is_set, member.unlogged_death_node.is_set
             waits = ([member.state.is_(OFFLINE), r.state.is_(FAILED)] for r in member.providers)
             leave.needs("unlogged move", member.state.is_(ONLINE, FAILED), *is_off, *waits)
-        yield leave.sets(target, _ANYWHERE).sets(group.moved_unseen, when=group.is_logging)
+        leave.sets(target, _ANYWHERE)
+        yield leave.sets(group.new_owner_not_yet_logged, when=group.is_logging)
 
 
 def end_of_log(log: Log) -> Action:
@@ -340,6 +365,9 @@ def end_of_log(log: Log) -> Action:
     for resource in log.resources.values():
         action.includes(confirmed(resource))
     for group in log.groups.values():
-        action.includes(nothing_unseen(group))
-        action.needs("unlogged move", [group.target.is_not(_ANYWHERE), group.moved_unseen.is_unset])
+        action.includes(nothing_unpolled(group))
+        action.needs(
+            "unlogged move",
+            [group.target.is_not(_ANYWHERE), group.new_owner_not_yet_logged.is_unset],
+        )
     return action

@@ -68,7 +68,8 @@ def polled(log: Log, moment: Moment, group: Group, news: News) -> Action:
             action.includes(_shows_failure(moment, member, member_label, news))
             action.includes(_shows_death(log, moment, member, poll))
     if any(poll) and not group.is_logging:
-        action.includes(_shows_failover(moment, group, news)).sets(group.stays, news.stays or None)
+        action.includes(_shows_failover(moment, group, news))
+        action.sets(group.stays, news.stays or None)
     return action
 
 
@@ -85,10 +86,11 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
     is_busy = (resource.state.is_(*RUNNING) for resource in group.members)
     is_excused |= log.allows_failures and Poll.of(moment.line.observed, group).shows(FAILED)
     action.needs("linger", group.left.is_not(owner), is_excused, *is_busy)
-    action.clears(group.moved_unseen).clears(group.left, when=group.left.is_not(owner))
+    action.clears(group.new_owner_not_yet_logged)
+    action.clears(group.left, when=group.left.is_not(owner))
     for member in group.members:
-        has_left = [member.started_on.is_not(owner), member.unnoticed_on.is_not(owner)]
-        action.clears(member.unnoticed_on, when=has_left)
+        has_left = [member.started_on.is_not(owner), member.unlogged_death_node.is_not(owner)]
+        action.clears(member.unlogged_death_node, when=has_left)
         # If an earlier lifetime has ended on this owner without a line, the poll may show that it
         # never did. Then it does not show the end of the later one either.
         is_other_node = member.died_on(owner).is_(None, SHOWN_FOR_GROUP)
@@ -113,14 +115,14 @@ def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
         is_about_it = is_one_log and not _may_be_about_sibling(log, moment, member, label)
         shown = noticed(member) if is_about_it else Action()
         if label == PENDING:
-            shown.clears(member.unconfirmed).sets(
-                member.polled, STARTING, member.state.is_(STARTING)
-            )
-        action.includes(shown, when=_is_news(log, moment, member, label))
+            shown.clears(member.start_not_yet_logged)
+            shown.sets(member.polled, STARTING, member.state.is_(STARTING))
+        action.includes(shown, when=_is_about_current_lifetime(log, moment, member, label))
         # If an application outlives this poll, only a later line can show its death.
-        for node in member.hosts if member.is_logging else ():
-            is_last_need = not may_die(log, moment, member, node)
-            action.clears(member.may_die, when=[is_last_need, member.started_on.is_(node)])
+        if member.is_logging:
+            for node in member.hosts:
+                is_last_need = not may_die(log, moment, member, node)
+                action.clears(member.may_die, when=[is_last_need, member.started_on.is_(node)])
     return action
 
 
@@ -131,7 +133,9 @@ def _may_be_about_sibling(log: Log, moment: Moment, resource: Resource, label: s
     return resource.has_sibling and label in {PENDING, PARTLY_ONLINE}
 
 
-def _is_news(log: Log, moment: Moment, resource: Resource, label: str) -> Test | bool:
+def _is_about_current_lifetime(
+    log: Log, moment: Moment, resource: Resource, label: str
+) -> Test | bool:
     """Return the condition under which a poll cannot be about a lifetime that has ended."""
     owner = Poll.of(moment.line.observed, resource.group).owner
     if label == PENDING and may_show_stop(log, moment, resource, owner):
@@ -141,17 +145,22 @@ def _is_news(log: Log, moment: Moment, resource: Resource, label: str) -> Test |
     may_lag |= last is not None and not precedes(last, moment)  # It may be from before that start.
     if not (may_lag or label in {ONLINE, STOPPING}):
         return True
-    return resource.unnoticed_on.is_not(owner) if owner else resource.unnoticed_on.is_unset
+    return (
+        resource.unlogged_death_node.is_not(owner)
+        if owner
+        else resource.unlogged_death_node.is_unset
+    )
 
 
 def _shows_failure(moment: Moment, resource: Resource, label: str, news: News) -> Action:
     """Record that a poll has shown a failure or a stop that no other line logs."""
     action = Action()
-    unseen = resource.unseen
+    unseen = resource.unpolled_change
     if resource in news.still_failed:  # It was not online since, so only a retry can have failed.
         action.needs("death", unseen.is_not(FAILED, FAILED_TWICE))
     is_restart = [resource in news.restarted, resource.state.is_(STARTING)]
-    action.clears(unseen, when=label == FAILED).clears(unseen, when=is_restart)
+    action.clears(unseen, when=label == FAILED)
+    action.clears(unseen, when=is_restart)
     shows_stop = label != ONLINE and (resource.group.is_logging or news.change is not None)
     has_stopped = [shows_stop, unseen.is_(STOPPING)]
     action.sets(resource.group.busy_with, moment.first, when=[*has_stopped, news.change])
@@ -161,14 +170,15 @@ def _shows_failure(moment: Moment, resource: Resource, label: str, news: News) -
 def _shows_failover(moment: Moment, group: Group, news: News) -> Action:
     """Require that the first poll after an inferred failover needs it, and record that it has."""
     if news.change is None:
-        return Action().needs("unlogged move", group.unseen.is_unset, news.may_follow_change)
-    is_shown = group.unseen.is_(ORDERLY, news.change)
+        return Action().needs(
+            "unlogged move", group.unpolled_change.is_unset, news.may_follow_change
+        )
+    is_shown = group.unpolled_change.is_(ORDERLY, news.change)
     action = Action().needs(
-        "unlogged move", group.unseen.is_unset, is_shown, news.may_follow_change
+        "unlogged move", group.unpolled_change.is_unset, is_shown, news.may_follow_change
     )
-    return action.sets(group.busy_with, moment.first, when=is_shown).clears(
-        group.unseen, when=is_shown
-    )
+    action.sets(group.busy_with, moment.first, when=is_shown)
+    return action.clears(group.unpolled_change, when=is_shown)
 
 
 def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Action:
@@ -183,7 +193,10 @@ def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Ac
     if not (is_down and resource.is_logging):
         return action
     is_own = resource in poll.states or label == OFFLINE or len(resource.group.members) == 1
-    has_ended = [resource.state.is_(OFFLINE, FAILED), _is_news(log, moment, resource, FAILED)]
+    has_ended = [
+        resource.state.is_(OFFLINE, FAILED),
+        _is_about_current_lifetime(log, moment, resource, FAILED),
+    ]
     for node in resource.hosts:
         died_on = resource.died_on(node)
         is_here = [*has_ended, resource.group.owner.is_(node), died_on.is_set]
@@ -201,7 +214,7 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
             *_may_show(log, moment, resource, STARTING),
             *_may_show(log, moment, resource, STOPPING),
         ]
-    if log.allows_failures and resource.is_bystander:
+    if log.allows_failures and resource.has_no_log_or_checkpoint:
         # It can fail and restart at any time. That affects no data unless a dependent stops too.
         users = (
             other
@@ -220,7 +233,7 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
         ways.append([is_logging, is_online, resource.polled.is_(None, STARTING)])
     elif label == STOPPING:
         ways += [is_logging, is_online], [is_logging, resource.stale.is_(STOPPING)], may_have_failed
-        ways.append([resource.unseen.is_(*FAILURES), has_ended])
+        ways.append([resource.unpolled_change.is_(*FAILURES), has_ended])
     elif label == FAILED:
         is_outlived = log.allows_failures and outlives_failure(log, moment, resource)
         ways += [is_online, is_outlived or resource.must_stop.is_(TERMINATED)], may_have_failed
@@ -237,8 +250,8 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
     is_fresh = any(log.is_just_after(moment, kind, resource, log.detection_time) for kind in kinds)
     # What a call observes itself comes after its effect.
     is_fresh &= not isinstance(moment.line.event, events.FailClusterResource)
-    is_news = _is_news(log, moment, resource, label)
-    return [*ways, [is_fresh, was_running], isinstance(is_news, Test) and ~is_news]
+    is_current = _is_about_current_lifetime(log, moment, resource, label)
+    return [*ways, [is_fresh, was_running], isinstance(is_current, Test) and ~is_current]
 
 
 def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: Option) -> Action:
@@ -247,24 +260,25 @@ def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: O
     action = Action().needs("poll", *_may_show(log, moment, resource, label), *excuses)
     action.clears(resource.gave_up_on)
     shown = noticed(resource)
-    is_news = _is_news(log, moment, resource, label)
+    is_current = _is_about_current_lifetime(log, moment, resource, label)
     if label not in {*RUNNING, PENDING}:
         action.includes(terminated(resource), when=[label == FAILED, state.is_(ONLINE)])
-        return action.includes(shown, when=is_news).clears(resource.stale, when=label == OFFLINE)
-    shown.clears(resource.unconfirmed)
+        return action.includes(shown, when=is_current).clears(resource.stale, when=label == OFFLINE)
+    shown.clears(resource.start_not_yet_logged)
     if label in {ONLINE, STOPPING}:
         shown.sets(last, label, when=state.is_(ONLINE, STARTING))
     else:
-        shown.sets(last, STARTING, when=state.is_(STARTING)).sets(last, STOPPING, last.is_(ONLINE))
-    if label == ONLINE and isinstance(is_news, Test):
-        action.includes(_is_alive(log, moment, resource, is_news))
+        shown.sets(last, STARTING, when=state.is_(STARTING))
+        shown.sets(last, STOPPING, last.is_(ONLINE))
+    if label == ONLINE and isinstance(is_current, Test):
+        action.includes(_is_alive(log, moment, resource, is_current))
         if resource.is_logging:
-            online = seen_online(log, moment, resource, "poll", state.is_not(STARTING), ~is_news)
+            online = seen_online(log, moment, resource, "poll", state.is_not(STARTING), ~is_current)
             shown.includes(online, when=state.is_(STARTING))
-    return action.includes(shown, when=is_news)
+    return action.includes(shown, when=is_current)
 
 
-def _is_alive(log: Log, moment: Moment, resource: Resource, is_news: Test) -> Action:
+def _is_alive(log: Log, moment: Moment, resource: Resource, is_current: Test) -> Action:
     """Take a poll of Online as a sign of life, unless it may be about the next lifetime.
 
     A death may go unnoticed for the detection time. So a poll at second 200 shows that every
@@ -272,15 +286,19 @@ def _is_alive(log: Log, moment: Moment, resource: Resource, is_news: Test) -> Ac
     """
     owner = Poll.of(moment.line.observed, resource.group).owner
     action = Action()
-    is_next = any(may_precede_start(log, moment, starter, owner) for starter in resource.starters)
+    is_next = any(
+        may_precede_start(log, moment, confirming, owner)
+        for confirming in resource.confirming_resources
+    )
     since = moment.begin - log.detection_time - log.skew
     is_recent = [~checkpoint.missed.is_below(since) for checkpoint in resource.checkpoints]
-    action.needs("sign of life", is_news, is_recent, is_next)
+    action.needs("sign of life", is_current, is_recent, is_next)
     # A start that logs no `Started` in time is the old lifetime, if no line states its end.
-    for node in resource.hosts if resource.is_logging else ():
-        is_old = [resource.group.owner.is_(node), resource.died_on(node).is_set]
-        is_overdue = resource.started_by.is_below(moment.begin)
-        action.needs("sign of life", ~is_overdue, *(~test for test in is_old))
+    if resource.is_logging:
+        for node in resource.hosts:
+            is_old = [resource.group.owner.is_(node), resource.died_on(node).is_set]
+            is_overdue = resource.started_by.is_below(moment.begin)
+            action.needs("sign of life", ~is_overdue, *(~test for test in is_old))
     return action.needs(
         "request", ~resource.leave_by.is_below(moment.begin), resource.state.is_not(ONLINE)
     )

@@ -30,7 +30,7 @@ from clusckpt_model.logs.lifetimes import (
     EXPECTED,
     REQUESTED,
     logged_death,
-    nothing_unseen,
+    nothing_unpolled,
     noticed,
     seen_online,
     terminated,
@@ -73,7 +73,7 @@ def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     if (status is None or status not in ACCEPTED) and not is_carried_out:
         refusal = refused(log, moment, group)
         # Only an error can show that an inferred restart was in the way.
-        yield refusal.includes(nothing_unseen(group)) if status is None else refusal
+        yield refusal.includes(nothing_unpolled(group)) if status is None else refusal
 
 
 def accepted(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
@@ -84,12 +84,13 @@ def accepted(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     for action in (
         _resource_requests(log, moment, resource) if resource else _moves(log, moment, group)
     ):
-        action.needs("request", *is_served).sets(group.busy_with, moment.first)
-        action.includes(nothing_unseen(group))
+        action.needs("request", *is_served)
+        action.sets(group.busy_with, moment.first)
+        action.includes(nothing_unpolled(group))
         yield action.clears(group.pinned, when=group.is_logging)
     if moment.node and status_of(moment.line) != Status.ERROR_IO_PENDING:  # It is there already.
         action = Action(event).needs("request", group.owner.is_(moment.node))
-        yield action.needs("request", *is_served).includes(nothing_unseen(group))
+        yield action.needs("request", *is_served).includes(nothing_unpolled(group))
 
 
 def _moves(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
@@ -97,9 +98,10 @@ def _moves(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     for node in [moment.node] if moment.node else group.hosts:
         can_host = [node in group.hosts, group.owner.is_not(node), down(node).is_unset]
         action = Action(moment.line.event).needs("request", [*can_host, *is_calm])
-        action.needs("unlogged move", group.moved_unseen.is_unset)
+        action.needs("unlogged move", group.new_owner_not_yet_logged.is_unset)
         for member in group.members:
-            action.sets(member.cause, EXPECTED).includes(_asked_to_leave(log, moment, member))
+            action.sets(member.cause, EXPECTED)
+            action.includes(_asked_to_leave(log, moment, member))
         yield action.sets(group.target, node).sets(group.left, group.owner)
 
 
@@ -121,9 +123,8 @@ def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator
     )
     if may_clear_failure:
         has_failed = resource.state.is_(FAILED)
-        common.sets(resource.state, OFFLINE, when=has_failed).clears(
-            resource.stale, when=has_failed
-        )
+        common.sets(resource.state, OFFLINE, when=has_failed)
+        common.clears(resource.stale, when=has_failed)
     if is_start:
         common.needs("request", *([group.owner.is_(n), down(n).is_unset] for n in resource.hosts))
     for affected in (resource, *others):
@@ -132,9 +133,9 @@ def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator
             common.includes(noticed(affected), when=asks_for_restart(log, moment, affected))
             common.clears(affected.held, affected.must_stop, affected.gave_up_on)
         else:
-            common.sets(affected.must_stop, when=affected.state.is_(ONLINE)).sets(
-                affected.held
-            ).clears(affected.cause)
+            common.sets(affected.must_stop, when=affected.state.is_(ONLINE))
+            common.sets(affected.held)
+            common.clears(affected.cause)
             common.includes(_asked_to_leave(log, moment, affected))
     # No source says whether the persistent state of the others changes too.
     for changed in ([resource, *others], [resource])[: 1 + bool(others)]:
@@ -211,7 +212,7 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
         has_started = bool(start and not precedes(moment, start))  # Then it means that start.
         action.needs("request", not has_started, resource.state.is_(ONLINE))
         online = seen_online(log, moment, resource, "request")
-        return action.includes(online, when=resource.unnoticed_on.is_unset)
+        return action.includes(online, when=resource.unlogged_death_node.is_unset)
     return action.needs(
         "request", resource.state.is_not(OFFLINE), bool(resource.providers), was_refused
     )
@@ -230,19 +231,17 @@ def failed(log: Log, moment: Moment, resource: Resource, *, may_recover: bool) -
     """Yield the ways in which a resource can fail. Its dependents keep running, or all stop."""
     for stopping in ([], resource.dependents)[: 1 + bool(resource.dependents)]:
         action = logged_death(log, moment, resource, FAILED)
-        action.needs("request", resource.state.is_(*RUNNING)).sets(
-            resource.group.busy_with, moment.first
-        )
+        action.needs("request", resource.state.is_(*RUNNING))
+        action.sets(resource.group.busy_with, moment.first)
         for other in stopping:
             action.sets(other.must_stop, when=other.state.is_(ONLINE))
-        yield action.clears(resource.group.pinned, when=may_recover).sets(
-            resource.held, when=not may_recover
-        )
+        action.clears(resource.group.pinned, when=may_recover)
+        yield action.sets(resource.held, when=not may_recover)
     if outlives_failure(log, moment, resource):
         yield terminated(resource).needs("request", resource.state.is_(ONLINE))
     if status_of(moment.line) is None:
         has_ended = Action().needs("request", resource.state.is_not(*RUNNING))
-        yield has_ended.includes(nothing_unseen(resource.group))
+        yield has_ended.includes(nothing_unpolled(resource.group))
 
 
 def reports_failure(log: Log, moment: Moment) -> bool:
@@ -306,10 +305,16 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
     if not group.is_logging:  # Otherwise a move waits for the application's lines.
         is_homeless = [down(node).is_set for node in group.hosts]
         is_home = ([group.target.is_unset, group.owner.is_(n), down(n).is_unset] for n in log.nodes)
-        has_failed = [group.unseen.is_set, *(member.unseen.is_set for member in group.members)]
+        has_failed = [
+            group.unpolled_change.is_set,
+            *(member.unpolled_change.is_set for member in group.members),
+        ]
         action.needs("settled", is_superseded, is_homeless, *is_home, *has_failed)
     is_away: list[Option] = [[group.owner.is_(node), down(node).is_set] for node in log.nodes]
-    is_away += group.unseen.is_set, *(member.unseen.is_set for member in group.members)
+    is_away += (
+        group.unpolled_change.is_set,
+        *(member.unpolled_change.is_set for member in group.members),
+    )
     is_failure = isinstance(moment.line.event, events.FailClusterResource)
     for member in (resource for resource in group.members if not resource.is_logging):
         state = member.state
@@ -320,7 +325,7 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
         )
         rests += (
             [is_failure, state.is_(FAILED)],
-            member.unconfirmed.is_set,
+            member.start_not_yet_logged.is_set,
             group.owner.is_not(*member.hosts),
         )
         for other in member.providers:  # It waits for a provider that will not come by itself.

@@ -68,12 +68,13 @@ class RegistryKey(Struct, frozen=True, gc=False):
             # A tuple compares by identity first, and avoids the `!=` of rpds, which is unreliable.
             if (mine.values, len(mine.subkeys)) != (theirs.values, len(theirs.subkeys)):
                 return False
-            for folded, entry in () if mine.subkeys is theirs.subkeys else mine.subkeys.items():
-                name, below = theirs.subkeys.get(folded, (None, EMPTY_KEY))
-                if name != entry[0]:
-                    return False
-                if below is not entry[1]:
-                    pairs.append((entry[1], below))
+            if mine.subkeys is not theirs.subkeys:
+                for folded, entry in mine.subkeys.items():
+                    name, below = theirs.subkeys.get(folded, (None, EMPTY_KEY))
+                    if name != entry[0]:
+                        return False
+                    if below is not entry[1]:
+                        pairs.append((entry[1], below))
         # With shared maps, equal keys are compared in full only once.
         force_setattr(other, "values", self.values)
         force_setattr(other, "subkeys", self.subkeys)

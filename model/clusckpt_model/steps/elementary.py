@@ -235,8 +235,9 @@ def join(transition: Transition, node: Folded) -> Transition:
     be dropped while every node was down.
     """
     state = transition.state.with_node(node, replace(transition.state.nodes[node], up=True))
-    for name in () if transition.state.is_served else state.resources:
-        state = without_unlisted(state, name)
+    if not transition.state.is_served:
+        for name in state.resources:
+            state = without_unlisted(state, name)
     return transition.to(state, move=Move("join", (node,)))
 
 

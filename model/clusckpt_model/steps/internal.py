@@ -129,14 +129,20 @@ def capture_checkpoint(
 
 
 def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
-    """Return the checkpoints of a resource that may be captured now, sorted by name."""
+    """Return the checkpoints of a resource that may be captured now, sorted by name.
+
+    A capture needs a change that the service may have noticed. For example, if a resource has the
+    roots A and B, and only A was written since its last capture, this returns A.
+    """
     resource = state.resources[name]
     watched = _is_monitored(rules, resource)
+    # A `doubtful` change is one that may be captured, but need not be.
     names = (resource.dirty | resource.doubtful) if watched else frozenset()
     if rules.reading.may_monitor_recreated_root:
-        names |= resource.severed
+        names |= resource.severed  # The root was deleted, and may be watched again (A45).
     if resource.state is ResourceState.ONLINE_PENDING:
-        names &= resource.restored
+        names &= resource.restored  # Before its restore, a tree is the node's old one.
+    # Some readings also copy a tree without a change, such as on a timer.
     if (rules.of_product or rules.captures_any_time) and resource.state is ResourceState.ONLINE:
         names |= _out_of_date(state, name)
         names |= {entry.name for entry in resendable(rules, state, name)}
@@ -183,12 +189,13 @@ def _possible_snapshots(
     """Yield each changed checkpoint that has no snapshot in flight, with its current contents."""
     resource = state.resources[name]
     changed = (resource.dirty | resource.doubtful).difference(resource.snapshots)
-    for entry in capturable(rules, state, name) if changed and rules.delays_captures else ():
-        tree = monitored_copy(
-            state, name, entry, allow_recreated=rules.reading.may_monitor_recreated_root
-        )
-        if entry.name in changed and tree is not None and is_exportable(tree):
-            yield entry, tree
+    if changed and rules.delays_captures:
+        for entry in capturable(rules, state, name):
+            tree = monitored_copy(
+                state, name, entry, allow_recreated=rules.reading.may_monitor_recreated_root
+            )
+            if entry.name in changed and tree is not None and is_exportable(tree):
+                yield entry, tree
 
 
 def store_snapshot(

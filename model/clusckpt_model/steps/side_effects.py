@@ -59,11 +59,14 @@ def replicate_captures(
     for name, checkpoint in _new_copies(before, transition):
         if rules.leaves_keys_out:
             ends = [_filter_copy(rules, end, name, checkpoint) for end in ends]
-        for node in peers(transition.state, name) if rules.spreads_copies else ():
-            sent = (
-                after for end in ends for after in _replicate(rules, end, name, checkpoint, node)
-            )
-            ends = [*distinct(sent, name)]
+        if rules.spreads_copies:
+            for node in peers(transition.state, name):
+                sent = (
+                    after
+                    for end in ends
+                    for after in _replicate(rules, end, name, checkpoint, node)
+                )
+                ends = [*distinct(sent, name)]
     return ends
 
 

@@ -153,12 +153,16 @@ def counterexample_obligations(
     specification: Specification, reading: Reading
 ) -> Iterator[Obligation]:
     """Yield an obligation for each published rule that a reading does not guarantee as stated."""
-    for invariant in PUBLISHED_RULES if specification is CHECKPOINTS else ():
-        if not is_guaranteed(invariant, reading) and is_applicable(invariant, reading):
-            name = f"{reading.name}/{specification.name}/counterexample/{invariant.name}"
-            yield Obligation(
-                name, Kind.COUNTEREXAMPLE, invariant.rules, partial(_discharge, invariant, reading)
-            )
+    if specification is CHECKPOINTS:
+        for invariant in PUBLISHED_RULES:
+            if not is_guaranteed(invariant, reading) and is_applicable(invariant, reading):
+                name = f"{reading.name}/{specification.name}/counterexample/{invariant.name}"
+                yield Obligation(
+                    name,
+                    Kind.COUNTEREXAMPLE,
+                    invariant.rules,
+                    partial(_discharge, invariant, reading),
+                )
 
 
 def _discharge(invariant: Invariant, reading: Reading) -> Answer:

@@ -265,6 +265,10 @@ def _needs(number: int, execution: Execution) -> bool:
     return execution.violated() == [number] and _loses_through(setting_survives, set(), execution)
 
 
+def _departing(name: str, reading: Reading) -> Execution:
+    return Execution(reading, _DEPARTURES[departure(name, reading)])
+
+
 def rule_checks(reading: Reading) -> Iterator[Obligation]:
     """Yield the departures of a reading, and the other runs for the reading that they are about."""
 
@@ -274,28 +278,25 @@ def rule_checks(reading: Reading) -> Iterator[Obligation]:
         name = f"{reading.name}/rules/counterexample/{name}"
         return Obligation(name, Kind.COUNTEREXAMPLE, rules, partial(_answer, run, test))
 
-    def departing(name: str) -> Execution:
-        return Execution(reading, _DEPARTURES[departure(name, reading)])
-
-    for broken in BROKEN_CLUSTERS if reading == MSCS_PAGE else ():
-        entry = PAGE[broken.number - 1]
-        of_calls = entry is PUBLISHED[-1]
-        execution = Execution(reading, broken.schedule, broken.changes, of_calls=of_calls)
-        violates = partial(Execution.violates, entry=entry)
-        yield check(f"{entry.formula.name}/{broken.name}", entry.rules, execution, violates)
-    for broken in WITHOUT_ONE_PREMISE if reading == MSCS_PAGE else ():
-        execution = Execution(reading, broken.schedule, broken.changes)
-        name = f"{THEOREM}/without_{PAGE[broken.number - 1].formula.name}/{broken.name}"
-        yield check(name, survival.RULES, execution, partial(_needs, broken.number))
+    if reading == MSCS_PAGE:
+        for broken in BROKEN_CLUSTERS:
+            entry = PAGE[broken.number - 1]
+            of_calls = entry is PUBLISHED[-1]
+            execution = Execution(reading, broken.schedule, broken.changes, of_calls=of_calls)
+            violates = partial(Execution.violates, entry=entry)
+            yield check(f"{entry.formula.name}/{broken.name}", entry.rules, execution, violates)
+        for broken in WITHOUT_ONE_PREMISE:
+            execution = Execution(reading, broken.schedule, broken.changes)
+            name = f"{THEOREM}/without_{PAGE[broken.number - 1].formula.name}/{broken.name}"
+            yield check(name, survival.RULES, execution, partial(_needs, broken.number))
     for entry in PAGE:
         if not entry.holds_under(reading):
             name = entry.formula.name
-            yield check(
-                name, entry.rules, departing(name), partial(Execution.violates, entry=entry)
-            )
+            violates = partial(Execution.violates, entry=entry)
+            yield check(name, entry.rules, _departing(name, reading), violates)
     if not survival.satisfies_premises(reading):
         loses = partial(_loses_through, setting_survives, set())
-        yield check(THEOREM, survival.RULES, departing(THEOREM), loses)
+        yield check(THEOREM, survival.RULES, _departing(THEOREM, reading), loses)
     if reading in _THEOREMS:
         theorem, statement = _THEOREMS[reading]
         for name in Execution(reading, ()).guarantee(statement).all_exceptions:

@@ -177,13 +177,14 @@ def _step_theorem_witness(witness_run: WitnessRun, theorem: StepTheorem) -> Call
         sizes = [range(witness_run.program.size(sort)) for _, sort in theorem.variables]
         excluded = {action.name for action in theorem.except_for}
         for number, state, instance in witness_run.steps():
-            for chosen in product(*sizes) if instance[0] not in excluded else ():
-                if met(state, witness_run.states[number], *chosen):
-                    bindings = _format_bindings(witness_run, theorem, chosen)
-                    shows = Applies(theorem=theorem.name, elements=chosen, step=number)
-                    return witness_run.answer(
-                        shows, f"step {number} of the witness run, for {bindings}"
-                    )
+            if instance[0] not in excluded:
+                for chosen in product(*sizes):
+                    if met(state, witness_run.states[number], *chosen):
+                        bindings = _format_bindings(witness_run, theorem, chosen)
+                        shows = Applies(theorem=theorem.name, elements=chosen, step=number)
+                        return witness_run.answer(
+                            shows, f"step {number} of the witness run, for {bindings}"
+                        )
         return _not_found("the premises never hold in the witness run")
 
     return discharge

@@ -135,7 +135,7 @@ class Design:
                 users["at", path].append(member)
                 for end in range(len(path)):
                     users["below", path[:end]].append(member)
-            users["anywhere", ()] += [member] * member.has_unlisted_roots
+            users["anywhere", ()] += [member] if member.has_unlisted_roots else []
         return dict(users)
 
     def rivals(self, member: Member, *, replicates: bool) -> Iterator[tuple[Member, bool]]:
@@ -167,10 +167,11 @@ class Design:
         meanings = defaultdict(dict, {fold(root): {root: None} for root in roots.values()})
         for resource in self.written.resources:
             is_exact = self.by_name[fold(resource.name)].is_exact
-            for entry in resource.registry_checkpoints if is_exact else ():
-                path = registry_checkpoint(entry, self.written.platform).root
-                root = roots.get(fold_path(path)) or roots[fold_path(follow_links(path))]
-                meanings[fold(entry.key)][root] = None
+            if is_exact:
+                for entry in resource.registry_checkpoints:
+                    path = registry_checkpoint(entry, self.written.platform).root
+                    root = roots.get(fold_path(path)) or roots[fold_path(follow_links(path))]
+                    meanings[fold(entry.key)][root] = None
         return dict(meanings)
 
     def spellings(self, sort: str) -> Sequence[str]:

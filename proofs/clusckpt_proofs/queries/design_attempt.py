@@ -117,13 +117,14 @@ class _PartPlace(Place):
                 self.bounds = replace(self.bounds, steps=min(self.bounds.steps, most))
                 self._without_groups = None
         rejections = 0
-        for found in () if self._had_runs else super().violations(depth, deadline):
-            self._had_runs = True
-            whole = self._attempt.on_design(self.part, found.run)
-            if whole.refutes(self.task.query, self.written):
-                yield _DesignViolation(self, found.run, whole)
-            elif (rejections := rejections + 1) == _MAX_REJECTIONS:
-                return
+        if not self._had_runs:
+            for found in super().violations(depth, deadline):
+                self._had_runs = True
+                whole = self._attempt.on_design(self.part, found.run)
+                if whole.refutes(self.task.query, self.written):
+                    yield _DesignViolation(self, found.run, whole)
+                elif (rejections := rejections + 1) == _MAX_REJECTIONS:
+                    return
 
 
 @dataclass(frozen=True)
@@ -149,7 +150,7 @@ class _DesignViolation(Violation):
         # The paths show which key is under which, and the steps show each change.
         read = state_symbols(self.place.written)
         has_data = any(SYMBOLS[name].range == "data" for name in read)
-        shown = (read | {"owner", *["registry"] * has_data}) - {"under"}
+        shown = (read | {"owner", *(["registry"] if has_data else [])}) - {"under"}
         _, *lines = describe(self.run, shown)
         heading = "state of the resources that matter (false and absent entries are omitted):"
         return heading, *self.whole.with_names(lines)

@@ -146,8 +146,9 @@ class PartChooser:
         for r in resources:
             terms += (z3.Not(has) for has, known in facts.classes(r, _IS_EXACT) if not known)
             terms += NUMBER(r) >= 0, NUMBER(r) < len(self._design.members)
-        for r in resources if "Key" in self._universal else ():
-            terms.append(facts.has_first_root(r))
+        if "Key" in self._universal:
+            for r in resources:
+                terms.append(facts.has_first_root(r))
         stay = [s.owner(r) == FIRST_OWNER(r) for r in (*resources, *facts.resources.values())]
         preferred = [z3.And([*map(IS_ROOT, keys)]), z3.Or(not stay, *stay), z3.And(stay)]
         model = _preferred_model(terms, preferred, effort)

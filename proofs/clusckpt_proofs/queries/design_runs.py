@@ -229,7 +229,9 @@ class DesignRun:
                 self._try("begin_offline", mate)
                 self._try_for_roots("save", mate)
                 self._try("complete_offline", mate)
-        for mate in mates if action in {"move", "failover"} else dependents * (action == "delete"):
+        for mate in (
+            mates if action in {"move", "failover"} else (dependents if action == "delete" else [])
+        ):
             self._try(action, mate, *(n for n in design.nodes if fold(n) in rest))
         if action in {"complete_online", "complete_offline"}:
             self._try_for_roots("restore" if action == "complete_online" else "save", member)

@@ -221,8 +221,9 @@ class WholeDesign:
             case "checkpoint" | "stored", name, root:
                 return root in self._roots[name]
             case "copy" | "seen" | "mine", name, root, key:
+                entry = self._entry("registry", (self._first_owner[name], key), 0)
                 is_copied = root in self._roots[name] and lies_under(root, key)
-                return self._entry("registry", (self._first_owner[name], key), 0) * is_copied
+                return entry if is_copied else ABSENT
             case "registry", node, key:
                 path = (self._data.get((node, key[: n + 1]), EMPTY) for n in range(len(key)))
                 exists = key[-1] != _UNUSED and ABSENT not in path

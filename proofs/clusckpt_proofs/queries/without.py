@@ -90,9 +90,10 @@ def excluded_actions(names: str | Iterable[str]) -> tuple[str, ...]:
 
 def operator_warnings(steps: Collection[str], excluded: Collection[str]) -> Iterator[str]:
     """Point out that a run without faults still rests on an operator who replaces a stored copy."""
-    for name in ("recreate", "remove_checkpoint") if {*FAULTS} <= {*excluded} else ():
-        if name in steps:
-            yield f"the run has {name}, which is no fault; to exclude it, add --without {name}"
+    if {*FAULTS} <= {*excluded}:
+        for name in ("recreate", "remove_checkpoint"):
+            if name in steps:
+                yield f"the run has {name}, which is no fault; to exclude it, add --without {name}"
 
 
 def specification_without(excluded: tuple[str, ...]) -> Specification:

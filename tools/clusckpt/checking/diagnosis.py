@@ -55,7 +55,12 @@ def _diagnosed(checked: CheckedTrace, *, with_recovery: bool) -> CheckedTrace:
 
 
 def _lost_setting(checked: CheckedTrace) -> Incident | None:
-    """Return the last lost setting of the run that the verdict is about."""
+    """Return the last lost setting of the run that the verdict is about.
+
+    For example, `Port = 2` is written on N1, N1 crashes, and N2 reads `Port = 1`. That may conform
+    or violate, and `--diagnose` explains the loss in both cases. Its causes are those of Windows,
+    so another reading gets none. Of a long trace, only the lines of its slice are searched.
+    """
     found = checked.findings
     report = checked.judgement.deciding_report
     if found is None or checked.options.deciding != (WINDOWS_OBSERVED,):

@@ -51,7 +51,7 @@ def _online_at_first(trace: TraceFile, seen: Observation, requested: set[str]) -
     ]
     if running:
         call = {"call": "OnlineClusterResource", "resource": running[0], "returned": 0}
-        others = ", and one like it for each other running resource" * (len(running) > 1)
+        others = ", and one like it for each other running resource" if len(running) > 1 else ""
         yield (
             f"a trace begins with every resource offline; if {running[0]} was already online, add "
             f"the line {json.dumps(call, ensure_ascii=False)} after the header{others}"

@@ -95,16 +95,17 @@ def _mixed_times(lines: Sequence[TraceLine]) -> Iterator[LogWarning]:
 
 def _several_clocks(lines: Sequence[TraceLine]) -> Iterator[LogWarning]:
     clocks: dict[str, str] = {}
-    for line in lines if any(line.clock for line in lines) else ():
-        node = node_of(line)
-        clock = line.clock or node
-        if node and fold(clocks.setdefault(node, clock)) != fold(clock):
-            text = (
-                f"node {quoted(node)} has several clocks ({listed((clocks[node], clock))}), so "
-                "skew applies within the node and can hide a lost write; name a thread in "
-                '"thread", not in "clock"'
-            )
-            yield LogWarning("clocks", line.number, text)
+    if any(line.clock for line in lines):
+        for line in lines:
+            node = node_of(line)
+            clock = line.clock or node
+            if node and fold(clocks.setdefault(node, clock)) != fold(clock):
+                text = (
+                    f"node {quoted(node)} has several clocks ({listed((clocks[node], clock))}), so "
+                    "skew applies within the node and can hide a lost write; name a thread in "
+                    '"thread", not in "clock"'
+                )
+                yield LogWarning("clocks", line.number, text)
 
 
 def _without_repeats(lines: Sequence[TraceLine]) -> tuple[list[TraceLine], list[LogWarning]]:

@@ -31,16 +31,20 @@ def _first_loss(
     trees = SeenTrees(initial_state(header))
     for line in lines:
         trees.apply(line)
-        for node in map(fold, line.observed.registry) if line.observed else ():
-            slots = node_slots(line.observed or Observation(), node)
-            tree = trees.nodes[node]
-            changed = next((s for s, data in slots.items() if data_at(tree, s) != data), None)
-            for history in trees.covering(changed[0]) if changed else ():
-                seen = {s: data for s, data in slots.items() if lies_under(history.root, s[0])}
-                later = versions_after(history.split()[0], seen)
-                writes = [v.line for v in later if v.kind == "write" and v.line]
-                ends = [v.kind for v in later if v.kind in {"stop", "start", "failure"}]
-                if writes and ends == ["failure"] and history.restored_on == node:
-                    return history.entry.given, writes, line
+        if line.observed:
+            for node in map(fold, line.observed.registry):
+                slots = node_slots(line.observed or Observation(), node)
+                tree = trees.nodes[node]
+                changed = next((s for s, data in slots.items() if data_at(tree, s) != data), None)
+                if changed:
+                    for history in trees.covering(changed[0]):
+                        seen = {
+                            s: data for s, data in slots.items() if lies_under(history.root, s[0])
+                        }
+                        later = versions_after(history.split()[0], seen)
+                        writes = [v.line for v in later if v.kind == "write" and v.line]
+                        ends = [v.kind for v in later if v.kind in {"stop", "start", "failure"}]
+                        if writes and ends == ["failure"] and history.restored_on == node:
+                            return history.entry.given, writes, line
         trees.accept(line)
     return None

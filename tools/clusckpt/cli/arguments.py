@@ -38,9 +38,10 @@ def reject_path_conflicts(parameters: Mapping[str, object]) -> None:
     """
     paths = list(_paths(parameters))
     for name, path in reversed(paths):
-        for other, used in paths if name in OUTPUT_PARAMETERS else ():
-            if other != name and _conflicts(path, used, other):
-                _raise_conflict(path, name, used, other)
+        if name in OUTPUT_PARAMETERS:
+            for other, used in paths:
+                if other != name and _conflicts(path, used, other):
+                    _raise_conflict(path, name, used, other)
 
 
 def reject_unwritable_files(command: str | None, parameters: Mapping[str, object]) -> None:
@@ -50,9 +51,10 @@ def reject_unwritable_files(command: str | None, parameters: Mapping[str, object
         UnusableInput: The file cannot be written.
     """
     is_folder = command == "vectors" or parameters.get("fleet") is not None
-    for name in () if is_folder else ("output", "reg"):
-        if isinstance(path := parameters.get(name), str | Path):
-            check_writable(Path(path), OUTPUT_PARAMETERS[name])
+    if not is_folder:
+        for name in ("output", "reg"):
+            if isinstance(path := parameters.get(name), str | Path):
+                check_writable(Path(path), OUTPUT_PARAMETERS[name])
 
 
 def _paths(parameters: Mapping[str, object]) -> Iterator[tuple[str, Path]]:

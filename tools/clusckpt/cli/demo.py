@@ -77,10 +77,12 @@ def _review(console: Console) -> bool:
             _print(
                 console, f"   {witness.replacing} has overwritten the data of {witness.replaced}."
             )
-        for name in finding.repair.names if finding.repair else ():
-            _print(
-                console, f'   Repair: give {name.resource} a key of its own, named "{name.after}".'
-            )
+        if finding.repair:
+            for name in finding.repair.names:
+                _print(
+                    console,
+                    f'   Repair: give {name.resource} a key of its own, named "{name.after}".',
+                )
     return document.status == 1
 
 

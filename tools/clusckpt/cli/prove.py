@@ -452,7 +452,8 @@ def _save_trace(folder: Path, name: str, content: bytes) -> str:
     """Write a trace without replacing a different file, and return its path."""
     make_folder(folder, "--counterexamples")
     stem = re.sub(r"[^\w-]", "_", name)[:100]
-    paths = (folder / f"{stem}{f'-{number}' * (number > 1)}.jsonl" for number in count(1))
+    stems = (stem if number == 1 else f"{stem}-{number}" for number in count(1))
+    paths = (folder / f"{numbered}.jsonl" for numbered in stems)
     path = next(
         path
         for path in paths

@@ -339,8 +339,9 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
         ReviewFormat.DIFF: lambda: diff(document, given.files),
         ReviewFormat.POWERSHELL: lambda: powershell(document, given.cluster),
     }
-    for line in left_out(document) if form is ReviewFormat.DIFF else ():
-        stderr_console().print(line)
+    if form is ReviewFormat.DIFF:
+        for line in left_out(document):
+            stderr_console().print(line)
     return _with_errors(form, renderers[form](), document.errors)
 
 

@@ -53,11 +53,12 @@ def warning_against(
 def colliding_resource(topology: Topology) -> str:
     """Return a resource of another group whose checkpoint overlaps the key, if there is one."""
     path = key_path(topology.key)
-    for resource in topology.design.resources if topology.design else ():
-        for entry in resource.registry_checkpoints:
-            root = key_path(physical_key(entry.key, entry.view, topology.platform))
-            if fold(resource.group) != fold(topology.group) and overlap(root, path):
-                return resource.name
+    if topology.design:
+        for resource in topology.design.resources:
+            for entry in resource.registry_checkpoints:
+                root = key_path(physical_key(entry.key, entry.view, topology.platform))
+                if fold(resource.group) != fold(topology.group) and overlap(root, path):
+                    return resource.name
     return ""
 
 

@@ -61,7 +61,7 @@ def find_plan(
         notes = [PlanStep(None, text)]
         warning = None
     candidates = [
-        (steps + notes * (add[0] in steps), cause is not Cause.MACHINE_BOUND)
+        (steps + (notes if add[0] in steps else []), cause is not Cause.MACHINE_BOUND)
         for steps in _candidates(cause, facts, setting)
         if not (warning and add[0] in steps)
     ]

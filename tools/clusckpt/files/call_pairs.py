@@ -76,8 +76,12 @@ def joined_calls(
 ) -> tuple[list[TraceLine | None], list[int]]:
     """Return the lines with each call in the place of its last line, and the numbers of repeats.
 
-    That is where a log with one line for each call has it, so equal times are ordered alike. None
-    is in the place of its first line, and of each line that a log shipper has repeated.
+    A call can be logged twice, at its `begin` and at its `end`. For example, the lines
+    `begin 1, begin 2, end 1, end 1` become `None, call 2 with an unknown outcome, call 1, None`.
+    The last line is a repeat, as a log shipper makes them.
+
+    A log with one line for each call has that line at the call's end. Putting the joined call there
+    too orders equal times alike in both forms.
 
     Args:
         lines: All lines of a trace.
@@ -103,7 +107,8 @@ def joined_calls(
             )
         elif call in running:
             place, first = running.pop(call)
-            joined[place], joined[index] = None, _whole_call(first, line)
+            joined[index] = _whole_call(first, line)
+            joined[place] = None
         else:
             similar = [first for _, first in running.values() if first.id == line.id]
             raise source_of(line.number).refusal((), _no_beginning(line, similar, source_of))

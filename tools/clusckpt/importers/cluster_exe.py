@@ -113,8 +113,9 @@ def _checkpoint_switches(name: str, arguments: str) -> list[re.Match[str]]:
 
 def _switches_in(text: str) -> Iterator[re.Match[str]]:
     for _, line in _lines(text):
-        for command in _commands(line) if _CHECKPOINT_OPTION.search(line) else ():
-            yield from _checkpoint_switches(*command)
+        if _CHECKPOINT_OPTION.search(line):
+            for command in _commands(line):
+                yield from _checkpoint_switches(*command)
 
 
 def _recognises(contents: FileContents) -> bool:
@@ -255,11 +256,11 @@ def cluster_exe_changes(arguments: str) -> list[Change]:
     call = parse_call(arguments)
     effect = effect_of("cluster", arguments)
     name = call.names[0] if len(call.names) == 1 else ""
-    start = Change(
-        Action.START, name * (call.kind == "resource"), group=name * (call.kind == "group")
-    )
+    resource = name if call.kind == "resource" else ""
+    group = name if call.kind == "group" else ""
+    start = Change(Action.START, resource, group=group)
     if effect not in NOT_KNOWN:
-        return [start] * (effect is Effect.STARTS)
+        return [start] if effect is Effect.STARTS else []
     reject_if(call.kind != "resource" or not call.switches, NOT_KNOWN[effect])
     reject_if(re.search("%|!\\w++!", str(call)), "the command contains a variable")
     reject_if(arguments.count('"') % 2, "the command has an unclosed quote")
@@ -281,7 +282,7 @@ def cluster_exe_changes(arguments: str) -> list[Change]:
         else:
             other = SWITCHES.get((call.kind, switch.name), effect)
             reject_if(other in NOT_KNOWN or switch.operands, NOT_KNOWN[effect])
-            changes += [change] * (other is Effect.STARTS)
+            changes += [change] if other is Effect.STARTS else []
     return changes
 
 

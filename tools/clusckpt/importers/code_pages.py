@@ -81,8 +81,9 @@ class Transcoder(RawIOBase):
     def _guess(self, number: int, line: bytes) -> bytes:
         text = _as_1252(line)
         if not _COMMENT.match(line):
-            for word in _WORD.findall(line) if len(self.words) <= MAX_WORDS else ():
-                self.words.setdefault(word, number)
+            if len(self.words) <= MAX_WORDS:
+                for word in _WORD.findall(line):
+                    self.words.setdefault(word, number)
             if len(self.words) > MAX_WORDS or _QUOTE_IN_WORD.search(line):
                 reason = f"the line may not be Windows-1252 text; {_ADVICE}"
                 self._unread.setdefault(reason, Unread(number, cut(text.strip()), reason))
@@ -138,13 +139,14 @@ def with_misread_names(files: Mapping[str, Facts]) -> Mapping[str, Facts]:
 
 
 def _misread(facts: Facts, known: set[Folded]) -> Iterator[Unread]:
-    for raw, line in facts.guessed_words if known else ():
-        for page in _OTHER_PAGES:
-            other = raw.decode(f"cp{page}", "ignore")
-            if (_words(other) - _words(_as_1252(raw))) & known:
-                reason = f"in code page {page}, this text is {quoted(other)}; {_ADVICE}"
-                yield Unread(line, _as_1252(raw), reason)
-                return
+    if known:
+        for raw, line in facts.guessed_words:
+            for page in _OTHER_PAGES:
+                other = raw.decode(f"cp{page}", "ignore")
+                if (_words(other) - _words(_as_1252(raw))) & known:
+                    reason = f"in code page {page}, this text is {quoted(other)}; {_ADVICE}"
+                    yield Unread(line, _as_1252(raw), reason)
+                    return
 
 
 def _as_1252(raw: bytes) -> str:

@@ -282,7 +282,8 @@ class ScriptNotes:
                 "an owner cannot be accepted"
             )
         accept = f'accept the line with the trailing comment "{self.comment} clusckpt: harmless"'
-        return f"{'pass the called file too, ' * calls_file}{export}, or {accept}"
+        advice = f"{export}, or {accept}"
+        return f"pass the called file too, {advice}" if calls_file else advice
 
 
 @dataclass(frozen=True, slots=True)

@@ -190,11 +190,13 @@ class Report:
         """Restate a report on the steps of a history in terms of the lines that they come from."""
         numbers = [step.number for step in steps]
         explained = {*numbers[: self.explained]}.difference(numbers[self.explained :])
-        calls = {
-            step.number: type(step.source.event).__name__
-            for step in (reversed(steps) if self.violations else ())
-            if isinstance(step, Step) and step.source
-        }
+        calls = {}
+        if self.violations:
+            calls = {
+                step.number: type(step.source.event).__name__
+                for step in reversed(steps)
+                if isinstance(step, Step) and step.source
+            }
         return replace(
             self,
             explained=len(explained),

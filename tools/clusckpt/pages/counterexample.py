@@ -111,7 +111,7 @@ def program_lines(start: ResetParams, calls: Sequence[events.AnyEvent]) -> list[
     setup = [_INDENT + line for line in describe_setup(start)]
     lines = tuple(TraceLine(number, call) for number, call in enumerate(calls, 2))
     shown = range(len(calls))[_MAX_SETUP_LINES - MAX_LINES :]
-    more = [f"{_INDENT}(not shown: the rest of the setup)"] * (len(setup) > _MAX_SETUP_LINES)
+    more = [f"{_INDENT}(not shown: the rest of the setup)"] if len(setup) > _MAX_SETUP_LINES else []
     trace = Trace(Header(TRACE_FORMAT, start.cluster), lines)
     return [*setup[:_MAX_SETUP_LINES], *more, *_step_lines(trace, shown)]
 
@@ -209,7 +209,7 @@ def _setup(start: ResetParams, focus: Focus | None) -> Iterator[_Sentence]:
         yield _resource_sentence(resource, owners[fold(resource.group)], focus)
     for group in cluster.groups:
         if group.preferred_owners:
-            rank = _RELATED * (("group", fold(group.name)) in related)
+            rank = _RELATED if ("group", fold(group.name)) in related else 0
             yield _Sentence(f"Group {group.name} prefers ", group.preferred_owners, rank)
     for node, tree in start.registry.items():
         entries = [(key, name, value) for key in tree for name, value in tree[key].items()]
@@ -225,10 +225,12 @@ def _setup(start: ResetParams, focus: Focus | None) -> Iterator[_Sentence]:
         if items:
             rank = (0, _RELATED, _ORIGIN)[max(ranks)]
             yield _Sentence(f"On {node}: ", items, rank, [item for rank, item in by_rank if rank])
-    has_containers = any(kind == "container" for kind, _ in (focus.subjects if focus else ()))
+    has_containers = focus is not None and any(kind == "container" for kind, _ in focus.subjects)
     for node, contents in start.containers.items():
         if contents:
-            yield _Sentence(f"Key containers on {node}: ", [*contents], _RELATED * has_containers)
+            yield _Sentence(
+                f"Key containers on {node}: ", [*contents], _RELATED if has_containers else 0
+            )
 
 
 def _resource_sentence(resource: Resource, owner: str, focus: Focus | None) -> _Sentence:
@@ -246,7 +248,7 @@ def _resource_sentence(resource: Resource, owner: str, focus: Focus | None) -> _
     covering = [text for text, root in roots.items() if focus.overlaps(root.key, root.view)]
     entity = "resource", fold(resource.name)
     is_related = entity in focus.related or not focus.subjects
-    rank = _SUBJECT if covering or entity in focus.subjects else _RELATED * is_related
+    rank = _SUBJECT if covering or entity in focus.subjects else (_RELATED if is_related else 0)
     return _Sentence(lead, items, rank, covering)
 
 

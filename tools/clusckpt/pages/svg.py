@@ -196,7 +196,8 @@ def _row(
     crossing = [move for move in drawn if move.kind is not MoveKind.LOST]
     top = y + 14 + ARROW * len(crossing)
     notes = max((len(_lost_at(drawn, move.place)) for move in drawn), default=0)
-    notes += 2 * bool(step and step.wrong)
+    if step and step.wrong:
+        notes += 2
     height = max(top - y + BLOCK + LINE * notes + 12, LINE * len(text) + 24)
     if cells is None:
         return Row(y, height, text, step)

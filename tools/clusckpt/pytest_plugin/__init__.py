@@ -11,7 +11,8 @@ Installing clusckpt registers the plugin. A test starts `checkpoint_oracle` with
         status = system.online("SQL")
         checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=status)
 
-The fixtures' classes are in the modules `oracle` and `clusters`, which are imported on first use.
+The fixtures' classes are in the modules `oracle` and `clusckpt.testkit.systems.small_cluster`,
+which are imported on first use.
 
 Every pytest run in the environment imports this module, whatever the pytest version. It therefore
 uses only long-standing pytest names at run time; newer names appear only in annotations.

@@ -197,7 +197,7 @@ class CheckpointOracle:
         named = ["--reading", self.judgement.deciding_report.reading] if self._are_named else []
         return [
             *named,
-            *["--strict"] * policy.strict,
+            *(["--strict"] if policy.strict else []),
             "--assume-failures" if policy.assumes_failures else "--no-assume-failures",
         ]
 

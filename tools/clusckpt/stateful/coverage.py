@@ -7,10 +7,12 @@ each test, and any that are left are printed when Python exits.
 import atexit
 import sys
 import warnings
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import permutations
 from typing import Final
+
+import hypothesis
 
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.fixed_programs import FixedPrograms
@@ -253,3 +255,11 @@ def current_examples(machine: type, max_resets: int, artifacts: Artifacts) -> Ex
     if test is None:  # one run cannot be told from the next
         examples.failures.clear()
     return examples
+
+
+def add_statistics(tested: Iterable[RuleID], left_out: Sequence[str]) -> None:
+    """Tell Hypothesis what an example covered, for `--hypothesis-show-statistics`."""
+    for rule_id in tested:
+        hypothesis.event(f"could have refuted {rule_id}")
+    if left_out:
+        hypothesis.event(f"skipped operations: {', '.join(left_out)}")

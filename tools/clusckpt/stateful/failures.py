@@ -15,7 +15,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut, escaped, printable, shell_command
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.stateful.printing import event_text
+from clusckpt.stateful.printing import call_text, event_text
 from clusckpt.stateful.reduction import Case
 from clusckpt.testkit.next_steps import (
     MAX_SHOWN_TEST,
@@ -24,6 +24,7 @@ from clusckpt.testkit.next_steps import (
     regression_test,
 )
 from clusckpt.testkit.systems.system import SystemFault
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Trace, TraceLine
 
 _MAX_LINES: Final = 16
@@ -119,3 +120,14 @@ class Artifacts:
             if path.is_file() and path.read_bytes() == content:
                 break
         return path
+
+
+def start_lines(case: Case, default: Cluster, left_out: Sequence[str]) -> list[str]:
+    """Return the printed steps that set up a case. The machine's default cluster needs none."""
+    lines = []
+    if case.cluster != default:
+        lines.append(call_text("reset", {"cluster": case.cluster}))
+    if case.large_tree:
+        lines.append(call_text("reset_with_large_tree", case.large_tree))
+    lines.append(f"# skipped operations: {', '.join(left_out) or 'none'}")
+    return lines

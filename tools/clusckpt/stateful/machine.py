@@ -23,17 +23,19 @@ from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.stateful.coverage import (
     Examples,
+    add_statistics,
     current_examples,
     missing_for_capture,
     started_examples,
 )
-from clusckpt.stateful.failures import Artifacts, Failure
+from clusckpt.stateful.failures import Artifacts, Failure, start_lines
 from clusckpt.stateful.fixed_programs import BEFORE_CATALOGUE
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.operations import Operations
-from clusckpt.stateful.printing import call_text, cluster_notes, event_text
+from clusckpt.stateful.printing import cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
-from clusckpt.stateful.starts import first_registry, has_third_node, simplest
+from clusckpt.stateful.shrinking import require_number_of_resets
+from clusckpt.stateful.starts import DEFAULT_CLUSTER, first_registry, has_third_node, simplest
 from clusckpt.stateful.strategies import is_built_in, registry_values, roots_of
 from clusckpt.stateful.unused_settings import unused_settings
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
@@ -77,13 +79,7 @@ from clusckpt.testkit.systems.objects import (
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import error_output, output_lines
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
-from clusckpt_spec.formats.cluster import (
-    CLUSTER_FORMAT,
-    Cluster,
-    Group,
-    RegistryCheckpoint,
-    Resource,
-)
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
@@ -121,12 +117,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         left_out: the operations that it lacks.
     """
 
-    cluster: Any = Cluster(  # a subclass may set a strategy, but an instance has a `Cluster`
-        CLUSTER_FORMAT,
-        ("N1", "N2"),
-        (Group("G1", "N1"),),
-        (Resource("R1", "G1", registry_checkpoints=(RegistryCheckpoint("Software\\App"),)),),
-    )
+    cluster: Any = DEFAULT_CLUSTER  # a subclass may set a strategy, but an instance has a `Cluster`
     reading: str | Reading = WINDOWS_OBSERVED
     values: st.SearchStrategy[WrittenValue] = registry_values()
     large_trees: bool = True
@@ -157,13 +148,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         self._signals = ExitStack()
         self._withholding = ExitStack()
         self._output = list[str]()
-        if self.max_shrinks is not None and not (
-            type(self.max_shrinks) is int and self.max_shrinks >= 0
-        ):
-            message = (
-                f"max_shrinks is {self.max_shrinks!r}; expected a number of resets, such as 100"
-            )
-            raise ValueError(message)
+        require_number_of_resets(self.max_shrinks)
         if isinstance(self.cluster, st.SearchStrategy):
             self._clusters = self.cluster
             self.cluster = simplest(self.cluster)
@@ -360,7 +345,10 @@ class CheckpointMachine(Operations, PrintingMachine):
             and (has_used_system or case != self._case)
         ):
             self._start(case)
-        self._printed = [*self._start_lines(), *map(event_text, self._calls)]
+        self._printed = [
+            *start_lines(self._case, self._simplest, self.left_out),
+            *map(event_text, self._calls),
+        ]
         missing = missing_for_capture(
             self.left_out,
             needs_wait=self._rules.delays_captures,
@@ -393,7 +381,7 @@ class CheckpointMachine(Operations, PrintingMachine):
             program, histories, is_short = fixed.histories.pop(0)
             self._run_program(program.start.cluster, program, is_unused=not has_run)
             is_complete = len(self._run.lines) == len(program.events)
-            examples.coverage.histories_run += histories * is_complete
+            examples.coverage.histories_run += histories if is_complete else 0
             # A subclass's own rules still get their example.
             has_run = True
             self._has_run_histories = has_one_rule(type(self)) and not is_replay
@@ -462,15 +450,6 @@ class CheckpointMachine(Operations, PrintingMachine):
             if not has_one_rule(type(self)):  # A subclass's rules need a system.
                 raise
             self._failure = error
-
-    def _start_lines(self) -> list[str]:
-        cluster = self._case.cluster
-        large = self._case.large_tree
-        return [
-            *([call_text("reset", {"cluster": cluster})] if cluster != self._simplest else []),
-            *([call_text("reset_with_large_tree", large)] if large else []),
-            f"# skipped operations: {', '.join(self.left_out) or 'none'}",
-        ]
 
     @rule(choices=_random_bytes(STEP_BYTES), value=_OWN_VALUES)
     def _take_step(self, choices: bytes, value: WrittenValue | None) -> None:
@@ -542,10 +521,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         coverage.lacking = [name for name in self.left_out if name not in coverage.disabled]
         coverage.notes = [*unused_settings(self, CheckpointMachine)]
         coverage.lists_subkeys = LIST_SUBKEYS in self._capabilities.calls
-        for tested in self._run.tested:
-            hypothesis.event(f"could have refuted {tested}")
-        if self.left_out:
-            hypothesis.event(f"skipped operations: {', '.join(self.left_out)}")
+        add_statistics(self._run.tested, self.left_out)
         examples.shrinking.report_search(coverage.examples)
 
     def _conclude(self, raised: BaseException | None) -> Failure | None:
@@ -586,7 +562,9 @@ class CheckpointMachine(Operations, PrintingMachine):
         if not isinstance(error, Exception):
             return None
         case = msgspec.structs.replace(self._case, events=tuple(self._calls))
-        return Failure(error, self._run.trace, case, self._start_lines())
+        return Failure(
+            error, self._run.trace, case, start_lines(self._case, self._simplest, self.left_out)
+        )
 
     def _replay(self, case: Case) -> Failure | None:
         """Run a case, as a user who pastes its steps does."""

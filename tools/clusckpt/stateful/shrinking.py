@@ -203,3 +203,10 @@ def _rank(failure: Failure) -> tuple[bool, int]:
 
 def _digest(case: Case) -> bytes:
     return sha256(msgspec.json.encode(case)).digest()
+
+
+def require_number_of_resets(max_shrinks: object) -> None:
+    """Raise a ValueError unless a machine's `max_shrinks` is None or a natural number."""
+    if max_shrinks is not None and not (type(max_shrinks) is int and max_shrinks >= 0):
+        message = f"max_shrinks is {max_shrinks!r}; expected a number of resets, such as 100"
+        raise ValueError(message)

@@ -4,15 +4,28 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import lru_cache
 from random import Random
-from typing import Any
+from typing import Any, Final
 
 import hypothesis
 from hypothesis import strategies as st
 from hypothesis.errors import NoSuchExample
 
 from clusckpt.stateful.strategies import roots_of
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.cluster import (
+    CLUSTER_FORMAT,
+    Cluster,
+    Group,
+    RegistryCheckpoint,
+    Resource,
+)
 from clusckpt_spec.formats.values import WrittenTree
+
+DEFAULT_CLUSTER: Final = Cluster(
+    CLUSTER_FORMAT,
+    ("N1", "N2"),
+    (Group("G1", "N1"),),
+    (Resource("R1", "G1", registry_checkpoints=(RegistryCheckpoint("Software\\App"),)),),
+)
 
 
 def first_registry(cluster: Cluster) -> dict[str, WrittenTree]:

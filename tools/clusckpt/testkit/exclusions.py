@@ -148,7 +148,7 @@ def is_plain(value: WrittenValue) -> bool:
 
 def plain_forms(value: str | RawValue, taken: Container[WrittenValue]) -> Iterator[WrittenValue]:
     """Yield unused plain data: a string, binary data, and data of a value's type in each size."""
-    kinds = [("REG_BINARY", 1)] * isinstance(value, RawValue)
+    kinds = [("REG_BINARY", 1)] if isinstance(value, RawValue) else []
     kinds += [(value.type, size) for size in (4, 6, 8) if isinstance(value, RawValue)]
     raw = (
         [RawValue(kind, f"7{last}".ljust(2 * size, "0")) for last in "89a"] for kind, size in kinds

@@ -72,8 +72,8 @@ def regression_test(trace: Trace, factory: str) -> list[str]:
     body = [*_cluster(trace.header), f"system = checkpoint_oracle.watch({factory}, cluster)"]
     rows = [(name, *(getattr(event, f) for f in OPERATIONS[name][1])) for name, event in calls]
     for loop, (_, *arguments), (name, *_) in _loops(rows):
-        body += [f"{loop}:"] * bool(loop)
-        body.append(f"{'    ' * bool(loop)}system.{name}({', '.join(arguments)})")
+        call = f"system.{name}({', '.join(arguments)})"
+        body += [f"{loop}:", f"    {call}"] if loop else [call]
     body += ["checkpoint_oracle.check()", "checkpoint_oracle.warn(fail=True)  # if it is undecided"]
     if any("RawValue(" in line for line in body):
         body.insert(0, f"from {RawValue.__module__} import RawValue")
@@ -98,7 +98,7 @@ def _loops(rows: Sequence[Sequence[object]]) -> Iterator[tuple[str, list[str], S
             if isinstance(first[index], str):
                 ends = [re.sub("([{}])", r"\1\1", text) for text in (before, after)]
                 fields[index] = "f" + repr(f"{{{fields[index]}}}".join(ends))
-        yield f"for i in range({start}, {start + len(run)})" * (len(run) > 1), fields, first
+        yield f"for i in range({start}, {start + len(run)})" if len(run) > 1 else "", fields, first
 
 
 def _cluster(header: Header) -> Iterator[str]:

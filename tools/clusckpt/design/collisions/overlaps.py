@@ -193,8 +193,9 @@ def _pair_with_nearest(overlap_set: OverlapSet, node: Folded, rank: Rank) -> Ite
     )
     for lower in lowers:
         yield from ((upper, lower) for upper in _first_other(uppers, lower))
-    for upper in () if overlap_set.same_root else uppers:
-        yield from ((upper, lower) for lower in _first_other(lowers, upper))
+    if not overlap_set.same_root:
+        for upper in uppers:
+            yield from ((upper, lower) for lower in _first_other(lowers, upper))
 
 
 def _by_rank(

@@ -101,8 +101,9 @@ def shared_keys(rows: Iterable[FindingRow]) -> tuple[SharedKey, ...]:
     """
     tallies: dict[Folded, _KeyTally] = {}
     for row in rows:
-        for key in () if row.accepted else row.keys:
-            tallies.setdefault(fold(key), _KeyTally(key)).add(row.cluster)
+        if not row.accepted:
+            for key in row.keys:
+                tallies.setdefault(fold(key), _KeyTally(key)).add(row.cluster)
     several = (tally for tally in tallies.values() if tally.clusters > 1)
     top = nsmallest(MAX_KEYS, several, key=lambda tally: (-tally.clusters, tally.text))
     return tuple(SharedKey(tally.text, tally.clusters, tuple(tally.examples)) for tally in top)

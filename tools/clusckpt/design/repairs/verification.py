@@ -178,7 +178,13 @@ def _on_own_nodes(
 
 
 def _resources(index: DesignIndex, pair: Sequence[ResourceData]) -> Iterator[Resource]:
-    """Yield the two resources, each with only the contested root, and their dependents."""
+    """Yield the two resources, each with only the contested root, and their dependents.
+
+    A repair is replayed on this small cluster, because the whole design has too many states.
+    For example, if A's root is renamed and Web depends on A, the cluster has A, B and Web, since
+    taking A offline stops Web too. Web gets no checkpoints, and resources that stay online are
+    left out.
+    """
     own = {data.entry.resource: data for data in pair}
     offline = {name: index.dependents(name) for name, data in own.items() if data.renamed}
     names = [

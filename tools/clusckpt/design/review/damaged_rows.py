@@ -33,11 +33,12 @@ class ClusterOutput:
         self._indexes: dict[tuple[Shown, bool], RowIndex] = {}
         self._matches: dict[tuple[Shown, str, tuple[str, ...]], int] = {}
         # Most reviews have no damaged row.
-        for facts in outputs if any(f.unread or f.owner_lists for f in files) else ():
-            for resource in facts.resources:
-                self._whole_of[fold(resource.name)] |= resource.whole
-            for shown, row in _full_rows(facts):
-                self._rows[shown][fold(row[0])].add(tuple(map(fold, row)))
+        if any(f.unread or f.owner_lists for f in files):
+            for facts in outputs:
+                for resource in facts.resources:
+                    self._whole_of[fold(resource.name)] |= resource.whole
+                for shown, row in _full_rows(facts):
+                    self._rows[shown][fold(row[0])].add(tuple(map(fold, row)))
         designed = {fold(r.name) for facts in files if facts.is_design for r in facts.resources}
         confirmed = self._rows["owners"].keys() & self._rows["group"].keys()
         self.relies_on_design = not designed <= confirmed

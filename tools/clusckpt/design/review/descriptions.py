@@ -100,7 +100,9 @@ def failover_text(move: Failover) -> str:
     """
     result = f"no change in {counted(len(move.compared), 'compared key')}"
     if move.changes:
-        result = counted(len(move.changes), "change") + (", the rest unknown" * bool(move.unknown))
+        result = counted(len(move.changes), "change") + (
+            ", the rest unknown" if move.unknown else ""
+        )
     elif move.unknown:
         result = "unknown"
     return f"{move.group} moves from {move.source} to {move.target}: {result}"

@@ -47,8 +47,9 @@ class _Side:
         """Add the facts of one file."""
         if facts.every_resource:
             self.has_every_resource = self.has_every_resource or path
-        for kind in facts.whole if facts.is_unfiltered or facts.every_resource else ():
-            self.has_whole_list.setdefault((None, kind), path)
+        if facts.is_unfiltered or facts.every_resource:
+            for kind in facts.whole:
+                self.has_whole_list.setdefault((None, kind), path)
         for resource in facts.resources:
             name = fold(merger.name_of(resource))
             self.resources.setdefault(name, path)
@@ -111,10 +112,13 @@ def _resources_only_in(
     side: _Side, other: _Side, names: Mapping[Folded, str]
 ) -> Iterator[Difference]:
     """Yield each resource that the other side lacks, with `side` in the place of the design."""
-    for resource, path in side.resources.items() if other.has_every_resource else ():
-        if resource not in other.resources:
-            name = names.get(resource, resource)
-            yield Difference("resource", name, path, other.has_every_resource, in_design=(name,))
+    if other.has_every_resource:
+        for resource, path in side.resources.items():
+            if resource not in other.resources:
+                name = names.get(resource, resource)
+                yield Difference(
+                    "resource", name, path, other.has_every_resource, in_design=(name,)
+                )
 
 
 def _reversed(difference: Difference) -> Difference:

@@ -351,13 +351,14 @@ def _check_same_cluster(files: Mapping[str, Facts]) -> None:
         for path, facts in ordered
         if facts.every_resource and facts.whole != ALL_KINDS
     ]
-    for path, facts in ordered if complete else ():
-        first, known = complete[0]
-        keyed = [entry.name for entry in facts.resources if entry.registry_checkpoints]
-        if facts.whole and keyed:
-            _check_names_intersect(
-                (first, [entry.name for entry in known.resources]), (path, keyed), "resources"
-            )
+    if complete:
+        for path, facts in ordered:
+            first, known = complete[0]
+            keyed = [entry.name for entry in facts.resources if entry.registry_checkpoints]
+            if facts.whole and keyed:
+                _check_names_intersect(
+                    (first, [entry.name for entry in known.resources]), (path, keyed), "resources"
+                )
 
 
 def _nodes(facts: Facts) -> Sequence[str]:

@@ -244,5 +244,7 @@ def _parse_local_time(written: re.Match[str]) -> datetime | None:
         day = int(second)
     else:
         return None
-    hours = int(hour) % 12 + 12 * (half in "Pp") if half else int(hour)
+    hours = int(hour)
+    if half:
+        hours = hours % 12 + (12 if half in "Pp" else 0)
     return datetime(year, month, day, hours, int(minute), int(seconds or 0))  # noqa: DTZ001 - local

@@ -81,7 +81,7 @@ def shown_text(obj: CmdletObject, column: str) -> str:
     value = obj.properties.get(column)
     if isinstance(value, LostValue):
         return _MORE_ITEMS.sub(",...}", value.shown) or "..."
-    return value if isinstance(value, str) else "..." * bool(value)
+    return value if isinstance(value, str) else ("..." if value else "")
 
 
 def _unclear_cells(text: str, reason: str) -> tuple[str, ...]:

@@ -164,7 +164,8 @@ def role_name(command: Node, bound: Mapping[str, Argument], evaluator: Evaluator
     """Return the name of a new role. It also names its resource, whose name Windows chooses."""
     named_by = next((n for n in ("name", "servicename", "commandline") if n in bound), "")
     reject_if(not named_by, "the role has no name")
-    return evaluator.resource(command, bound, named_by) + _NO_NAME * (named_by != "name")
+    name = evaluator.resource(command, bound, named_by)
+    return name if named_by == "name" else name + _NO_NAME
 
 
 def _selected(removal: Node, evaluator: Evaluator) -> tuple[Node, dict[str, Argument]] | None:

@@ -99,7 +99,7 @@ class Inventory:
             if (kind := owned_kind(obj, commands)) != "group":
                 row = damaged_row(obj, "owners")
                 self.owner_lists.append(OwnerList(name, (), table, str(unclear), row))
-                self.resources += [ResourceFacts(name)] * (kind == "resource")
+                self.resources += [ResourceFacts(name)] if kind == "resource" else []
             return
         if nodes is None:
             self.report(

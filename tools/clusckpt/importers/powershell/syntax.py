@@ -108,11 +108,12 @@ class Script:
     def scope_of(self, command: Node) -> Node | None:
         """Return the largest node whose later code runs only after a command has run."""
         scope = None
-        for node in ancestors(command) if self._first_exit else ():
-            is_chained = node.prev_sibling and node.prev_sibling.type == "pipeline_chain_tail"
-            if node.type not in _UNCONDITIONAL or is_chained:
-                break
-            scope = node
+        if self._first_exit:
+            for node in ancestors(command):
+                is_chained = node.prev_sibling and node.prev_sibling.type == "pipeline_chain_tail"
+                if node.type not in _UNCONDITIONAL or is_chained:
+                    break
+                scope = node
         return scope
 
     @cached_property
@@ -183,17 +184,18 @@ def words_of(command: Node) -> list[list[Node]]:
     elements = command.child_by_field_name("command_elements")
     words: list[list[Node]] = []
     separated = True
-    for node in parts_of(elements) if elements else ():
-        text = source_of(node)
-        if node.type in {"command_argument_sep", "redirection"}:
-            separated = True
-            words += [[node]] if text == ":" else []
-            continue
-        in_list = words and (text.startswith(",") or source_of(words[-1][-1]).endswith(","))
-        if separated and not in_list:
-            words.append([])
-        words[-1].append(node)
-        separated = False
+    if elements:
+        for node in parts_of(elements):
+            text = source_of(node)
+            if node.type in {"command_argument_sep", "redirection"}:
+                separated = True
+                words += [[node]] if text == ":" else []
+                continue
+            in_list = words and (text.startswith(",") or source_of(words[-1][-1]).endswith(","))
+            if separated and not in_list:
+                words.append([])
+            words[-1].append(node)
+            separated = False
     return words
 
 

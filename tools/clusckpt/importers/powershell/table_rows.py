@@ -76,7 +76,7 @@ class Table:
         if starts := self.columns.starts:
             self._widest = max(self._widest, len(line) - starts[-1])
             is_filled = len(cells[self.columns.names[-1]]) == self.columns.ends[-1] - starts[-1]
-            self._filled += [len(self.output.objects)] * is_filled
+            self._filled += [len(self.output.objects)] if is_filled else []
 
     def _add_misaligned(self, number: int, line: str, reason: str) -> None:
         is_shifted = self.columns.names in CHECKPOINT_COLUMNS and CELL_GAP.search(line)
@@ -170,11 +170,12 @@ class Table:
         name = self.columns.names[-1]
         is_sized = self.output.formats_with("autosize") and self._widest >= len(name)
         is_narrow = self._widest <= NO_ROOM_FOR_ELLIPSIS and name not in {"id", "state", "type"}
-        for place in self._filled if is_narrow and not is_sized else ():
-            if isinstance(shown := rows[place].properties[name], str):
-                reason = f"may be truncated: {quoted(shown)}; print it with Format-List"
-                values = {**rows[place].properties, name: LostValue(reason, f"{shown}...")}
-                rows[place] = replace(rows[place], properties=values)
+        if is_narrow and not is_sized:
+            for place in self._filled:
+                if isinstance(shown := rows[place].properties[name], str):
+                    reason = f"may be truncated: {quoted(shown)}; print it with Format-List"
+                    values = {**rows[place].properties, name: LostValue(reason, f"{shown}...")}
+                    rows[place] = replace(rows[place], properties=values)
 
 
 def row_with_resource(line: str) -> dict[str, object] | None:

@@ -77,7 +77,9 @@ class Variables:
                 self._unparsed.subtract(map(variable_name, _ASSIGNED.findall(source_of(node))))
             elif node.type == "command" and name_of(node):
                 spellings = source_of(node), f"{name_of(node)} "
-                self._unknown_writes += [node] * any(map(_SETS_ANY_VARIABLE.match, spellings))
+                self._unknown_writes += (
+                    [node] if any(map(_SETS_ANY_VARIABLE.match, spellings)) else []
+                )
             for name in _written_by(node):
                 self._writes[name].append(node)
                 self._unparsed[name] -= node.type in {"assignment_expression", "script_parameter"}
@@ -100,7 +102,7 @@ class Variables:
         return self._values[name]
 
     def _assigned(self, name: str) -> list[str]:
-        return [""] * bool(self._unknown_writes) + [
+        return ([""] if self._unknown_writes else []) + [
             source_of(parts_of(node)[-1]) if node.type == "assignment_expression" else ""
             for node in self._writes[name]
             if node.type in {"foreach_statement", "script_parameter"}

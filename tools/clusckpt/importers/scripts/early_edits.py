@@ -70,9 +70,10 @@ def early_edits(
             target = evaluator.resource(command, evaluator.bind(command, _SIGNATURE), "name")
             subject = action[2], fold(target)
             resource, group = (target, "") if action[2] == "resource" else ("", target)
-            for place, key in written if action[1] == "start" else ():
-                if place > max(since.get(subject, -1), since.get((action[2], ""), -1)):
-                    yield EarlyEdit(key, resource, group)
+            if action[1] == "start":
+                for place, key in written:
+                    if place > max(since.get(subject, -1), since.get((action[2], ""), -1)):
+                        yield EarlyEdit(key, resource, group)
             since[subject] = command.start_byte
             if action[1] == "stop":  # the script does not show which resource is in which group
                 since["group" if resource else "resource", ""] = command.start_byte

@@ -37,7 +37,7 @@ def in_running_order(
             last = max(last, offset)
     for (node, change), (first, last) in zip(every, reversed(spans), strict=True):
         if change.action is Action.CALL and not change.resource:
-            yield from [replace(change, action=Action.START)] * has_starts
+            yield from [replace(change, action=Action.START)] if has_starts else []
             continue
         scope = script.scope_of(node) if node and change.guards else None
         guards = bool(

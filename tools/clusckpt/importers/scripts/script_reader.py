@@ -199,13 +199,14 @@ class _ScriptReader:
             effect = effect_of(name, arguments_of(command))
             reason = NOT_KNOWN[effect := max(effect, Effect.PLACEMENT)]
             self.report(line, reason if str(unclear) == reason else f"{reason}: {unclear}", effect)
-        for edit in edits_of(script, command, evaluator) if name in SIGNATURES else ():
-            if edit.checkpoint or edit.kinds:
-                changes.append(edit.change())
-            else:
-                verb = "adds" if edit.adds else "removes"
-                self.report(line, f"a command {verb} a checkpoint, but {edit.unclear}")
-                changes += [] if edit.adds else [UNKNOWN_REMOVAL]
+        if name in SIGNATURES:
+            for edit in edits_of(script, command, evaluator):
+                if edit.checkpoint or edit.kinds:
+                    changes.append(edit.change())
+                else:
+                    verb = "adds" if edit.adds else "removes"
+                    self.report(line, f"a command {verb} a checkpoint, but {edit.unclear}")
+                    changes += [] if edit.adds else [UNKNOWN_REMOVAL]
         # A new role is brought online at once, before a later command can restrict its owners.
         roles = [change for change in changes if change.action is Action.ADD_ROLE]
         return [*changes, *(replace(role, action=Action.START) for role in roles)]

@@ -151,11 +151,13 @@ def node_slots(seen: Observation, node: Folded) -> Slots:
     """Return what an observation shows of a node."""
     slots: Slots = {}
     for name, tree in seen.registry.items():
-        for text, key in tree.items() if fold(name) == node else ():
-            slots |= slots_of(key_path(text), key)
+        if fold(name) == node:
+            for text, key in tree.items():
+                slots |= slots_of(key_path(text), key)
     for name, containers in seen.containers.items():
-        for text, keys in containers.items() if fold(name) == node else ():
-            slots |= container_slots(text, keys)
+        if fold(name) == node:
+            for text, keys in containers.items():
+                slots |= container_slots(text, keys)
     return slots
 
 

@@ -152,7 +152,7 @@ class Gaps:
                 subject = ", ".join(names) if len(names) <= MAX_LISTED else f"the {plural}"
                 numbers = {number for lines in lacking.values() for number in lines}
                 is_partly = any(len(lines) < len(numbers) for lines in lacking.values())
-                where = " where it is absent" * (is_partly or len(names) > MAX_LISTED)
+                where = " where it is absent" if is_partly or len(names) > MAX_LISTED else ""
                 yield f"the {part} of {subject} after {_lines(numbers)}{where}"
         if finished := [number for number, is_pending in self.stops.items() if not is_pending]:
             yield (
@@ -192,7 +192,8 @@ def _lines(numbers: Collection[int]) -> str:
     if len(spans) > MAX_LISTED:
         return f"{len(ordered)} lines between {ordered[0]} and {ordered[-1]}"
     ranges = (f"{span[0]}-{span[-1]}" if len(span) > 1 else str(span[0]) for span in spans)
-    return f"line{'s' * (len(ordered) > 1)} {', '.join(ranges)}"
+    noun = "lines" if len(ordered) > 1 else "line"
+    return f"{noun} {', '.join(ranges)}"
 
 
 def crash_after_stop(search: GuardSearch | None, report: Report) -> list[str]:

@@ -111,7 +111,9 @@ def suggestion(found: Findings) -> str:
         return ""
     causes = ", and ".join(record.text.partition(_OTHERWISE)[0] for record in named)
     gaps = str(Gaps(trace))
-    return f"the trace is allowed if {causes}" + f"; to decide, record {gaps}" * (gaps != NOTHING)
+    return f"the trace is allowed if {causes}" + (
+        f"; to decide, record {gaps}" if gaps != NOTHING else ""
+    )
 
 
 def _named_within_budget(

@@ -14,7 +14,7 @@ class Engine(Enum):
     FOLLOWERS = auto()
     GUARDS = auto()
     GUARDS_AND_MODEL = auto()
-    MODEL = auto()
+    MODEL_IN_GUARDS_ORDER = auto()
 
 
 def engine_for(trace: PreparedTrace, *, is_ordinary: bool, times_matter: bool = False) -> Engine:
@@ -27,8 +27,8 @@ def engine_for(trace: PreparedTrace, *, is_ordinary: bool, times_matter: bool = 
       built-in reading. It conforms if and only if the guards have a run.
     - `GUARDS_AND_MODEL`: any other trace, such as an application's log with a backup. Without a run
       of the guards it violates. A run is a pass only if the model accepts it too.
-    - `MODEL`: the same, if the guards lack something that the reading or an event allows. They only
-      propose an order, so the model has to confirm a violation as well.
+    - `MODEL_IN_GUARDS_ORDER`: the same, if the guards lack something that the reading or an event
+      allows. They only propose an order, so the model has to confirm a violation as well.
     """
     history = trace.history
     is_concurrent = history and history.is_timed and (history.has_lifetimes or history.has_choices)
@@ -36,7 +36,7 @@ def engine_for(trace: PreparedTrace, *, is_ordinary: bool, times_matter: bool = 
         return Engine.FOLLOWERS
     log = log_of(trace, history_of(trace), is_ordinary=is_ordinary)
     if not (is_standard(trace.rules) and is_covered(log)):
-        return Engine.MODEL
+        return Engine.MODEL_IN_GUARDS_ORDER
     return Engine.GUARDS if is_defined(log) else Engine.GUARDS_AND_MODEL
 
 

@@ -68,7 +68,7 @@ class GuardSearch:
         self._checks_data = checks_data
         self._is_too_eager = False
         engine = engine_for(trace, is_ordinary=is_ordinary, times_matter=True)
-        self._engine = engine if checks_data else Engine.MODEL
+        self._engine = engine if checks_data else Engine.MODEL_IN_GUARDS_ORDER
         self._problem = Problem(trace, history, is_ordinary=is_ordinary, checks_data=checks_data)
         self._found: Result = search_for_run(self._problem, may_split=self._engine is Engine.GUARDS)
 
@@ -81,7 +81,7 @@ class GuardSearch:
     def refuted_line(self) -> int | None:
         """The number of the line that no run can take, if that is proved."""
         stuck = self._found.stuck
-        if stuck and self._found.is_decided and self._engine is not Engine.MODEL:
+        if stuck and self._found.is_decided and self._engine is not Engine.MODEL_IN_GUARDS_ORDER:
             return self._moment(stuck).line.number
         return None
 
@@ -174,7 +174,7 @@ class GuardSearch:
             return report
         own = attempt.report
         # The same calls then have the same violation with times and without.
-        if attempt.is_only_run and own.violation and own.explained >= report.explained:
+        if attempt.no_run_gets_further and own.violation and own.explained >= report.explained:
             return own
         if not attempt.disproves(report):
             return report
@@ -240,7 +240,7 @@ class GuardSearch:
             run,
             is_planned=is_planned,
             is_rejected=bool(last),
-            has_checked_data=self._engine is not Engine.MODEL,
+            has_checked_data=self._engine is not Engine.MODEL_IN_GUARDS_ORDER,
         ).steps
         # An entry of the event log can come later than its start. The guards have matched the two.
         if entries := self._problem.logged_failures:
@@ -349,7 +349,7 @@ class GuardSearch:
         # If the guards have not checked the data, only an eager capture is certainly in time.
         lines.is_eager = not self._checks_data
         marked = [*lines]
-        self._is_too_eager |= lines.is_eager and lines.has_doubt
+        self._is_too_eager |= lines.is_eager and lines.has_early_capture
         return marked
 
     def _describer(self) -> ProductFollower:

@@ -27,13 +27,13 @@ class Attempt(NamedTuple):
         report: its report, with the captures that the delay certainly requires.
         eager: its report with every capture that the delay may require. The lines that this one
             explains are certainly allowed.
-        is_only_run: whether no other order, outcome or time of a capture could get further.
+        no_run_gets_further: whether no other order, outcome or time of a capture could get further.
         times_matter: whether the guards may find another verdict.
     """
 
     report: Report
     eager: Report
-    is_only_run: bool
+    no_run_gets_further: bool
     times_matter: bool
 
     def disproves(self, other: Report) -> bool:
@@ -61,17 +61,19 @@ def in_likely_order(trace: PreparedTrace, create: NewFollower, *, is_ordinary: b
     eager_lines = replace(lines, is_eager=True)
     report = eager = follow(eager_lines)
     # Most traces pass with eager captures. But a history's report shows the inserted lines.
-    if eager_lines.has_doubt and (history or eager.kind is not VerdictKind.CONFORMS):
+    if eager_lines.has_early_capture and (history or eager.kind is not VerdictKind.CONFORMS):
         report = follow(lines)
-    is_only_run = eager.explained >= report.explained
+    no_run_gets_further = eager.explained >= report.explained
     if report.kind is VerdictKind.CONFORMS or history is None:
-        return Attempt(report, eager, is_only_run, times_matter=not is_only_run)
+        return Attempt(report, eager, no_run_gets_further, times_matter=not no_run_gets_further)
     step = report.violating_step
-    is_only_run &= step is not None and history.is_fixed_until(step.moment)
+    no_run_gets_further &= step is not None and history.is_fixed_until(step.moment)
     if history.has_choices:  # Only the first violation can be certain.
         report = replace(report, violations=report.violations[:1])
     # A timed log may also show what other traces may not, such as a poll that lags.
-    return Attempt(report, eager, is_only_run, times_matter=history.is_timed or not is_only_run)
+    return Attempt(
+        report, eager, no_run_gets_further, times_matter=history.is_timed or not no_run_gets_further
+    )
 
 
 @dataclass(slots=True)

@@ -91,7 +91,8 @@ class LiveCheck:
     def follow(self, line: TraceLine) -> None:
         """Append a line to the trace and check it."""
         self.lines.append(line)
-        self._decision, line = None, self._plain(line)
+        line = self._plain(line)
+        self._decision = None
         self.is_history |= is_extended(line)
         if self.is_history:
             return

@@ -188,7 +188,11 @@ def _full(found: Findings) -> None:
         return
     search = None
     # The followers name the rule for a trace with one order, so that times do not change it.
-    if found.search and found.is_refuted and not (found.attempt and found.attempt.is_only_run):
+    if (
+        found.search
+        and found.is_refuted
+        and not (found.attempt and found.attempt.no_run_gets_further)
+    ):
         search = GuardSearch(trace, is_ordinary=False)
         if search.refuted_line == found.search.refuted_line and not trace.header.missing:
             return

@@ -141,11 +141,12 @@ def _changed_trees(
         node = after.owner_of(name)
         then = before.nodes[node].registry
         now = after.nodes[node].registry
-        for checkpoint in resource.checkpoints.values() if then is not now else ():
-            root = checkpoint.root
-            if root and find(then, root) != find(now, root):
-                tree = UnreadTree(line, checkpoint.given, after.nodes[node].name)
-                yield (node, checkpoint.folded_root), tree
+        if then is not now:
+            for checkpoint in resource.checkpoints.values():
+                root = checkpoint.root
+                if root and find(then, root) != find(now, root):
+                    tree = UnreadTree(line, checkpoint.given, after.nodes[node].name)
+                    yield (node, checkpoint.folded_root), tree
 
 
 def _still_unread(

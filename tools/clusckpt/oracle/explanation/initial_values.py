@@ -33,12 +33,13 @@ def header_hint(header: Header, lines: Iterable[TraceLine], violation: Violation
         if line.number == violation.line:
             seen = line.observed or seen
             is_timed = line.at is not None
-    for key, name in _observed_values(seen, violation.mismatch.place) if seen else ():
-        if (_last_level(key), fold(name)) not in known:
-            return (
-                f'the header has no value "{name}" in {key}, and no earlier line writes it; if '
-                'it existed before the trace began, add it to "registry" in the header'
-            )
+    if seen:
+        for key, name in _observed_values(seen, violation.mismatch.place):
+            if (_last_level(key), fold(name)) not in known:
+                return (
+                    f'the header has no value "{name}" in {key}, and no earlier line writes it; if '
+                    'it existed before the trace began, add it to "registry" in the header'
+                )
     return ""
 
 

@@ -374,17 +374,18 @@ class RuleCoverage:
 
     def _telling_keys(self, line: TraceLine, wrong: WrongCopies) -> Iterator[_Key]:
         """Yield the observed keys that test a rule if a restore gave them their values."""
-        for spelled, tree in line.observed.registry.items() if line.observed else ():
-            node = fold(spelled)
-            for path in filter(self._shown.get(node, {}).__contains__, map(key_path, tree)):
-                hosts = self._covering(path)
-                # Of several resources, one that has stopped may not have restored the key.
-                restoring = {(node, True), (node, len(hosts) > 1)}
-                here = [name for name, host in hosts.items() if host in restoring]
-                values = self._shown.get(node, {}).get(path, {})
-                refuted = {*wrong.refuted(here, values, self.rules)}
-                if refuted or (node, path) in self._changed:
-                    yield node, path, refuted
+        if line.observed:
+            for spelled, tree in line.observed.registry.items():
+                node = fold(spelled)
+                for path in filter(self._shown.get(node, {}).__contains__, map(key_path, tree)):
+                    hosts = self._covering(path)
+                    # Of several resources, one that has stopped may not have restored the key.
+                    restoring = {(node, True), (node, len(hosts) > 1)}
+                    here = [name for name, host in hosts.items() if host in restoring]
+                    values = self._shown.get(node, {}).get(path, {})
+                    refuted = {*wrong.refuted(here, values, self.rules)}
+                    if refuted or (node, path) in self._changed:
+                        yield node, path, refuted
 
     def _explained(
         self, candidate: Candidate, line: TraceLine, keys: Iterable[_Key]

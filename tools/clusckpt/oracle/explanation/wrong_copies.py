@@ -53,10 +53,11 @@ class WrongCopies:
     ) -> None:
         """Record a node's initial values, which instances on other nodes must not get."""
         others = [resource for resource, host in hosts.items() if host.node != node]
-        for resource in others if len(others) < len(hosts) else ():
-            self._of(resource, RuleID.INSTANCES).update(
-                {slot: WrongValue(node, value) for slot, value in values.items()}
-            )
+        if len(others) < len(hosts):
+            for resource in others:
+                self._of(resource, RuleID.INSTANCES).update(
+                    {slot: WrongValue(node, value) for slot, value in values.items()}
+                )
 
     def write(
         self, node: Folded, slot: Slot, old: object, new: object, hosts: Mapping[Folded, Host]
@@ -124,6 +125,7 @@ class WrongCopies:
         """Yield each rule whose wrong copy has other values, with the node of the write."""
         for resource in resources:
             for rule, values in self._wrong.get(resource, {}).items():
-                for slot, value in shown.items() if values and rule not in skip else ():
-                    if slot in values and values[slot].value != value:
-                        yield rule, values[slot].node
+                if values and rule not in skip:
+                    for slot, value in shown.items():
+                        if slot in values and values[slot].value != value:
+                            yield rule, values[slot].node

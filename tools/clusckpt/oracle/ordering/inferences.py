@@ -64,8 +64,8 @@ def _showing_line(definition: Definition, run: Sequence[Taken], position: int) -
     event = run[position].action.event
     resource = log.resource_of(event)
     group = log.group_of(event)
-    marks = [resource.unseen, resource.unnoticed_on] if resource else []
-    marks += [group.unseen] if group else []
+    marks = [resource.unpolled_change, resource.unlogged_death_node] if resource else []
+    marks += [group.unpolled_change] if group else []
     number = 1
     for later in range(position + 1, len(run)):
         if moment := run[later].moment:
@@ -93,11 +93,13 @@ def _what_happened(
     owner = nodes[group.owner.value(taken.before)].name
     if isinstance(event, events.MoveClusterGroup):
         return f"{group.name} failed over from {owner} to {event.node}"
-    if resource is None or (group.unseen.value(taken.before) and group.target.value(taken.before)):
+    if resource is None or (
+        group.unpolled_change.value(taken.before) and group.target.value(taken.before)
+    ):
         return ""
     if isinstance(event, events.OfflineClusterResource):
         return f"{resource.name} stopped on {owner} without a request"
-    if not resource.is_logging and resource.unnoticed_on.value(taken.after):
+    if not resource.is_logging and resource.unlogged_death_node.value(taken.after):
         return ""  # It has died with the application of its group.
     state = resource.state.value(taken.before)
     if state == STARTING or resource.started_by.value(taken.before):

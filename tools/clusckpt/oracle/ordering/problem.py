@@ -109,8 +109,9 @@ class Problem(Definition):
                     ways[:] = [way.without("request") for way in ways]  # It depends on the data.
         if history.has_choices and not log.is_timed:
             self._make_requests_atomic()
-        for checkpoint in () if self._fails_unlogged else self._blockable:
-            self.final.needs("restore", _unlogged_failure(checkpoint).is_unset)
+        if not self._fails_unlogged:
+            for checkpoint in self._blockable:
+                self.final.needs("restore", _unlogged_failure(checkpoint).is_unset)
 
     def _make_requests_atomic(self) -> None:
         """Keep other calls from coming between a request and its return, which needs `done`."""
@@ -223,7 +224,8 @@ class Problem(Definition):
                 for checkpoint in self._blockable
                 if _is_about(entry, checkpoint)
             ]
-            action.needs("poll", not named, *(var.is_set for var in named)).clears(*named)
+            action.needs("poll", not named, *(var.is_set for var in named))
+            action.clears(*named)
         return action
 
     @cached_property
@@ -247,20 +249,21 @@ class Problem(Definition):
         """The checkpoints whose restore may fail, with the lines that could cause that."""
         log = self.log
         found = {}
-        for checkpoint in log.checkpoints if self._blocks else ():
-            batch = (
-                checkpoint.resource.checkpoints
-                if log.reading.restores_all_or_nothing
-                else [checkpoint]
-            )
-            if self._fails_unlogged or any(
-                _is_about(entry, other) for entry in self._entries for other in batch
-            ):
-                found[checkpoint] = [
-                    event
-                    for event in self._blocks
-                    if any(overlap(other.path, blocked_path(log, event)) for other in batch)
-                ]
+        if self._blocks:
+            for checkpoint in log.checkpoints:
+                batch = (
+                    checkpoint.resource.checkpoints
+                    if log.reading.restores_all_or_nothing
+                    else [checkpoint]
+                )
+                if self._fails_unlogged or any(
+                    _is_about(entry, other) for entry in self._entries for other in batch
+                ):
+                    found[checkpoint] = [
+                        event
+                        for event in self._blocks
+                        if any(overlap(other.path, blocked_path(log, event)) for other in batch)
+                    ]
         return found
 
     def hidden_steps(self) -> Iterator[Action]:
@@ -295,10 +298,12 @@ class Problem(Definition):
         """Require that a failed restore is logged before the next start of its resource begins."""
         action = Action()
         is_start = isinstance(event, events.BringOnline)
-        for checkpoint in self._blockable if is_start else ():
-            if checkpoint.resource is self.log.resource_of(event):
-                failure = _unlogged_failure(checkpoint)
-                action.needs("restore", self._fails_unlogged, failure.is_unset).clears(failure)
+        if is_start:
+            for checkpoint in self._blockable:
+                if checkpoint.resource is self.log.resource_of(event):
+                    failure = _unlogged_failure(checkpoint)
+                    action.needs("restore", self._fails_unlogged, failure.is_unset)
+                    action.clears(failure)
         return action
 
     @cached_property

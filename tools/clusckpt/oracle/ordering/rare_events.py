@@ -48,8 +48,9 @@ def cluster_changes(log: Log, moment: Moment) -> list[Action] | None:
     match event:
         case events.QuorumChange(quorum):
             action.sets(QUORUM_IS_FULL, quorum == "full" or None)
-            for node in log.nodes if quorum == "lost" else ():
-                action.effects += lifetimes.crash(log, moment, node).effects
+            if quorum == "lost":
+                for node in log.nodes:
+                    action.effects += lifetimes.crash(log, moment, node).effects
         case events.BackupClusterDatabase(path):
             for now, backup in _backed_up(log, path):
                 action.sets(backup, now)
@@ -68,9 +69,11 @@ def _resource_changes(log: Log, event: events.AnyEvent, resource: Resource) -> l
     state = resource.state
     match event:
         case events.CreateClusterResource():
-            action.needs("request", state.is_(DELETED)).sets(state, OFFLINE)
+            action.needs("request", state.is_(DELETED))
+            action.sets(state, OFFLINE)
         case events.DeleteClusterResource():
-            action.needs("request", state.is_(OFFLINE, FAILED)).sets(state, DELETED)
+            action.needs("request", state.is_(OFFLINE, FAILED))
+            action.sets(state, DELETED)
             action.clears(resource.wanted, resource.stale)
             for checkpoint in resource.checkpoints:
                 action.clears(checkpoint.listed, checkpoint.has_copy)
@@ -108,13 +111,14 @@ def _list_changes(
 ) -> Iterator[Action]:
     """An addition captures the key on the owner, and a deletion removes the stored copy."""
     added = [*log.added_paths(event)]
-    for checkpoint in () if added else _named(resource, event.input):
-        action = (
-            Action(event).needs("request", checkpoint.listed.is_set).clears(*checkpoint.deadlines)
-        )
-        yield action.clears(
-            checkpoint.listed, checkpoint.has_copy, checkpoint.restored, checkpoint.severed
-        )
+    if not added:
+        for checkpoint in _named(resource, event.input):
+            action = Action(event)
+            action.needs("request", checkpoint.listed.is_set)
+            action.clears(*checkpoint.deadlines)
+            yield action.clears(
+                checkpoint.listed, checkpoint.has_copy, checkpoint.restored, checkpoint.severed
+            )
     for checkpoint in (
         checkpoint for checkpoint in resource.checkpoints if checkpoint.path in added
     ):
@@ -122,7 +126,8 @@ def _list_changes(
             here = resource.group.owner.is_(node)
             exists = log.item(node, checkpoint.path).is_set
             action = Action(event).needs("request", [checkpoint.listed.is_unset, here, exists])
-            action.includes(_saved(log, checkpoint, node)).sets(checkpoint.listed)
+            action.includes(_saved(log, checkpoint, node))
+            action.sets(checkpoint.listed)
             yield action.sets(checkpoint.restored, when=resource.state.is_(ONLINE))
 
 
@@ -157,7 +162,8 @@ def _restored_database(log: Log, moment: Moment, path: str) -> Action:
         action.needs("request", state.is_set)
         action.includes(lifetimes.logged_death(log, moment, resource, OFFLINE))
         action.sets(resource.state, DELETED, when=state.is_(DELETED))
-        action.clears(resource.held, group.target).sets(group.busy_with, moment.first)
+        action.clears(resource.held, group.target)
+        action.sets(group.busy_with, moment.first)
     return action
 
 

@@ -72,10 +72,11 @@ def with_unknown_writes(definition: Definition, run: list[Taken]) -> list[Taken]
     before a death.
     """
     late = (step for step in definition.hidden if step.event.traits.is_write)
-    for write in late if len(run) <= _MAX_DIAGNOSED else ():
-        places = [n for n, taken in enumerate(run, 1) if write.is_enabled(taken.after)]
-        tried = (_inserted(run, place, write) for place in (*places[:1], *places[-1:]))
-        run = next(filter(None, tried), run)
+    if len(run) <= _MAX_DIAGNOSED:
+        for write in late:
+            places = [n for n, taken in enumerate(run, 1) if write.is_enabled(taken.after)]
+            tried = (_inserted(run, place, write) for place in (*places[:1], *places[-1:]))
+            run = next(filter(None, tried), run)
     return run
 
 
@@ -358,8 +359,9 @@ class RunSteps:
             self._keep_offline(position, RUNNING)
         slow = [*self._slow_groups(position, moment)]
         is_request = type(event) in REQUESTS
-        for other in () if is_request else slow:
-            self._open[other] = self._mark(moment, **self._opening(other))
+        if not is_request:
+            for other in slow:
+                self._open[other] = self._mark(moment, **self._opening(other))
         changes = self._changed_call(position, moment, slow)
         is_poll = isinstance(event, events.Observe)
         seen = self._history.step(moment, 0).observed

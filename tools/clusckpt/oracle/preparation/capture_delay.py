@@ -47,13 +47,13 @@ class WithCaptureDelay:
 
     Attributes:
         is_eager: whether to insert the event even if a young change comes before it.
-        has_doubt: whether the lines read so far had such a place.
+        has_early_capture: whether the lines read so far had such a place.
     """
 
     lines: Iterable[TraceLine]
     seconds: float
     is_eager: bool = False
-    has_doubt: bool = False
+    has_early_capture: bool = False
 
     def __iter__(self) -> Iterator[TraceLine]:
         """Yield the lines. An inserted one has the number of the line before it."""
@@ -88,7 +88,7 @@ class WithCaptureDelay:
             while held and (is_revealing or held[0][0] <= old or len(held) > _MAX_HELD_LINES):
                 position, first = held.popleft()
                 if is_revealing and oldest <= old and (position > old or first is line):
-                    self.has_doubt |= newest > old
+                    self.has_early_capture |= newest > old
                     if newest <= old or self.is_eager:
                         oldest = inf
                         yield TraceLine(number, IMPLIED_DELAY)

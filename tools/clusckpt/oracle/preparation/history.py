@@ -148,7 +148,7 @@ class History:
             )
             yield effect, structs.replace(effect, event=bare.event)
             # The observation was made when the call gave up, which can be before its effect.
-            yield from [(structs.replace(bare, observed=step.observed),)] * bool(step.observed)
+            yield from [(structs.replace(bare, observed=step.observed),)] if step.observed else []
 
     @cached_property
     def _groups(self) -> dict[Folded, str]:
@@ -168,13 +168,14 @@ class History:
         if not moment.is_open:
             return moment
         is_local = moment.line.event.traits.origin == "application"
-        for crash in self._crashes if is_local else ():
-            if crash.node == moment.node and not precedes(crash, moment):
-                return replace(
-                    moment,
-                    last=max(moment.last, (*crash.first[:2], crash.first[2] - 0.5)),
-                    late=max(moment.last, (*crash.late[:2], -1))
-                    if self.header.skew
-                    else max(moment.last, (*crash.last[:2], crash.last[2] - 0.5)),
-                )
+        if is_local:
+            for crash in self._crashes:
+                if crash.node == moment.node and not precedes(crash, moment):
+                    return replace(
+                        moment,
+                        last=max(moment.last, (*crash.first[:2], crash.first[2] - 0.5)),
+                        late=max(moment.last, (*crash.late[:2], -1))
+                        if self.header.skew
+                        else max(moment.last, (*crash.last[:2], crash.last[2] - 0.5)),
+                    )
         return replace(moment, last=NEVER, late=NEVER)

@@ -69,12 +69,14 @@ class ValueNames:
         if isinstance(event, RegSetValueEx):
             path = key_path(event.key, event.view, self._platform)
             self._names[path].add(event.name)
-        for tree in line.observed.registry.values() if line.observed else ():
-            self._learn_tree(tree)
-            for path in map(key_path, tree) if _is_whole(line) else ():
-                self._names[path].periods.append(set())
-                self._subkeys[path].periods.append(set())
-                self._learnt.clear()
+        if line.observed:
+            for tree in line.observed.registry.values():
+                self._learn_tree(tree)
+                if _is_whole(line):
+                    for path in map(key_path, tree):
+                        self._names[path].periods.append(set())
+                        self._subkeys[path].periods.append(set())
+                        self._learnt.clear()
 
     def _learn_tree(self, tree: Mapping[str, Mapping[str, object] | None]) -> None:
         for key, values in tree.items():

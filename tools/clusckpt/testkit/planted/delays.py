@@ -99,10 +99,11 @@ def _trees(state: ClusterState, wanted: ResourceState) -> Copies:
     """Return the stored copies after capturing every resource that is in a given state."""
     copies = state.copies
     for name, resource in state.resources.items():
-        for entry in resource.checkpoints.values() if resource.state is wanted else ():
-            tree = _tree(state, name, entry)
-            if tree is not None:
-                copies = copies.insert((name, entry.name), tree)
+        if resource.state is wanted:
+            for entry in resource.checkpoints.values():
+                tree = _tree(state, name, entry)
+                if tree is not None:
+                    copies = copies.insert((name, entry.name), tree)
     return copies
 
 

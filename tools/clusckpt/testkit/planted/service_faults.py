@@ -47,9 +47,11 @@ def always_blocked(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Out
 def _overrides_a_block(outcome: Outcome, rules: Rulebook) -> bool:
     state = outcome.state
     restored = {move.arguments for move in outcome.moves if move.action == "restore"}
+    if not restored:
+        return False
     return any(
         restore_blocker(rules, state, name, state.owner_of(name), entry) is not None
-        for name, resource in (state.resources.items() if restored else ())
+        for name, resource in state.resources.items()
         for entry in resource.checkpoints.values()
         if (name, entry.name) in restored
     )
@@ -73,13 +75,16 @@ def _half_restored(outcome: Outcome) -> ClusterState:
         (entry.resource, entry.about) for entry in outcome.logged if entry.id == _NOT_RESTORED
     }
     for name, given in sorted(failures):
-        for entry in state.resources[name].checkpoints.values() if name in state.resources else ():
-            copy = state.copies.get((name, entry.name))
-            node = state.owner_of(name)
-            there = find(state.nodes[node].registry, entry.root) if entry.root else None
-            if entry.given == given and isinstance(copy, RegistryKey) and there is not None:
-                half = put_key(state.nodes[node].registry, entry.root, there.with_values_of(copy))
-                state = state.with_registry(node, half)
+        if name in state.resources:
+            for entry in state.resources[name].checkpoints.values():
+                copy = state.copies.get((name, entry.name))
+                node = state.owner_of(name)
+                there = find(state.nodes[node].registry, entry.root) if entry.root else None
+                if entry.given == given and isinstance(copy, RegistryKey) and there is not None:
+                    half = put_key(
+                        state.nodes[node].registry, entry.root, there.with_values_of(copy)
+                    )
+                    state = state.with_registry(node, half)
     return state
 
 

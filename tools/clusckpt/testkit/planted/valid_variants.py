@@ -95,11 +95,12 @@ def recaptured(
     registry = state.nodes[state.owner_of(name)].registry
     copies = state.copies
     resource = state.resources[name]
-    for entry in resource.checkpoints.values() if state.quorum is Quorum.ONLINE else ():
-        there = find(registry, entry.root) if entry.root else None
-        has_copy = isinstance(copies.get((name, entry.name)), RegistryKey)
-        if there is not None and has_copy and entry.name in checkpoints:
-            copies = copies.insert((name, entry.name), there)
+    if state.quorum is Quorum.ONLINE:
+        for entry in resource.checkpoints.values():
+            there = find(registry, entry.root) if entry.root else None
+            has_copy = isinstance(copies.get((name, entry.name)), RegistryKey)
+            if there is not None and has_copy and entry.name in checkpoints:
+                copies = copies.insert((name, entry.name), there)
     return replace(state, copies=copies)
 
 

@@ -141,10 +141,11 @@ class ReferenceCluster(ModelCluster):
         self._spellings: tuple[Path, ...] = tuple(filter(may_be_linked, registry_roots(resolved)))
         self._given: dict[tuple[Folded, Folded], str] = {}
         for old, new in zip(design.resources, resolved.resources, strict=True):
-            for entry in old.registry_checkpoints if old is not new else ():
-                if entry not in new.registry_checkpoints:
-                    root = join_path(follow_links(registry_checkpoint(entry).root))
-                    self._given[fold(old.name), fold(root)] = entry.key
+            if old is not new:
+                for entry in old.registry_checkpoints:
+                    if entry not in new.registry_checkpoints:
+                        root = join_path(follow_links(registry_checkpoint(entry).root))
+                        self._given[fold(old.name), fold(root)] = entry.key
         trees = {n: respelled_tree(tree, self._in_model) for n, tree in header.registry.items()}
         return replace(header, cluster=resolved, registry=trees)
 

@@ -65,9 +65,10 @@ def saves_what_has_failed(host: Host, name: str, state: str) -> None:
     """Capture pending changes when a resource fails. A capture may happen at any time."""
     database = host.quorum.database()
     resource = database["resources"][name]
-    for entry in resource["checkpoints"] if state == "Failed" else ():
-        if (name, entry["file"]) in host.timer.due:
-            rules.capture(host, resource, entry)
+    if state == "Failed":
+        for entry in resource["checkpoints"]:
+            if (name, entry["file"]) in host.timer.due:
+                rules.capture(host, resource, entry)
     _stopped_by_rule(host, name, state)
 
 

@@ -69,7 +69,9 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
     if not (patch := _unified(before, mark + after, files[0])):
         return _conversion_help(files)
     # `patch` and `git apply` ignore text before the first header.
-    return f"# {BACKUP_FIRST}\n" * any(BACKUP_FIRST in repair.costs for repair in repairs) + patch
+    return (
+        f"# {BACKUP_FIRST}\n" if any(BACKUP_FIRST in repair.costs for repair in repairs) else ""
+    ) + patch
 
 
 def left_out(review: ReviewDocument) -> Iterator[str]:

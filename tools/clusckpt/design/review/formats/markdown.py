@@ -69,7 +69,7 @@ def markdown(
     """
     lines = [*_lines(review, cluster)]
     if cluster is not None:
-        lines += [""] * bool(lines[-1])
+        lines += [""] if lines[-1] else []
         room = MAX_CHARACTERS - len("\n".join(lines))
         for line in _record(review, cluster, hashes or {}, rules):
             if (room := room - len(line) - 1) < 0:

@@ -55,15 +55,17 @@ class Record:
             for root in (root for pair in pairs for root in pair.roots):
                 self._results[root.resource, root.given].append(result)
             # The document lists only the first pairs of a large finding.
-            for name in finding.resources if len(pairs) >= MAX_CONFLICTS else ():
-                self._results[name, None].append(result)
+            if len(pairs) >= MAX_CONFLICTS:
+                for name in finding.resources:
+                    self._results[name, None].append(result)
         for root in (root for pair in review.undecided for root in pair.roots):
             self._results[root.resource, root.given].append(Result("undecided", "undecided"))
         for advice in review.advice:
-            for place in advice.places if advice.level == "warning" and not advice.accepted else ():
-                for colon in re.finditer(": ", place):  # A name can have one too.
-                    warning = place[colon.end() :], Result("warning", advice.title)
-                    self._warnings[place[: colon.start()]].append(warning)
+            if advice.level == "warning" and not advice.accepted:
+                for place in advice.places:
+                    for colon in re.finditer(": ", place):  # A name can have one too.
+                        warning = place[colon.end() :], Result("warning", advice.title)
+                        self._warnings[place[: colon.start()]].append(warning)
 
     def warnings(self, resource: str) -> list[str]:
         """Return the titles of the warnings about a resource."""

@@ -112,11 +112,12 @@ class ScriptPlans:
 
     def aliases(self) -> Iterator[Mapping[str, Data]]:
         """Yield each checkpoint whose listed name is not its physical key."""
-        for resource in self._cluster.resources if self._work else ():
-            for entry in resource.registry_checkpoints:
-                key = physical_key(entry.key, entry.view, self._cluster.platform)
-                if fold(key) != fold(entry.key):
-                    yield {"Resource": resource.name, "Listed": entry.key, "Key": key}
+        if self._work:
+            for resource in self._cluster.resources:
+                for entry in resource.registry_checkpoints:
+                    key = physical_key(entry.key, entry.view, self._cluster.platform)
+                    if fold(key) != fold(entry.key):
+                        yield {"Resource": resource.name, "Listed": entry.key, "Key": key}
 
     def _plan(self, group: Group, work: _Work, *, undo: bool) -> Mapping[str, Data]:
         keep = {

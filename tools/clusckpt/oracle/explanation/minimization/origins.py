@@ -45,14 +45,15 @@ class Sighting:
     def last_write(self, lines: Iterable[TraceLine], platform: Platform) -> TraceLine | None:
         """Return the last line that writes the observed value, on any node."""
         found = None
-        for line in lines if self.value is not None else ():
-            event = line.event
-            if (
-                isinstance(event, RegSetValueEx)
-                and self._is_value(event.name, event.value)
-                and self.key in _paths(event.key, event.view, platform)
-            ):
-                found = line
+        if self.value is not None:
+            for line in lines:
+                event = line.event
+                if (
+                    isinstance(event, RegSetValueEx)
+                    and self._is_value(event.name, event.value)
+                    and self.key in _paths(event.key, event.view, platform)
+                ):
+                    found = line
         return found
 
     def origin(self, header: Header, lines: Lines, write: TraceLine | None) -> Origin:

@@ -61,7 +61,7 @@ def relevant_steps(
         effects = ((index, _effect(event, key, path, name)) for index, key, event in writes)
         changes = [(index, data) for index, data in effects if data is not _UNCHANGED]
         same = [n for n, (_, data) in enumerate(changes) if _agrees(data, seen)]
-        around = changes[same[-1] : same[-1] + 2] if same else changes[:1] * (seen is None)
+        around = changes[same[-1] : same[-1] + 2] if same else (changes[:1] if seen is None else [])
         near.update(index for index, _ in (*around, *changes[-1:]))
         essential.update(index for index, _ in (*around[:1], *changes[-1:]))
         by_claim.append([index for index, _ in changes])
@@ -146,9 +146,11 @@ def _unrelated_names(cluster: Cluster, claims: _Claims) -> set[tuple[str, Folded
         for root in resource.registry_checkpoints
         if any(overlap(key_path(root.key, root.view, cluster.platform), path) for path in paths)
     }
+    if not related:
+        return set()
     return {
         subject
-        for resource in (cluster.resources if related else ())
+        for resource in cluster.resources
         if fold(resource.group) not in related
         for subject in (("group", fold(resource.group)), ("resource", fold(resource.name)))
     }

@@ -69,9 +69,10 @@ def simpler_starts(start: ResetParams, events: Sequence[AnyEvent]) -> Iterator[R
         rest = {name: tree for name, tree in start.registry.items() if name != node}
         yield msgspec.structs.replace(start, registry=rest)
     for node, tree in start.registry.items():
-        for key in tree if len(tree) > 1 else ():
-            fewer = {path: values for path, values in tree.items() if path != key}
-            yield msgspec.structs.replace(start, registry={**start.registry, node: fewer})
+        if len(tree) > 1:
+            for key in tree:
+                fewer = {path: values for path, values in tree.items() if path != key}
+                yield msgspec.structs.replace(start, registry={**start.registry, node: fewer})
     if start.containers:
         yield msgspec.structs.replace(start, containers={})
     used = _names_used(events) | start.registry.keys() | start.containers.keys()

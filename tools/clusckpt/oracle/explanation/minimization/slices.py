@@ -116,18 +116,19 @@ def _steps_to_slice(
     has_choices = (history and history.has_choices) or any(map(is_planned, steps))
     needed = violation.cause.lines if violation.cause else []
     kept = [step for step in steps[:-1] if _is_among(step, needed)]
-    for subset in relevant_steps(header.cluster, steps, violation, kept) if has_choices else ():
-        timed = [*with_capture_delay(trace, subset, is_ordinary=is_strict)]
-        plain = _plain_run(timed)
-        reproduced = report_of(
-            follower(exact_header(header), trace.rules).follow_all(plain)
-        ).violation
-        if (
-            reproduced
-            and reproduced.line == plain[-1].number
-            and reproduced.rule in violation.rules
-        ):
-            return timed, reproduced
+    if has_choices:
+        for subset in relevant_steps(header.cluster, steps, violation, kept):
+            timed = [*with_capture_delay(trace, subset, is_ordinary=is_strict)]
+            plain = _plain_run(timed)
+            reproduced = report_of(
+                follower(exact_header(header), trace.rules).follow_all(plain)
+            ).violation
+            if (
+                reproduced
+                and reproduced.line == plain[-1].number
+                and reproduced.rule in violation.rules
+            ):
+                return timed, reproduced
     last = _plain_run(steps)[-1]
     return steps, replace(violation, line=last.number, event=type(last.event).__name__)
 

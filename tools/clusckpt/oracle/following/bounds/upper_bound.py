@@ -63,7 +63,9 @@ class UpperBound:
             # Snapshots multiply the states of shared roots, and few traces depend on them.
             is_coarse = len(unit.checkpoints) > 1 and not needs_snapshots
             # With a single unit, the first view would be as large as the component itself.
-            for only in chain([None] * (len(units) > 1), self._values(sample, unit, earlier, line)):
+            for only in chain(
+                [None] if len(units) > 1 else [], self._values(sample, unit, earlier, line)
+            ):
                 view = self.view(
                     unit, only, earlier, line, is_coarse=is_coarse, settled=sample.settled
                 )
@@ -85,14 +87,15 @@ class UpperBound:
                 is_covered = not sample.layout.cell_of_key(key_path(key)).roots.isdisjoint(
                     unit.roots
                 )
-                for name, data in values.items() if values and is_covered else ():
-                    alone = Observation(seen.states, seen.owners, {node: {key: {name: data}}})
-                    alone = structs.replace(alone, groups=seen.groups)
-                    if self.has_budget and not _explains(
-                        sample, structs.replace(line, observed=alone)
-                    ):
-                        self._questions += 1
-                        yield OneValue(key_path(key), name, data, unit.roots, platform)
+                if values and is_covered:
+                    for name, data in values.items():
+                        alone = Observation(seen.states, seen.owners, {node: {key: {name: data}}})
+                        alone = structs.replace(alone, groups=seen.groups)
+                        if self.has_budget and not _explains(
+                            sample, structs.replace(line, observed=alone)
+                        ):
+                            self._questions += 1
+                            yield OneValue(key_path(key), name, data, unit.roots, platform)
 
     def _groups(self, unit: Cell, lines: Sequence[TraceLine]) -> frozenset[Folded]:
         """Return the groups that the resources of a unit are, or were, in."""

@@ -227,9 +227,10 @@ class CellStates:
     def _all_apart(self, row: Row) -> Iterable[Row]:
         """Split a row until no variable that the rules compare can equal one of its other trees."""
         rows = {row: NO_HISTORY}
-        for tree in row[1] if self._compared(row) else ():
-            if isinstance(tree, RegistryKey):
-                rows = self._apart(rows, tree)
+        if self._compared(row):
+            for tree in row[1]:
+                if isinstance(tree, RegistryKey):
+                    rows = self._apart(rows, tree)
         return rows
 
     def _key_outcomes(

@@ -452,9 +452,10 @@ def _ample(
             if name in online and commutes and not _may_fail_back(state, name):
                 return [event]
     failovers = [event for event in possible if isinstance(event, events.FailoverClusterGroup)]
-    for failover in () if rules.has_side_effects else failovers:
-        if not online.isdisjoint(state.members(fold(failover.group))):
-            return [event for event in failovers if event.group == failover.group]
+    if not rules.has_side_effects:
+        for failover in failovers:
+            if not online.isdisjoint(state.members(fold(failover.group))):
+                return [event for event in failovers if event.group == failover.group]
     return []
 
 

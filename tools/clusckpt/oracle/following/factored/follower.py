@@ -451,4 +451,6 @@ def what_to_observe(
 
 def _listed(names: Collection[str]) -> str:
     more = len(names) - MAX_NAMED_RESOURCES
-    return ", ".join(sorted(names)[:MAX_NAMED_RESOURCES]) + f" and {more} more" * (more > 0)
+    return ", ".join(sorted(names)[:MAX_NAMED_RESOURCES]) + (
+        f" and {more} more" if more > 0 else ""
+    )

@@ -118,17 +118,18 @@ def _telling_observations(
         if isinstance(event := line.event, events.RegSetValueEx | events.RegDeleteValue):
             path = key_path(event.key, event.view)
             known.add((path, fold(event.name), getattr(event, "value", None)))
-        for tree in line.observed.registry.values() if line.observed else ():
-            spend(len(tree))
-            for text, seen in tree.items():
-                if not lies_under(top, path := key_path(text)):
-                    continue
-                if not seen:
-                    yield path[len(top) :], seen
-                for name, data in (seen or {}).items():
-                    if (path, fold(name), data) not in known:
-                        known.add((path, fold(name), data))
-                        yield path[len(top) :], {name: data}
+        if line.observed:
+            for tree in line.observed.registry.values():
+                spend(len(tree))
+                for text, seen in tree.items():
+                    if not lies_under(top, path := key_path(text)):
+                        continue
+                    if not seen:
+                        yield path[len(top) :], seen
+                    for name, data in (seen or {}).items():
+                        if (path, fold(name), data) not in known:
+                            known.add((path, fold(name), data))
+                            yield path[len(top) :], {name: data}
 
 
 def _only_version(states: CellStates, place: Place, version: RegistryKey) -> CellStates:

@@ -117,9 +117,10 @@ class Outline:
         if not self._is_as_declared:
             return states
         groups = {fold(group): _IMPLIED_BY_GROUP.get(label) for group, label in seen.groups.items()}
-        for name, group in self._groups.items() if groups else ():
-            if label := groups.get(group):
-                states.setdefault(name, label)
+        if groups:
+            for name, group in self._groups.items():
+                if label := groups.get(group):
+                    states.setdefault(name, label)
         # A provider stops after its dependents, unless it fails.
         for name in [name for name, label in states.items() if label == _ONLINE]:
             providers = self.providers.get(name, set())

@@ -274,12 +274,13 @@ class _StepChooser:
             name for cell in start.cells if len(cell.resources) > 1 for name in cell.resources
         }
         # The last line left work undone only where it had to. That may end at any time in this one.
-        is_first = moment is Moment.BEFORE_EVENT
-        self._behind = frozenset(
-            resource.group
-            for resource in (state.resources.values() if is_first else ())
-            if resource.state in PENDING or resource.group in pace.slow_movers
-        )
+        self._behind = frozenset[Folded]()
+        if moment is Moment.BEFORE_EVENT:
+            self._behind = frozenset(
+                resource.group
+                for resource in state.resources.values()
+                if resource.state in PENDING or resource.group in pace.slow_movers
+            )
         self._used: frozenset[Folded] | None = None
         self.key: object = (
             self._behind,
@@ -388,9 +389,10 @@ class _StepChooser:
             label = self._groups.get(group) if is_observed else None
             if label in {None, ONLINE, group_label(group_state(state, group))}:
                 groups.add(group)
-        for name, resource in state.resources.items() if is_observed else ():
-            if self._seen_state(name, state) not in {None, state_label(resource.state)}:
-                wanted.add(name)
+        if is_observed:
+            for name, resource in state.resources.items():
+                if self._seen_state(name, state) not in {None, state_label(resource.state)}:
+                    wanted.add(name)
         postponed = [
             event
             for event, urgency in urgencies.items()

@@ -204,8 +204,9 @@ class Transitions:
         # They depend on no other resource, and only replication asks which nodes are up.
         names = frozenset({resource})
         state = context.state.with_target(context.state.resources[resource].group, None)
-        for name, node in () if self.rules.spreads_copies else state.nodes.items():
-            state = state.with_node(name, replace(node, up=True))
+        if not self.rules.spreads_copies:
+            for name, node in state.nodes.items():
+                state = state.with_node(name, replace(node, up=True))
         alone = self._control(state, names)
         shared = self._anonymous(alone, resource)
         return shared[0] if shared else None

@@ -147,13 +147,14 @@ class _BestFirstSearch(Generic[States]):
         """
         rest = self._ordering.remaining(start.prefix)
         failures = [events for events in self._events if isinstance(events[0], FailClusterResource)]
-        for events in failures if len(rest) <= _MAX_REPEATS else ():
-            if best := self._through(start, rest, dict.fromkeys(rest, events)):
-                for index in rest:
-                    steps = best.run[len(start.run) :]
-                    fewer = {step.index: step.before for step in steps if step.index != index}
-                    best = self._through(start, rest, fewer) or best
-                return best
+        if len(rest) <= _MAX_REPEATS:
+            for events in failures:
+                if best := self._through(start, rest, dict.fromkeys(rest, events)):
+                    for index in rest:
+                        steps = best.run[len(start.run) :]
+                        fewer = {step.index: step.before for step in steps if step.index != index}
+                        best = self._through(start, rest, fewer) or best
+                    return best
         return None
 
     def _through(
@@ -183,7 +184,9 @@ class _BestFirstSearch(Generic[States]):
             return 0.0
         step = reached.run[-1]
         is_inferred = bool(step.after) or step.before != node.pending
-        return 0.25 * is_inferred - 0.5 * (self._depth(node) >= len(self._run))
+        penalty = 0.25 if is_inferred else 0.0
+        bonus = 0.5 if self._depth(node) >= len(self._run) else 0.0
+        return penalty - bonus
 
     def _expand(self, node: _PartialRun[States], cost: float, tried: int | None = None) -> None:
         # Samples stand for the whole set. That may skip a run, which an incomplete search may do.

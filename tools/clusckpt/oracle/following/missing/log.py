@@ -118,12 +118,14 @@ class IncompleteLog:
         kinds = self._header.missing
         for line in reversed(self.lines[: rejected + 1]):
             seen = line.observed or Observation()
-            for group in cluster.groups if "ownership" in kinds else ():
-                if fold(group.name) not in map(fold, seen.owners):
-                    yield f"the owner of {group.name} at line {line.number}"
-            for resource in cluster.resources if "lifecycle" in kinds else ():
-                if fold(resource.name) not in map(fold, seen.states):
-                    yield f"the state of {resource.name} at line {line.number}"
+            if "ownership" in kinds:
+                for group in cluster.groups:
+                    if fold(group.name) not in map(fold, seen.owners):
+                        yield f"the owner of {group.name} at line {line.number}"
+            if "lifecycle" in kinds:
+                for resource in cluster.resources:
+                    if fold(resource.name) not in map(fold, seen.states):
+                        yield f"the state of {resource.name} at line {line.number}"
 
 
 def _of_line(rejection: Rejection | None, line: TraceLine) -> Rejection | None:

@@ -98,7 +98,8 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
             names = ClusterNames.of(start.cluster)
             run.show_progress = run.show_progress if sparing else progress_lines()
             extend_run(system, capabilities, run, confined.events, names, sparing=sparing)
-            for calls in () if run.has_ended else more(run):
+            further_calls = () if run.has_ended else more(run)
+            for calls in further_calls:
                 extend_run(system, capabilities, run, sandbox.calls(calls), names)
                 if run.has_ended:
                     break

@@ -214,12 +214,12 @@ class _Writer:
             yield from self._changes(tree, previous)  # The restore has to overwrite these.
             yield self.online
             return
-        yield from [events.CaptureDelayPasses()] * (transfer != "move")
+        yield from [events.CaptureDelayPasses()] if transfer != "move" else []
         if transfer == "capture":
             return
         later = self.hosts[self.hosts.index(owner) + 1 :] if owner in self.hosts else []
         self._owner = target = (later or self.hosts)[0]
-        yield from [events.NodeJoin(target)] * (target in self._down)
+        yield from [events.NodeJoin(target)] if target in self._down else []
         self._down.discard(target)
         if transfer == "move":
             yield events.MoveClusterGroup(self._resource.group, target)
@@ -239,7 +239,7 @@ class _Writer:
         tops = dict.fromkeys(SEPARATOR + key.split(SEPARATOR)[1] for key, _ in removed if key)
         yield from (events.RegDeleteTree(self._owner, self._root + top) for top in tops)
         for key, name in removed:
-            yield from [events.RegDeleteValue(self._owner, self._root, name)] * (not key)
+            yield from [events.RegDeleteValue(self._owner, self._root, name)] if not key else []
         for (key, name), value in new.items():
             if old.get((key, name)) != value or key.startswith((*tops,)):
                 yield events.RegSetValueEx(self._owner, self._root + key, name, value)

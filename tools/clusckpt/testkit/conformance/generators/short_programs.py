@@ -52,7 +52,7 @@ def short_programs(
     wait = event_of("wait")
     others = [node for node in hosts if node != owner]
     endings = (
-        [event_of("crash", owner)] * bool(others),
+        [event_of("crash", owner)] if others else [],
         [event_of("fail", name), online],
         [event_of("move", resource.group, node) for node in others[:1]],
         [event_of("offline", name), online],
@@ -91,10 +91,8 @@ def short_programs(
         yield from program(*history, event_of("add_checkpoint", name, root), *changes, *end)
 
     # No request is sent while the quorum is full, so only a crash restores the copy.
-    full = QuorumChange("full")
-    has_room = QuorumChange("online")
-    crash = endings[0] * ("crash" in operations)
-    yield from program(online, full, write(1), wait, *crash, has_room)
+    crash = endings[0] if "crash" in operations else []
+    yield from program(online, QuorumChange("full"), write(1), wait, *crash, QuorumChange("online"))
 
     # Stored copies are often files that are named after the root, and after the resource.
     roots = [f"{root}2\\{path}" for path in ("c\\b", *(f"a{joiner}b" for joiner in JOINERS))]

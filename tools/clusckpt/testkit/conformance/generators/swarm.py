@@ -296,7 +296,9 @@ class _Builder:
         self._do(events.ClusterResourceControl(resource, f"CLUSCTL_RESOURCE_{code}", text))
 
     def _add(self, resource: str = "R1") -> None:
-        self._code("ADD_REGISTRY_CHECKPOINT" + "_32BIT" * (self._view == "32"), resource=resource)
+        self._code(
+            "ADD_REGISTRY_CHECKPOINT" + ("_32BIT" if self._view == "32" else ""), resource=resource
+        )
 
     def _write(self, key: str = _ROOT, name: str = "Port") -> None:
         view: View = "native" if key in self._extra else self._view
@@ -343,7 +345,7 @@ class _Builder:
         pairs = pairs_of(self._in_effect) & _testable_pairs(features)
         self.pairs_by_value[next(self._values)] = pairs
         self._block_subkeys()
-        key = _ROOT + "\\Sub" * (Feature.NESTED in features)
+        key = _ROOT + ("\\Sub" if Feature.NESTED in features else "")
         if Feature.SUBKEY in features:
             key += f"\\New{next(self._values)}"
             self._write(key)

@@ -146,10 +146,11 @@ class Walk:
         self._only_value = only_value
         self._random.seed(~self._choices.seed)
         self._update()
-        for burst in self._calls() if self._resource else ():
-            if supported := [event for event in burst if self._can_call(event)]:
-                yield supported
-                self._update()
+        if self._resource:
+            for burst in self._calls():
+                if supported := [event for event in burst if self._can_call(event)]:
+                    yield supported
+                    self._update()
 
     def _update(self) -> None:
         """Read the lines that are new, including those of calls that the walk did not choose."""
@@ -271,8 +272,9 @@ class Walk:
             # The scenarios delete roots, where the readings differ.
             calls = [event for event in burst if not self._deletes_a_root(event)]
             del calls[_MAX_SHARED_BURST if self._has_overlap else len(calls) :]
-            for event in calls if lasts else ():
-                self._tree.apply(event)
+            if lasts:
+                for event in calls:
+                    self._tree.apply(event)
             yield [_on_node(event, node or self._owner_for(event)) for event in calls]
 
     def _owner_for(self, event: AnyEvent) -> str:

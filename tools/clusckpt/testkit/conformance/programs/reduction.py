@@ -121,7 +121,9 @@ def _shrunk_calls(program: Program, fails: _Attempts, own_value: WrittenValue | 
     program = _simplified(program, fails, _with_uniform_writes, _without_detours)
     plain_values = partial(_with_plain_values, own_value=own_value)
     passes = _with_shorter_keys, _with_plain_names, plain_values, _with_simpler_names
-    return _simplified(program, fails, *passes, *[_with_simpler_data] * (own_value is None))
+    return _simplified(
+        program, fails, *passes, *([_with_simpler_data] if own_value is None else [])
+    )
 
 
 def _simplified(
@@ -251,9 +253,10 @@ def _without_detours(program: Program) -> Iterator[Program]:
         for end in range(index + 1, min(index + _MAX_DETOUR + 1, len(events))):
             if end > index + 1:
                 yield Program(program.start, (*before, *events[end:]))
-            for pair in combinations(nodes, 2) if is_move else ():
-                later = (_with_nodes_exchanged(call, *pair) for call in events[end:])
-                yield Program(program.start, (*before, *later))
+            if is_move:
+                for pair in combinations(nodes, 2):
+                    later = (_with_nodes_exchanged(call, *pair) for call in events[end:])
+                    yield Program(program.start, (*before, *later))
 
 
 def _with_nodes_exchanged(event: AnyEvent, first: str, second: str) -> AnyEvent:
@@ -442,8 +445,9 @@ def _simpler(text: str, unit: int = 1) -> Iterator[str]:
     length = cut = len(text) // unit
     while cut := cut // 2:
         yield from (text[: -cut * unit], text[cut * unit :])
-    for index in range(1, length - 1) if length <= _MAX_LENGTH_FOR_GAPS else ():
-        yield text[: index * unit] + text[(index + 1) * unit :]
+    if length <= _MAX_LENGTH_FOR_GAPS:
+        for index in range(1, length - 1):
+            yield text[: index * unit] + text[(index + 1) * unit :]
     yield from (re.sub(characters, "x", text) for characters in _UNUSUAL_CHARACTERS)
 
 

@@ -17,8 +17,9 @@ def junit(document: ConformanceReport) -> str:
     suite = ET.Element("testsuite", name=name, time=str(document.seconds))
     if document.resumed:
         add(add(suite, "properties"), "property", name="resumed", value="true")
-    for rule in () if document.suite else document.rules:
-        _add_result(_add_case(suite, rule.rule), rule, document)
+    if not document.suite:
+        for rule in document.rules:
+            _add_result(_add_case(suite, rule.rule), rule, document)
     for record in document.cases:
         _add_record(_add_case(suite, record.name, f"clusckpt.{document.suite}"), record)
     for required in document.required_not_tested:

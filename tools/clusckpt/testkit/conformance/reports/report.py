@@ -98,7 +98,7 @@ def _missing_calls(rule: RuleID, result: Result) -> str:
 
 
 def _missing_results(rule: RuleID, result: Result) -> str:
-    shown = {*result.capabilities.observes, *[STATUS] * result.has_statuses}
+    shown = {*result.capabilities.observes, *([STATUS] if result.has_statuses else [])}
     if rule is RuleID.NOT_PASSED_TO_DLL and not shown >= {STATUS, "states"}:
         return "this needs a resource DLL, the statuses of control codes and resource states"
     if rule in REFUTABLE_BY and shown.isdisjoint(REFUTABLE_BY[rule]):
@@ -174,7 +174,7 @@ def report(
         faults=tuple(_fault_record(fault, result) for fault in result.faults),
         excluded_inputs=(
             *result.capabilities.excluded_inputs,
-            *[BY_PREDICATE] * result.has_predicates,
+            *([BY_PREDICATE] if result.has_predicates else []),
         ),
         additions=_additions(result),
         small_histories=result.small_histories[0],
@@ -257,7 +257,7 @@ def _fault_record(recorded: RecordedFault, result: Result) -> FaultRecord:
         fault.detail,
         fault.advice,
         recorded.times,
-        (*steps, *output, *advice * recorded.is_shrunk),
+        (*steps, *output, *(advice if recorded.is_shrunk else [])),
     )
 
 
@@ -329,6 +329,9 @@ def _reading_result(result: Result, name: str) -> ReadingResult:
 
 
 def _finding_record(finding: Finding, result: Result, check: str) -> FindingRecord:
+    """Convert a finding to its record in the report. `check` is the command for its saved trace."""
+    # Without stored copies, a fault of one rule shows as another. For example, `--rules` may ask
+    # for the capture rule, and the finding names the restore rule "instead of" it.
     reported_as = blame_substitutes(result.capabilities.observes)
     instead_of = {rule for rule in result.plan.rules if reported_as.get(rule) is finding.rule}
     trace, violation = finding.counterexample
@@ -336,6 +339,8 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
     calls = (line.event for line in trace.lines)
     advice = exclusion_advice(trace.header, calls, [result.plan.sandbox.prefix])
     can_record = CanRecord.of(result.capabilities.observes, is_adapter=not _class_name(result))
+    class_name = _class_name(result)
+    has_test = class_name and finding in result.violations  # An adapter has no methods to call.
     return FindingRecord(
         rule=finding.rule,
         readings=finding.readings,
@@ -345,11 +350,9 @@ def _finding_record(finding: Finding, result: Result, check: str) -> FindingReco
             *counterexample_lines(trace, violation, can_record),
             *output_lines("note", note.splitlines()),
             *output_lines("stderr", finding.execution.errors),
-            *advice * finding.execution.is_shrunk,
+            *(advice if finding.execution.is_shrunk else []),
         ),
-        regression_test=(*regression_test(trace, name),)
-        if (name := _class_name(result)) and finding in result.violations
-        else (),
+        regression_test=tuple(regression_test(trace, class_name)) if has_test else (),
         trace=tuple(dump_trace(saved_trace(finding, result)).splitlines()),
         instead_of=tuple(sorted(instead_of - {finding.rule})),
         steady=finding.steady,

@@ -123,7 +123,10 @@ def seven_rules_tested(tested: Collection[str]) -> list[str]:
     done, rest = (
         ", ".join(names[r] for r in names if (r in tested) is is_in) for is_in in (True, False)
     )
-    return [f"Microsoft's rules tested: {done or 'none'}", *[f"not tested: {rest}"] * bool(rest)]
+    return [
+        f"Microsoft's rules tested: {done or 'none'}",
+        *([f"not tested: {rest}"] if rest else []),
+    ]
 
 
 def caveats(document: ConformanceReport) -> tuple[str, ...]:
@@ -191,7 +194,7 @@ def _summary(document: ConformanceReport) -> str:
         size += f" ({skipped} skipped)"
     return (
         f"{document.verdict} {broken}".rstrip()
-        + " (resumed)" * document.resumed
+        + (" (resumed)" if document.resumed else "")
         + f": {size} in {document.seconds:.1f} s, {_rules_tested(document)}"
     )
 
@@ -380,7 +383,8 @@ def _rules(document: ConformanceReport) -> Iterator[str]:
     yield ""
     yield f"exercised {len(tested)} of {len(document.rules)} rules"
     for rule in tested:
-        yield f"  {rule.rule:28} {rule.executions:5} execution{'s' * (rule.executions != 1)}"
+        noun = "execution" if rule.executions == 1 else "executions"
+        yield f"  {rule.rule:28} {rule.executions:5} {noun}"
     reasons: dict[str, list[str]] = {}
     for rule in document.rules:
         if rule.verdict == "not exercised":

@@ -151,8 +151,9 @@ class _SearchLoop:
     def _search(self) -> None:
         batch = idle_batches = 0
         database = self.plan.database
-        for program in saved_programs(database, self.plan.sandbox) if database else ():
-            self._run(program)
+        if database:
+            for program in saved_programs(database, self.plan.sandbox):
+                self._run(program)
         while not self._is_over(idle_batches) and (not self.findings or self.plan.keep_going):
             # The simplest program of each scenario comes first: it gives the clearest failure.
             # After that, half of the programs are random walks.
@@ -213,7 +214,7 @@ class _SearchLoop:
         made = len(execution.trace.lines) if (execution := self._run(program)) else 0
         if is_short:
             self.programs, self.not_run, self._walks = counts
-        self.histories_run += histories * (made == len(program.events))
+        self.histories_run += histories if made == len(program.events) else 0
         if not (made or self.histories_run) and program.start.cluster.nodes[2:]:
             self._history_programs = self._histories(2)  # It may refuse a third node.
 

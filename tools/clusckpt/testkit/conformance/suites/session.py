@@ -246,10 +246,11 @@ class Session:
         self._latest = execution.program
         seen = [line.observed for line in execution.trace.lines if line.observed is not None]
         asked = observation_request(execution.program, self.capabilities.observes)
-        for part in self.capabilities.observes if seen else ():
-            if getattr(asked, part):
-                shown = any(getattr(observation, part) for observation in seen)
-                self._was_observed[part] = self._was_observed.get(part, False) or shown
+        if seen:
+            for part in self.capabilities.observes:
+                if getattr(asked, part):
+                    shown = any(getattr(observation, part) for observation in seen)
+                    self._was_observed[part] = self._was_observed.get(part, False) or shown
 
     def run_under_reading(
         self, program: Program, name: str, *, tries_choices: bool = True

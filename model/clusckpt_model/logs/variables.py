@@ -1,0 +1,56 @@
+"""Every variable of a run. This module only describes them; `cluster` declares them.
+
+A variable is None unless it is set. Those without listed values are either set or not. The last
+column has the guards that read a variable, which `conventions` and `checkpoint_rules` describe.
+A test compares that column with the guards of real logs.
+
+For example, after `1 Started A N1`, the variable `started on` of A is N1. `2 Started A N2` then
+needs a death that no line logs, which sets `died on` for N1. Because of those two, the guard
+"two lifetimes" rejects `3 set N1 5`.
+
+| Variable of a group | Values | Set by | Cleared by | Read by |
+|---|---|---|---|---|
+| owner | a node | the header, and a hidden move | | most guards |
+| target | a node, or any | a move request, or a move that is inferred | the change of owner, or a crash | death, request, settled, start, stop, unlogged move |
+| left | the node that it was told to leave | a move request | `Started`, a logged end, or a poll of another owner | linger |
+| pinned | | a move without a request; for a group without a log, the header and each start | a line of the group, or a failure | unlogged move |
+| new owner not yet logged | | a move that stops members without a log, in a group with a log | `Started`, or a poll of the owner | unlogged move |
+| unpolled change | orderly or abrupt | an inferred failover | the poll that shows it | death, settled, unlogged move |
+| is steady | | a poll after which none shows a failover | a poll after which one does | unlogged move |
+| stays | | a poll after which the next one shows no move | any other poll | unlogged move |
+| busy with | the last line that gave it work | a request, a failure, a crash, `Started` or `Stopped` | | settled |
+
+| Variable of a resource | Values | Set by | Cleared by | Read by |
+|---|---|---|---|---|
+| state | the five states, or deleted | each start, stop and failure | | most guards |
+| wanted | | an online request, or `Started` | an offline request, `Stopped` outside a move, or a death | abandon, request, settled, start, stop, unlogged move |
+| held | | an offline request, or a failure without a restart | an online request, or a move | request, settled, start, unlogged move |
+| must stop | requested, or terminated | a request, the stop of a dependency, or a failure that `Stopped` follows | the end of its run, or an online request | death, dependents, poll, settled, stop, unlogged move |
+| cause | a request, or another line | the line that its next start follows | `Started`, an offline request, or an inferred failure | either order |
+| start not yet logged | | a hidden start that nobody has requested | a line that shows the start, or the end of its run | abandon, early read, early write, either order, settled, sign of life, two lifetimes |
+| started by | the time by which `Started` is due | a line that shows it online before its `Started` | `Started`, a stop, or the end of its run | sign of life, started |
+| started on | a node | `Started` | a line that shows the end of that lifetime | request, two lifetimes |
+| may stop | | a request after which it logs nothing, or a line that shows it online early | `Started`, or the end of its run | stop |
+| may die | | `Started`, if a later line needs an end that none logs | the end of its run, or the last such line | death |
+| leave by | the time by which a request has stopped it | a request after which it logs nothing | a line that shows the end of its lifetime | request |
+| unlogged death node | a node | an inferred death | a line that shows the end of that lifetime | death, poll, restore, sign of life, unlogged move |
+| died on | for each node: set, or shown only for its group | an inferred death there | a start there, a crash, a logged death, or a poll of it as down there | death, early write, sign of life, two lifetimes |
+| gave up on | a node | a polled start that it abandons | a poll of its state, a start, or an online request | start |
+| unpolled change | a failure, a failed start or retry, or a stop | an inferred failure or stop | the poll that shows it | death, poll, settled, stop, unlogged move |
+| is steady | | a poll after which none shows a failure or a stop | a poll after which one does | death |
+| polled | the last polled state of this run | a poll | the end of its run | abandon, poll |
+| stale | its state before its last end, which a poll may still show | a logged end, or the end of a stop | a start, a move, or a poll of Offline | poll |
+
+| Variable of a checkpoint | Values | Set by | Cleared by | Read by |
+|---|---|---|---|---|
+| listed | | the header, or adding it | removing it | restore, sign of life, two lifetimes |
+| has copy | | the header, adding it, or a capture | removing or losing the copy | data |
+| restored | set, or may be restored again | its restore | the end of that run | capture, early read, early write, either order, restore, sign of life, two lifetimes |
+| severed | | the deletion of its root while online | the end of that run | capture |
+| missed | the deadline of a change that was not captured | an inferred death | | sign of life |
+
+The table `DEADLINES` has the time by which each change must be captured, and each stop must end.
+The guard "deadline" rejects a line that begins after one of them. The other variables hold the data
+of each node, stored copy and snapshot, the writes that never returned, and which nodes are down.
+"""
+# ruff: noqa: E501 - a row of a table cannot be wrapped
