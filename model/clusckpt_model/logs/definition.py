@@ -115,6 +115,12 @@ class Definition:
         return [(moment, actions), (replace(end, first=end.last, early=end.last), [returns])]
 
     def _call(self, moment: Moment) -> list[tuple[Moment, list[Action]]]:
+        """Return the parts of a line that is not a write, each with the ways to take it.
+
+        For example, `move G N2` has three parts: its effect, its return with status 997, and the
+        moment by which the group has settled on N2. A call that is *open* has no end at all, so its
+        effect becomes a hidden step.
+        """
         log = self.log
         event = moment.line.event
         # A call that cannot have its status needs an action too, so that a search stops there.
@@ -125,7 +131,9 @@ class Definition:
                 late = Action(action.event, subject=moment).needs("unknown", is_issued.is_set)
                 self.hidden.append(late.includes(action).clears(is_issued))
             return [(moment, [Action().sets(is_issued)])]
-        parts = [(moment, [Action(), *actions] if moment.line.returned == UNKNOWN else actions)]
+        # A call that ended with an unknown outcome may also have had no effect.
+        no_effect = [Action()] if moment.line.returned == UNKNOWN else []
+        parts = [(moment, [*no_effect, *actions])]
         group = log.group_of(event)
         resource = log.resource_of(event)
         if resource and isinstance(event, events.FailClusterResource | events.Died):
@@ -135,6 +143,7 @@ class Definition:
                 action.clears(resource.is_steady)
         if group and type(event) in REQUESTS and status_of(moment.line) in ACCEPTED:
             parts.append((moment.as_part(Part.RETURN), [requests.returned(log, moment, group)]))
+        # A request, and any event that can lead to a start, leaves work for the Cluster service.
         if event.traits.starts != "none" or isinstance(event, REQUESTS):
             for busy in [group] if group else log.groups.values():
                 if self.is_prompt(moment, busy) and not all(r.is_logging for r in busy.members):

@@ -56,6 +56,7 @@ def inferred_steps(log: Log, unexplained: Unexplained) -> Iterator[Action]:
 def steady(unexplained: Unexplained, moment: Moment, group: Group) -> Action:
     """Rule out, after a poll or a logged failure, the steps that no later poll can show.
 
+    For example, `is_steady` is set between two polls of Online, so no failure is inferred there.
     A poll that only repeats a failure can show a retry of the resource that has failed.
     """
     action = Action()
@@ -70,6 +71,8 @@ def steady(unexplained: Unexplained, moment: Moment, group: Group) -> Action:
         can_stop = unexplained.showing_poll(moment, "stop", member) is not None
         action.sets(member.is_steady)
         action.clears(member.is_steady, when=can_stop or (failure is not None and not is_repeat))
+        # A retry matters only for the keys that it restores. It must not pass through Online, which
+        # for an application is certain anyway, because that would need a `Started` line.
         can_retry = member.is_logging or member.state.is_(FAILED, STARTING)
         action.clears(member.is_steady, when=[is_repeat, bool(member.checkpoints), can_retry])
     return action

@@ -190,17 +190,18 @@ def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Ac
     action = Action()
     label = poll.label_of(resource)
     is_down = label == FAILED or (label == OFFLINE and poll.owner is not None)
-    if not (is_down and resource.is_logging):
+    if label is None or not (is_down and resource.is_logging):
         return action
-    is_own = resource in poll.states or label == OFFLINE or len(resource.group.members) == 1
+    # A group is Offline only if every member is, but Failed if any member is.
+    is_about_it = resource in poll.states or label == OFFLINE or len(resource.group.members) == 1
     has_ended = [
         resource.state.is_(OFFLINE, FAILED),
-        _is_about_current_lifetime(log, moment, resource, FAILED),
+        _is_about_current_lifetime(log, moment, resource, label),
     ]
     for node in resource.hosts:
         died_on = resource.died_on(node)
         is_here = [*has_ended, resource.group.owner.is_(node), died_on.is_set]
-        action.sets(died_on, None if is_own else SHOWN_FOR_GROUP, when=is_here)
+        action.sets(died_on, None if is_about_it else SHOWN_FOR_GROUP, when=is_here)
     return action
 
 

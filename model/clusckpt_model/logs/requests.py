@@ -58,13 +58,18 @@ _STOPPED_FROM: Final[dict[object, tuple[str, ...]]] = {
 
 
 def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
-    """Yield the ways in which a request can have its status."""
+    """Yield the ways in which a request can have its status.
+
+    With 0 or 997 it was accepted, and without a status it may also have been refused. An error is a
+    refusal, or else a request that was accepted and then failed, if a poll shows that failure.
+    """
     status = status_of(moment.line)
     has_failed = reports_failure(log, moment)
     if has_failed and group.is_logging:  # The application's lines say what became of it.
         resource = log.resource_of(moment.line.event)
         is_start = isinstance(moment.line.event, events.OnlineClusterResource)
         started = (resource, *resource.providers) if resource and is_start else ()
+        # A start was tried, so the members without a log may start again.
         yield Action().clears(*(other.held for other in started))
     elif has_failed or status in ACCEPTED:
         yield from accepted(log, moment, group)
@@ -72,7 +77,8 @@ def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     is_carried_out = is_stop and status == Status.ERROR_RESOURCE_FAILED
     if (status is None or status not in ACCEPTED) and not is_carried_out:
         refusal = refused(log, moment, group)
-        # Only an error can show that an inferred restart was in the way.
+        # An inferred restart could explain the refusal of any request. So it may explain a logged
+        # error, but not let a request without a status be ignored.
         yield refusal.includes(nothing_unpolled(group)) if status is None else refusal
 
 
@@ -192,10 +198,11 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
     resource = log.resource_of(event)
     is_done = status == Status.ERROR_SUCCESS
     is_unknown = status == UNKNOWN or (status is None and log.is_timed)
+    # A request that was accepted has set `busy_with` to its own line.
     was_refused = [status is None, group.busy_with.is_not(moment.first)]
     if is_unknown or (group.is_logging and not (is_done and moment.line.done)):
         return action
-    if resource is None:
+    if resource is None:  # a move
         action.needs("request", not is_done, group.target.is_unset)
         for member in (r for r in group.members if is_done and not r.is_logging):
             action.needs(
@@ -204,13 +211,16 @@ def returned(log: Log, moment: Moment, group: Group) -> Action:
         return action
     if isinstance(event, events.OfflineClusterResource):
         may_wait = not is_done and bool(resource.dependents)
+        # Status 0 means Offline. In a group with a log, the guards do not tell that from Failed.
         unfinished = RUNNING if group.is_logging else (*RUNNING, FAILED)
         has_stopped = resource.state.is_not(*(unfinished if is_done else [ONLINE]))
         return action.needs("request", has_stopped, may_wait, was_refused)
     if is_done:
         start = log.next(moment, events.Started, resource)
-        has_started = bool(start and not precedes(moment, start))  # Then it means that start.
+        # If a `Started` line falls within the request, the status reports that start.
+        has_started = bool(start and not precedes(moment, start))
         action.needs("request", not has_started, resource.state.is_(ONLINE))
+        # After a death that no line has shown, the status may be about the lifetime that died.
         online = seen_online(log, moment, resource, "request")
         return action.includes(online, when=resource.unlogged_death_node.is_unset)
     return action.needs(

@@ -226,10 +226,12 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
     texts = {"theorem": theorem, "initial": "\n".join(initial), "kept": kept}
     shown = " ".join([*formulas, *texts.values()])
     words: dict[str, tuple[str, str, str]] = {}
-    for word in reversed([word for system in systems[:2] for word in system.words]):
-        if _mentions(shown, word[0]):  # a definition uses only earlier ones
-            words[word[0]] = word
-            shown += f" {word[2]}"
+    checkpoints, calls, *_ = systems  # The overview has no formula about lists or containers.
+    for word in reversed([*checkpoints.words, *calls.words]):
+        head, _, definition = word
+        if _mentions(shown, head):  # a definition uses only earlier ones
+            words[head] = word
+            shown += f" {definition}"
     events = map(_row, declarations(Event))
     symbols = [*(item for system in systems for item in system.symbols), *events]
     return {

@@ -134,7 +134,11 @@ class _Simulation:
         self.cache: dict[object, tuple[Row, ...]] = {}
 
     def unused_exports(self) -> Iterator[str]:
-        """Yield the keys in export files that no application is known to read."""
+        """Yield the keys in export files that no application is known to read.
+
+        A key has no tree if the export says that it does not exist. An application may then use
+        the same key in the 32-bit view, so a reader of either view counts.
+        """
         for registry in self.registries:
             # The collector reads each key in the 32-bit view too, whether or not it is used there.
             twins = {

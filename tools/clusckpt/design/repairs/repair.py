@@ -79,7 +79,9 @@ def repair_design(
     """Return one repair per cause, in order. Each repair works independently of the others.
 
     The cheapest repair of the chosen strategy is used. A rename costs 1. Removing a node from a
-    group costs 1, or 3 if the group is on that node and has to move first.
+    group costs 1, or 3 if the group is on that node and has to move first. If that strategy is
+    refused for a cause, the other is tried. A rename needs a change to the application, so it comes
+    with the alternatives that do not: other possible owners, or a single checkpoint.
 
     Raises:
         ModelBug: a repaired cause still has a conflict in the second analysis.
@@ -98,17 +100,19 @@ def repair_design(
     )
     refused = [index for index, repair in enumerate(repairs) if repair.refusal]
     causes = [analysis.causes[index] for index in refused]
-    others = _with_plans(design, causes, second(cluster, causes)) if causes else []
-    for index, other in zip(refused, others, strict=True):
-        refusal = f"{repairs[index].refusal}; {other.refusal}" if other.refusal else ""
-        instead = () if other.renamed else choices(analysis.causes[index], parted=not refusal)
-        repairs[index] = replace(other, refusal=refusal, choices=tuple(instead))
+    fallbacks = _with_plans(design, causes, second(cluster, causes)) if causes else []
+    for index, fallback in zip(refused, fallbacks, strict=True):
+        refusal = f"{repairs[index].refusal}; {fallback.refusal}" if fallback.refusal else ""
+        # Without a rename the key stays shared, so list the ways to live with that.
+        has_new_owners = not refusal
+        options = () if fallback.renamed else choices(analysis.causes[index], parted=has_new_owners)
+        repairs[index] = replace(fallback, refusal=refusal, choices=tuple(options))
     _check_repaired(cluster, analysis, repairs)
     return tuple(
-        replace(repair, by_owners=other, choices=(*one_checkpoint(cause),))
+        replace(repair, by_owners=alternative, choices=(*one_checkpoint(cause),))
         if repair.renamed
         else repair
-        for repair, other, cause in zip(repairs, by_owners, analysis.causes, strict=True)
+        for repair, alternative, cause in zip(repairs, by_owners, analysis.causes, strict=True)
     )
 
 

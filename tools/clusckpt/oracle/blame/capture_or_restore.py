@@ -199,6 +199,11 @@ class WrongKey:
         return any(key.values.get(name) != self._expected.values.get(name) for name in names)
 
     def _after_restore(self) -> Blame:
+        """Return the rules for a key whose data should come from a restore, on this line or before.
+
+        If the line shows the stored copy, only the restore is left. Otherwise whatever last stored
+        that copy is a suspect too. It comes first if the node visibly got new data on this line.
+        """
         if self._keeps_offline_change():
             return RuleID.OFFLINE_OVERWRITTEN, None
         shown = {
@@ -217,7 +222,7 @@ class WrongKey:
         # Of several instances that share the key, the one that starts here has restored it last.
         starts = resource_of(self._event)
         _, capture, name, entry = max(unseen, key=lambda found: (found[2] == starts, found[0]))
-        # A save at offline only completes a missed capture, but an add makes its own copy.
+        # If the key changed while online, the save only had to make up for a missed capture.
         if capture is RuleID.KB_SAVE_AT_OFFLINE and self._has_changed_online(entry):
             capture = RuleID.CAPTURE_ONLINE
         resource = self._after.state.resources[name].name

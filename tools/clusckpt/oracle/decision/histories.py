@@ -184,7 +184,11 @@ class GuardSearch:
         return replace(attempt.eager, kind=VerdictKind.UNDECIDED, violations=(), decisive=why)
 
     def _in_some_order(self, create: NewFollower) -> FollowerResult:
-        """Let the model check the data, in an order that the other guards allow."""
+        """Let the model check the data, in an order that the other guards allow.
+
+        This is the fallback if the guards and the model disagree on the first run. The guards cover
+        rare events and readings only in part, so their idea of the data can be the wrong one.
+        """
         order = GuardSearch(self._trace, is_ordinary=self._is_ordinary, checks_data=False)
         name = self._trace.rules.reading.name
         return order.result(create) or FollowerResult(

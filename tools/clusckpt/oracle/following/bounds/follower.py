@@ -128,12 +128,17 @@ class FactoredFollower(ProductFollower):
         return self._now.lines
 
     def _follow(self, line: TraceLine) -> None:
+        """Follow a line, and take step 3 of this module if it ends between the bounds.
+
+        `why_undecided` is set if the present line has done that. `undecided` keeps the result of
+        the first such line once the thorough pass has failed too, and the follower has gone on.
+        """
         was_open = not self.has_ended
         super()._follow(line)
         if not was_open or not self._has_bounds:
             return
         self._now.count += 1
-        if self._now.source is None:
+        if self._now.source is None:  # The lines cannot be read again, so keep them.
             self._now.lines.append(line)
         if self._now.rejections and self._now.why_undecided:
             self._become_thorough()  # to list the later violations
@@ -147,6 +152,7 @@ class FactoredFollower(ProductFollower):
         if self._now.why_undecided and not self._become_thorough():
             self._continue_undecided(line)
         elif self._now.is_thorough and self._now.lost_at and line.observed:
+            # Some component has only a sample of its states, and this line may leave no others.
             self._regain_precision()
 
     def _become_thorough(self) -> bool:

@@ -229,7 +229,13 @@ class LineApplier:
         return advanced(component, pace, self._line, moment, used)
 
     def _used_cells(self, moment: Moment) -> Collection[Cell] | None:
-        """Return the cells that the line goes on to use; None if every resource may matter."""
+        """Return the cells that the line goes on to use; None if every resource may matter.
+
+        A *cell* has the data of one root, or of several that overlap (see `layout`). The steps of a
+        slow move that change other cells are left for later, which keeps the states few. For
+        example, a read of root A needs the restore of A, but not yet that of B. With all cells,
+        steps that change no data can still wait; with None, no step can.
+        """
         route = self._route
         layout = self._states.layout
         event = self._line.event

@@ -234,7 +234,11 @@ def _writes_to_match(
 
 
 def _on_node(node: str, event: AnyEvent) -> AnyEvent:
-    """Return a registry write redirected to another node; any other event is unchanged."""
+    """Return a registry write redirected to another node; any other event is unchanged.
+
+    If N2 shows data that no line wrote, the missing write may have been on N1, before a move. An
+    inferred write always names its key in the native view, so there is no view to keep.
+    """
     match event:
         case events.RegSetValueEx():
             return events.RegSetValueEx(node, event.key, event.name, event.value)
