@@ -2,14 +2,16 @@
 
 import re
 from collections import defaultdict
+from pathlib import Path
 
 from clusckpt.files.trace_file import load_trace
 from clusckpt_model.logs import variables
 from clusckpt_model.logs.actions import Guard
 from clusckpt_model.logs.definition import Definition
-from tests.model.logs.test_unexplained import LOGS
 
 OWNERS = ("group", "resource", "checkpoint")
+POLLS = Path(__file__).parents[2] / "data" / "polls" / "cases"
+LOGS = sorted(path for path in POLLS.glob("*") if not path.name.startswith("vendor-"))
 
 
 def documented():

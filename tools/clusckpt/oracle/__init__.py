@@ -26,7 +26,7 @@ For a timed log, read `decision.engines` and `decision.histories` after `take_pa
 
 The *full search* considers every run that the rules allow. The *ordinary run* leaves out those in
 which the cluster is slow or acts unseen. Both use a *follower*, which has no clock and takes the
-lines in one order. Where the times matter, a search of the *guards* decides, and `engine_for` in
+lines in one order. Where the times matter, a search of the *guards* decides, and
 `decision.engines` makes that choice. The guards allow at least what the model does, except that
 they take an application's log at its word: the model could also restore twice during a logged
 start, or restart or terminate a resource that the log shows as uninterrupted.

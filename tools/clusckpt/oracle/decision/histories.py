@@ -21,7 +21,7 @@ from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import is_standard
 from clusckpt.oracle.following.follower import BaseFollower
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
-from clusckpt.oracle.following.rejection import FollowerResult, broken_guard
+from clusckpt.oracle.following.rejection import FollowerResult, Rejection, broken_guard
 from clusckpt.oracle.ordering.broken_guards import (
     late_line,
     narrowed,
@@ -35,7 +35,7 @@ from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
 from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
 from clusckpt.oracle.preparation.capture_delay import with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
-from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.logs.actions import Action, Guard
 from clusckpt_model.logs.cluster import FAILED, OFFLINE, STOPPING
 from clusckpt_model.logs.lifetimes import logged_death
@@ -54,6 +54,13 @@ _CHECKED_PARTS: Final = frozenset(
 )
 
 
+def _why_undecided(wrong: Violation | Rejection | None) -> str:
+    """Say that the guards do not cover a trace, and what is wrong in the order that was tried."""
+    if wrong is None:
+        return _NOT_COVERED
+    return f"{_NOT_COVERED}; in one order, line {wrong.line} {wrong.comparison}"
+
+
 class GuardSearch:
     """One search of the guards: for the ordinary run, or for any run."""
 
@@ -67,9 +74,8 @@ class GuardSearch:
         self._is_ordinary = is_ordinary
         self._checks_data = checks_data
         self._is_too_eager = False
-        engine = engine_for(trace, is_ordinary=is_ordinary, times_matter=True)
-        self._engine = engine if checks_data else Engine.MODEL_IN_GUARDS_ORDER
         self._problem = Problem(trace, history, is_ordinary=is_ordinary, checks_data=checks_data)
+        self._engine = engine_for(self._problem.log, checks_data=checks_data)
         self._found: Result = search_for_run(self._problem, may_split=self._engine is Engine.GUARDS)
 
     @property
@@ -178,9 +184,7 @@ class GuardSearch:
             return own
         if not attempt.disproves(report):
             return report
-        why = _NOT_COVERED
-        if wrong := attempt.eager.violation:
-            why += f"; in one order, line {wrong.line} {wrong.comparison}"
+        why = _why_undecided(attempt.eager.violation)
         return replace(attempt.eager, kind=VerdictKind.UNDECIDED, violations=(), decisive=why)
 
     def _in_some_order(self, create: NewFollower) -> FollowerResult:
@@ -222,7 +226,7 @@ class GuardSearch:
         best = max(results, key=_progress)
         if (wrong := best.rejection) is None or self._is_certain(best):
             return best
-        why = f"{_NOT_COVERED}; in one order, line {wrong.line} {wrong.comparison}"
+        why = _why_undecided(wrong)
         return replace(best, kind=VerdictKind.UNDECIDED, rejections=(), why_undecided=why)
 
     @cached_property

@@ -17,7 +17,7 @@ from typing import Final
 
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import is_settled
-from clusckpt.oracle.decision.engines import Engine, engine_for
+from clusckpt.oracle.decision.engines import starts_with_followers
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.likely_order import (
     Attempt,
@@ -120,7 +120,7 @@ def _ordinary_followers(
 
 def _quick(found: Findings) -> None:
     """Follow the ordinary run, with prompt steps and one-step captures."""
-    if engine_for(found.trace, is_ordinary=True) is Engine.FOLLOWERS:
+    if starts_with_followers(found.trace):
         create = _ordinary_followers(found.trace.exceptions, may_guess=found.may_guess)
         found.attempt = _attempt(found, create)
         found.ordinary = found.attempt.report
@@ -212,7 +212,7 @@ def full_report(
     if trace.header.missing and trace.history:
         return _with_missing_events(trace, trace.history, new)
     attempt = None
-    if engine_for(trace, is_ordinary=False) is Engine.FOLLOWERS:
+    if starts_with_followers(trace):
         attempt = in_likely_order(trace, new, is_ordinary=False)
         if not attempt.times_matter:
             return attempt.report

@@ -83,13 +83,6 @@ _CHOICES_OF_LISTS: Final = (
 _ANY_RUN: Final = Exceptions(unseen_restarts=True, failed_restores=True)
 
 
-def log_of(trace: PreparedTrace, history: History, *, is_ordinary: bool) -> Log:
-    """Return the log of a history, with the capture delay of the ordinary run or of every run."""
-    delay = trace.capture_delay(is_ordinary=is_ordinary)
-    allows_failures = trace.allows_failures
-    return Log(trace.header, history.moments, trace.rules, delay, allows_failures=allows_failures)
-
-
 class Problem(Definition):
     """The actions of a history. With `is_ordinary` false, the cluster may be arbitrarily slow."""
 
@@ -100,7 +93,11 @@ class Problem(Definition):
         self._is_ordinary = is_ordinary
         self._exceptions = trace.exceptions if is_ordinary else _ANY_RUN
         self._fails_unlogged = self._exceptions.failed_restores or trace.header.conform is not None
-        log = log_of(trace, history, is_ordinary=is_ordinary)
+        delay = trace.capture_delay(is_ordinary=is_ordinary)
+        allows_failures = trace.allows_failures
+        log = Log(
+            trace.header, history.moments, trace.rules, delay, allows_failures=allows_failures
+        )
         super().__init__(log)
         if not checks_data:
             for moment, ways in self.moments:
