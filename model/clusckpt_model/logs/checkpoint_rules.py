@@ -94,7 +94,16 @@ def without_deadlines(checkpoint: Checkpoint) -> Action:
 
 
 def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Iterator[Action]:
-    """Yield the hidden steps of a checkpoint. A capture can read first, and store later."""
+    """Yield the hidden steps of a checkpoint. A capture can read first, and store later.
+
+    There are three: a restore during a start, a capture, and a capture that cannot happen because
+    the root is gone or the quorum is full. None has a time, so the search may put a capture before
+    or after a crash. `1 Started A N1`, `2 set N1 5`, `3 NodeCrash N1`, `4 Started A N2 5` conforms,
+    and so does the same log with 1 for its last value.
+
+    Only a line that shows a stored copy can tell one step from two, so the slower search with
+    snapshots is left to such logs.
+    """
     resource = checkpoint.resource
     names = (checkpoint.resource.name, checkpoint.given)
     snapshot = ("snapshot", checkpoint)

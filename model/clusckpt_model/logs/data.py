@@ -135,6 +135,11 @@ class Accesses:
     def _find_change(
         self, node: Folded, path: FoldedPath, kind: type, excuses: _Excuses = _NO_EXCUSES
     ) -> _Change:
+        """Return the effects of a write on the checkpoints that cover its key.
+
+        Each running resource that covers the key owes a capture. The result is cached, because a
+        long log has many writes to a few keys.
+        """
         log = self._log
         is_tree = kind is events.RegDeleteTree
         checkpoints = self._log.covering(path, or_below=is_tree)
@@ -172,6 +177,10 @@ class Accesses:
         """Return the ways to take a write, its return if that matters, and its late effect.
 
         A write that is refused changes nothing, but it is a sign of life.
+
+        Only a write that changes the data makes a capture due. `1 Started A N1`, `2 set N1 5`,
+        `600 NodeCrash N1`, `601 Started A N2 1` violates, because the 5 was due long before the
+        crash.
         """
         log = self._log
         node = moment.node
@@ -268,6 +277,9 @@ class Accesses:
 
         `call` is extended to record the write as open. It stays open until the lifetimes that cover
         its key have ended or, if none was running, until its node crashes.
+
+        So `1 Started A N1`, `2 set N1 5 unknown`, `3 read N1 1`, `4 read N1 5` conforms: the write
+        took effect between the two reads.
         """
         of_node = Var(("open writes", moment.node), moment.first)
         of_node_since = self._since(of_node.table)
@@ -296,6 +308,11 @@ class Accesses:
         return var
 
     def _next_start(self, resource: Resource, moment: Moment, node: Folded) -> _NextStart:
+        """Relate a write or a read to the next `Started` line that would confirm a start.
+
+        A write just before `Started` may belong to that start, and one that is hours earlier does
+        not. If a call overlaps a `Started` line on another node, the start after that one counts.
+        """
         log = self._log
         is_here = False
         is_near = False
@@ -324,7 +341,20 @@ class Accesses:
     def _author_guards(
         self, checkpoint: Checkpoint, node: Folded, path: FoldedPath, start: _NextStart
     ) -> tuple[Action, Action, Action]:
-        """Return the guards on who can make a write, and on whether it can survive a start."""
+        """Return the guards on who can make a write, and on whether it can survive a start.
+
+        Without them, an inferred death or an early start would explain any data. They are, in
+        order:
+
+        "Sign of life": a write shows that its lifetime has not died yet. So `1 Started A N1`,
+        `2 set N1 5`, `600 set N1 6`, `601 Started A N2 1` violates.
+
+        "Two lifetimes": the writer does not run beside its successor. So `1 Started A N1`,
+        `2 Started A N2`, `3 set N1 5` violates.
+
+        "Early write": a write before `Started` precedes the restore. So `1 set N1 5`,
+        `2 Started A N1 5` violates.
+        """
         resource = checkpoint.resource
         others = self._others(checkpoint, node, path)
         alive = Action()

@@ -94,6 +94,10 @@ def _deaths(resource: Resource) -> Iterator[Action]:
     """Yield the steps in which a resource dies, or abandons a start, in a group with a log.
 
     A resource without a log may die only after a member of its group that has a log.
+
+    A death saves nothing, but it records in `missed` which capture it has cut off. A later sign of
+    life can then show that the death was too late for that: `1 Started A N1`, `2 set N1 5`,
+    `200 poll A Online`, `900 Started A N2 1` violates.
     """
     group = resource.group
     state = resource.state
@@ -145,6 +149,9 @@ def _failures(resource: Resource) -> Iterator[Action]:
 
     It cannot come online until a poll has shown that, but one retry may restore its keys and fail.
     A running application needs no such step, because it either dies or logs `Stopped`.
+
+    In `1 online A 0`, `2 set N1 5`, `3 poll A Failed`, `4 poll A Online`, `5 read N1 1`, such a
+    step comes before the capture of the 5. Without the poll of Failed, the log violates.
     """
     state = resource.state
     unseen = resource.unpolled_change

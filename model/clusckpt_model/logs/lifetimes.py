@@ -82,6 +82,10 @@ def seen_online(
     """Show a resource and its providers online. That can be just before their `Started` lines.
 
     If one of them has died unnoticed, the line may be about that lifetime, and shows nothing of it.
+
+    The cluster can report Online before the application has written its line. So `1 poll A Online`,
+    `2 set N1 5`, `3 Started A N1 5` conforms: the poll shows that the restore was over before the
+    write.
     """
     action = Action()
     is_start = isinstance(moment.line.event, events.Started)
@@ -157,6 +161,9 @@ def _either_order(log: Log, moment: Moment, resource: Resource) -> Action:
     A restore that a second one overwrites cannot be observed, so an assumed one could hide a
     missing restore. The other start must be confirmed, have a logged cause, or be nearly
     simultaneous.
+
+    So `1 Started A N1 2`, `60 Started B N1 2` violates: A has read the value that only the restore
+    of B brings. With B's line at second 1.5, it conforms.
     """
     action = Action()
     starting = (resource, *resource.providers)
@@ -262,6 +269,9 @@ def _starts(resource: Resource) -> Iterator[Action]:
     """Yield the hidden steps that begin a start and, for a resource without a log, finish it.
 
     In a group with a log, a start may begin at any time, but a later line must confirm that.
+
+    So `1 read N2 1`, `2 Started A N2` conforms: the read has seen the restore of that start.
+    Without the second line, the log violates.
     """
     group = resource.group
     state = resource.state
@@ -301,7 +311,12 @@ def is_captured(resource: Resource) -> list[Test]:
 
 
 def _stops(log: Log, resource: Resource) -> Iterator[Action]:
-    """Yield the hidden steps that begin a requested stop, and end it once every root is saved."""
+    """Yield the hidden steps that begin a requested stop, and end it once every root is saved.
+
+    A stop ends at some time after its `Stopped` line, and saves what was written until then. So
+    `1 Started A N1`, `2 Stopped A N1`, `3 set N1 5`, `4 Started A N2 5` conforms, and so does the
+    same log with 1 for its last value.
+    """
     state = resource.state
     dependents = resource.dependents
     begin = Action(events.TakeOffline(resource.name))
@@ -326,6 +341,10 @@ def _moves(log: Log, group: Group) -> Iterator[Action]:
 
     Without a request, a group with a log may move once between two of its lines, and only to a node
     that some line shows.
+
+    An application does not see requests, so `1 Started A N1`, `2 Stopped A N1`, `3 Started A N2`
+    conforms. The limit of one move keeps the search from visiting other nodes just to restore keys
+    there.
     """
     target = group.target
     silent = [r for r in group.members if not r.is_logging]

@@ -44,7 +44,11 @@ from clusckpt_spec.formats import events
 
 
 def polled(log: Log, moment: Moment, group: Group, news: News) -> Action:
-    """Check what a line shows of a group."""
+    """Check what a line shows of a group.
+
+    The labels Online and Offline hold for every member. Any other label holds for at least one, and
+    `_mixed_state` checks it. The poll then removes the marks of the inferred steps that it shows.
+    """
     (owner, label, states) = Poll.of(moment.line.observed, group)
     event = moment.line.event
     if isinstance(event, events.RunEvent) and log.group_of(event) is group:
@@ -74,6 +78,12 @@ def polled(log: Log, moment: Moment, group: Group, news: News) -> Action:
 
 
 def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
+    """Check the owner that a poll shows.
+
+    The cluster needs the detection time to notice a crash. So `1 NodeCrash N1`, `2 poll G N1`
+    conforms, and `1 NodeCrash N1`, `100 poll G N1` violates. A new owner also shows that the
+    lifetimes on the old one are over.
+    """
     action = Action().needs("poll", group.owner.is_(owner))
     is_fresh = log.is_just_after(moment, events.NodeCrash, owner, log.detection_time)
     is_homeless = [down(node).is_set for node in group.hosts]
@@ -99,7 +109,11 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
 
 
 def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
-    """A group is Failed if a member is, else Pending if one is, and else PartialOnline."""
+    """A group is Failed if a member is, else Pending if one is, and else PartialOnline.
+
+    Some member must be able to show the label, and none may be in a state that outranks it. The
+    label names no member, so it shows the end of a lifetime only if no other member can be meant.
+    """
     action = Action()
     members = group.members
     for state in (label,) if label in {FAILED, PENDING} else (ONLINE, OFFLINE):
@@ -136,7 +150,11 @@ def _may_be_about_sibling(log: Log, moment: Moment, resource: Resource, label: s
 def _is_about_current_lifetime(
     log: Log, moment: Moment, resource: Resource, label: str
 ) -> Test | bool:
-    """Return the condition under which a poll cannot be about a lifetime that has ended."""
+    """Return the condition under which a poll cannot be about a lifetime that has ended.
+
+    After `1 Started A N1` and a death that no line logs, `30 poll A Online` may only mean that the
+    cluster has not noticed the death. With the owner N2, or as Failed, the poll is news.
+    """
     owner = Poll.of(moment.line.observed, resource.group).owner
     if label == PENDING and may_show_stop(log, moment, resource, owner):
         return False
@@ -186,6 +204,9 @@ def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Ac
 
     The poll must show the resource as down on that node. After a failover alone, the old process
     could still run on a node that the cluster has lost.
+
+    So `1 Started A N1`, `2 poll A Failed`, `3 Started A N2`, `4 set N1 5` conforms, with an offline
+    change. Without the poll, it violates.
     """
     action = Action()
     label = poll.label_of(resource)
@@ -206,7 +227,12 @@ def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Ac
 
 
 def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
-    """Return the conditions, any one of which lets a poll show a resource in a state."""
+    """Return the conditions, any one of which lets a poll show a resource in a state.
+
+    A poll may be ahead of the application's lines or behind them, but it never goes back.
+    `1 Started A N1`, `2 poll A OnlinePending`, `3 poll A Online`, `4 Stopped A N1` conforms,
+    because the cluster learns of a start late. With the two polls exchanged, it violates.
+    """
     state = resource.state
     group = resource.group
     is_logging = resource.is_logging
@@ -256,6 +282,12 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
 
 
 def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: Option) -> Action:
+    """Check the state that a poll shows for one resource, and record what follows from it.
+
+    A poll of a running state confirms a start that no line has logged, and `polled` keeps a later
+    poll from showing an earlier state of that run. A poll of Failed while the application still
+    runs means that it is being terminated.
+    """
     state = resource.state
     last = resource.polled
     action = Action().needs("poll", *_may_show(log, moment, resource, label), *excuses)

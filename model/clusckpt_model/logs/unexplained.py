@@ -120,7 +120,11 @@ class Unexplained:
     def showing_poll(
         self, moment: Moment, kind: Inference, subject: Resource | Group
     ) -> Moment | None:
-        """Return the poll, if any, that could show a step which happens just after a moment."""
+        """Return the poll, if any, that could show a step which happens just after a moment.
+
+        That is the next poll with such news, unless a contrary one comes first. In `2 set N1 5`,
+        `3 poll A Online`, `9 poll A Failed`, no failure is inferred between the first two lines.
+        """
         polls = self.evidence(kind, subject)
         index = first_not_before(polls, moment)
         if index == len(polls):
@@ -331,6 +335,11 @@ class _GroupHistory:
             self.crashes.append(_UnnoticedCrash(node, earliest, moment))
 
     def _compare_owner(self, moment: Moment, owner: Folded) -> None:
+        """Record a failover if nothing explains a polled owner, and then expect that owner.
+
+        In `2 poll G N1`, `3 poll G N2`, the second poll shows a failover. It does not if a move to
+        N2, a crash of N1 or a failure of the whole group came between the two.
+        """
         self._moves = [move for move in self._moves if self._may_show(move, moment)]
         is_requested = any(move.node in {"", owner} for move in self._moves)
         is_on_its_way = owner == self._polled_owner and any(
@@ -391,6 +400,11 @@ class _GroupHistory:
         return move
 
     def _compare_states(self, moment: Moment, poll: Poll) -> None:
+        """Record the starts and stops that a poll shows, and that no earlier line can have caused.
+
+        After `1 online A 0`, a poll of OnlinePending shows a failure and a restart, which saves
+        nothing. A poll of OfflinePending shows a stop, which saves. Pending can be either.
+        """
         restarted = set[Resource]()
         stopped = set[Resource]()
         for member in self._group.members:
@@ -451,6 +465,9 @@ class _GroupHistory:
         """Return whether a poll shows a stop that is a part of a restart, or is still going on.
 
         A resource that stays offline without a request is a violation.
+
+        So `1 online A 0`, `2 poll A Offline`, `3 poll A Online` conforms, and `1 online A 0`,
+        `2 poll A Offline`, `900 poll A Offline` violates.
         """
         log = self._log
         if label != STOPPING and self._labels.get(member) == label:
@@ -480,6 +497,12 @@ class _GroupHistory:
         return None
 
     def _expect_states(self, moment: Moment, poll: Poll) -> None:
+        """Update what the next poll is compared with.
+
+        A member that is Online while the group is at rest has used up its causes, so the next
+        change of its state is news. A new failure is itself a cause for every member, because the
+        cluster may restart or move them all.
+        """
         is_at_rest = not poll.shows(STARTING, STOPPING, PENDING)
         labels = {member: poll.label_of(member) for member in self._group.members}
         news = self.news[moment]

@@ -8,9 +8,16 @@ import pytest
 from clusckpt_model import logs
 from clusckpt_model.logs import definition
 from clusckpt_model.logs.definition import Definition, find_run
-from tests.support.oracle.histories.tiny_logs import guard_examples, guard_tables, tiny_log
+from tests.support.oracle.histories.tiny_logs import (
+    MANUAL,
+    claimed_verdicts,
+    guard_examples,
+    guard_tables,
+    tiny_log,
+)
 
 EXAMPLES = guard_examples()
+CLAIMS = claimed_verdicts(*sorted(Path(logs.__file__).parent.glob("*.py")), MANUAL)
 
 
 def test_the_manual_and_the_code_keep_rules_apart_from_conventions():
@@ -35,3 +42,14 @@ def test_example_conforms_only_without_its_guard(guard, monkeypatch):
         monkeypatch.setattr(definition, "precedes", lambda *_: False)
 
     assert find_run(log) is not None
+
+
+@pytest.mark.parametrize(("lines", "verdict"), CLAIMS)
+def test_a_log_in_a_docstring_or_the_manual_has_the_verdict_that_it_claims(lines, verdict):
+    run = find_run(Definition.of(tiny_log(*lines.split(", "))))
+
+    assert ("violates" if run is None else "conforms") == verdict
+
+
+def test_the_claims_are_found():
+    assert len(CLAIMS) >= 20

@@ -27,6 +27,13 @@ def guard_examples():
     return rules | others
 
 
+def claimed_verdicts(*paths):
+    """Return each whole log that a text follows with "conforms" or "violates", and that word."""
+    text = " ".join(word for path in paths for word in path.read_text(encoding="utf-8").split())
+    claims = re.findall(r"(`1 [^`]+`(?:, `[^`]+`)*) (conforms|violates)\b", text)
+    return sorted({(lines.replace("`", ""), verdict) for lines, verdict in claims})
+
+
 def tiny_log(*lines, **header):
     """Return a trace. A line is a text such as `2 set N1 5`, or a dictionary."""
     words = {word for line in lines if isinstance(line, str) for word in line.split()}

@@ -94,7 +94,12 @@ class WrongKey:
         ]
 
     def blame(self, *, was_right: bool) -> Blame:
-        """Return the rules to report. `was_right` is whether the previous line showed the key."""
+        """Return the rules to report. `was_right` is whether the previous line showed the key.
+
+        The last thing that should have set the key is the first suspect. If N1 writes 5 and reads 1
+        at once, that is the registry. If the resource moves first and N2 reads its own old value,
+        it is the restore. A key that was right on the line before cannot hide an earlier restore.
+        """
         has_started = _RESTORE in self._changes or any(
             _has_started(self._after, name) for name, _ in self._checkpoints
         )
@@ -203,6 +208,10 @@ class WrongKey:
 
         If the line shows the stored copy, only the restore is left. Otherwise whatever last stored
         that copy is a suspect too. It comes first if the node visibly got new data on this line.
+
+        For example, N1 writes 5 over 1, and the resource moves to N2, which had 2. A 2 there blames
+        the restore first. A 1 blames the capture first, because it can only have come from the
+        stored copy.
         """
         if self._keeps_offline_change():
             return RuleID.OFFLINE_OVERWRITTEN, None

@@ -90,6 +90,12 @@ def _shows(line: TraceLine, violation: Violation) -> bool:
 def _with_cause(
     trace: PreparedTrace, trees: SeenTrees, line: TraceLine, violation: Violation
 ) -> Violation:
+    """Return a violation with what was seen, and with its possible causes.
+
+    `WrongTree` classifies wrong data, and its row in `ROWS` has the words and the causes. Anything
+    else gets a general sentence. So does a trace with `missing`, because its earlier trees are not
+    known.
+    """
     wrong = violation.mismatch
     nearest = violation.nearest
     if not (wrong and nearest and wrong.part in _DATA_PARTS) or trace.header.missing:

@@ -237,6 +237,12 @@ def rule_that_applies(
 def _copy_rule_that_applies(
     rule: RuleID, candidate: Candidate, mismatch: Mismatch, event: events.Event
 ) -> RuleID:
+    """Return the rule that a wrong stored copy violates.
+
+    The model names the rule of the step that last touched the root. That can be "an offline change
+    is overwritten", although the copy lacks a write that the owner made while online. The capture
+    is at fault then.
+    """
     state = candidate.state
     provenance = candidate.provenance
     resource = state.resources.get(mismatch.subject)

@@ -98,6 +98,11 @@ def _other_writer(
 def _overlaps(
     lines: Sequence[TraceLine], name: Folded, roots: Sequence[FoldedPath]
 ) -> Iterator[_Overlap]:
+    """Yield each sign of life from a lifetime after which the resource has started elsewhere.
+
+    A write or a `Stopped` line on any node but that of the newest start is such a sign. A logged
+    death or crash ends a lifetime, so a write after it is only an offline change.
+    """
     starts: dict[Folded, TraceLine] = {}  # by node, oldest first, those that no line has ended
     for line in lines:
         event = line.event

@@ -102,7 +102,12 @@ def _blame_mismatch(
     line: TraceLine,
     earlier: Observation | None,
 ) -> Blame:
-    """Return the violated rule: the event's own, if it changed something that it should not."""
+    """Return the violated rule: the event's own, if it changed something that it should not.
+
+    For example, a key is right on one line, and wrong after the control code on the next. The code
+    has changed it, whatever wrote that key last. Otherwise the last step that should have set the
+    data is blamed, and for a node's key `WrongKey` weighs the capture against the restore.
+    """
     event_rule = None if candidate.outcome is None else candidate.outcome.rule
     was_right = was_observed(earlier, mismatch)
     rule = mismatch.rule
