@@ -9,7 +9,7 @@ import pytest
 import z3
 
 from clusckpt_model.names import fold
-from clusckpt_proofs.queries.design import Part, folded_path, load_design
+from clusckpt_proofs.queries.design import DesignPart, folded_path, load_design
 from clusckpt_proofs.queries.design_system import ProofFacts
 from clusckpt_proofs.queries.whole_design import ABSENT, WholeDesign
 from clusckpt_spec.formats.cluster import Cluster
@@ -128,5 +128,5 @@ def test_tables_say_what_the_evaluator_computes(tmp_path, seed, reading):
                 assert solver.check() == z3.unsat, (term, value)
     assert len(values) >= 9
     solver = z3.Solver()
-    solver.add(*forest(s).values(), *ProofFacts(s, design, Part(design.nodes, ())).axioms)
+    solver.add(*forest(s).values(), *ProofFacts(s, design, DesignPart(design.nodes, ())).axioms)
     assert solver.check() == z3.sat

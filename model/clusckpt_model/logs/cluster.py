@@ -215,6 +215,16 @@ def down(node: Folded) -> Var:
     return Var("down", node)
 
 
+ACCEPTED: Final = frozenset({None, Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING, UNKNOWN})
+"""The statuses with which a call may have had its effect."""
+
+
+def may_report_failure(line: TraceLine) -> bool:
+    """Return whether a request has an error that can mean that it began, and then failed."""
+    status = status_of(line)
+    return status not in ACCEPTED and status != Status.ERROR_INVALID_STATE
+
+
 def status_of(line: TraceLine) -> int | str | None:
     """Return the number of a line's status, `UNKNOWN`, or None if it has none."""
     returned = line.returned

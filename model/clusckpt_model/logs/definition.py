@@ -7,6 +7,7 @@ from clusckpt_model.logs import failures, lifetimes, polls, requests
 from clusckpt_model.logs.actions import Action, InTime, State, Var
 from clusckpt_model.logs.checkpoint_rules import has_no_capture_due, transfers
 from clusckpt_model.logs.cluster import (
+    ACCEPTED,
     DEADLINES,
     Group,
     Log,
@@ -17,8 +18,8 @@ from clusckpt_model.logs.cluster import (
     status_of,
 )
 from clusckpt_model.logs.data import Accesses
-from clusckpt_model.logs.moments import Moment, Part, by_end, moments_of, precedes
-from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
+from clusckpt_model.logs.moments import LinePart, Moment, by_end, moments_of, precedes
+from clusckpt_model.logs.requests import REQUESTS
 from clusckpt_model.logs.unexplained import Unexplained
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_spec.formats import events
@@ -84,7 +85,7 @@ class Definition:
             if isinstance(event, events.Observe):
                 parts = [(moment, [look]), *self._restarts(moment)]
             elif look.guards:
-                parts.append((moment.as_part(Part.OBSERVATION), [look]))
+                parts.append((moment.as_part(LinePart.OBSERVATION), [look]))
         in_time = InTime("deadline", DEADLINES, moment.begin)
         previous = None
         for position, (part, actions) in enumerate(parts):
@@ -95,7 +96,7 @@ class Definition:
                 if position + 1 < len(parts):
                     action.sets(taken)
                 action.guards.append(in_time)
-            previous = previous if part.part is Part.SETTLED_LATER else taken
+            previous = previous if part.part is LinePart.SETTLED_LATER else taken
         self.moments += parts
 
     def _restarts(self, poll: Moment) -> Iterator[tuple[Moment, list[Action]]]:
@@ -111,7 +112,7 @@ class Definition:
             self.hidden.append(late_effect)
         if returns is None:
             return [(moment, actions)]
-        end = moment.as_part(Part.RETURN)
+        end = moment.as_part(LinePart.RETURN)
         return [(moment, actions), (replace(end, first=end.last, early=end.last), [returns])]
 
     def _call(self, moment: Moment) -> list[tuple[Moment, list[Action]]]:
@@ -142,7 +143,7 @@ class Definition:
                 action.includes(is_steady)
                 action.clears(resource.is_steady)
         if group and type(event) in REQUESTS and status_of(moment.line) in ACCEPTED:
-            parts.append((moment.as_part(Part.RETURN), [requests.returned(log, moment, group)]))
+            parts.append((moment.as_part(LinePart.RETURN), [requests.returned(log, moment, group)]))
         # A request, and any event that can lead to a start, leaves work for the Cluster service.
         if event.traits.starts != "none" or isinstance(event, REQUESTS):
             for busy in [group] if group else log.groups.values():

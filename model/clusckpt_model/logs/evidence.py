@@ -19,6 +19,7 @@ from clusckpt_model.logs.cluster import (
     Log,
     Poll,
     Resource,
+    may_report_failure,
     status_of,
 )
 from clusckpt_model.logs.moments import Moment, by_end, first_not_before, precedes
@@ -26,7 +27,6 @@ from clusckpt_model.names import Folded, fold
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import UNKNOWN
 
 _CARRIED_OUT: Final = frozenset(
     {None, Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING, Status.ERROR_RESOURCE_FAILED}
@@ -84,6 +84,9 @@ def may_die(log: Log, moment: Moment, resource: Resource, node: Folded) -> bool:
 
     It may if a later line needs it to have ended, and no `Stopped`, `Died`, failure or crash ends
     it before that line.
+
+    So `1 Started A N1`, `2 set N1 5`, `600 Started A N2 1` conforms: the second start needs a
+    death, which may have come before the capture.
     """
     ends = logged_ends(log, moment, resource, node)
     restart = log.next(moment, events.Started, (resource, node))
@@ -150,7 +153,7 @@ def _open_until(log: Log, moment: Moment, resource: Resource, kind: type) -> Ite
     for request in filter(None, found):
         status = status_of(request.line)
         failures = (log.next(request, FAILED, member) for member in resource.group.members)
-        has_failed = status not in {UNKNOWN, Status.ERROR_INVALID_STATE} and any(
+        has_failed = may_report_failure(request.line) and any(
             log.is_near(request, poll) for poll in failures
         )
         if (status in _CARRIED_OUT or has_failed) and log.is_near(moment, request, 0):
@@ -232,7 +235,11 @@ def may_lag_behind_start(log: Log, moment: Moment, resource: Resource) -> bool:
 
 
 def is_seen_elsewhere(log: Log, group: Group) -> bool:
-    """Return whether a log could show a restore on a node that no poll shows as the owner."""
+    """Return whether a log could show a restore on a node that no poll shows as the owner.
+
+    If it cannot, a move away and back between two polls changes nothing that a line observes, and
+    the search need not try one.
+    """
     own = [checkpoint for member in group.members for checkpoint in member.checkpoints]
     sharers = (other for entry in own for other in log.covering(entry.path, or_below=True))
     if any(other.resource.group is not group for other in sharers):

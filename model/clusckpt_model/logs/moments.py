@@ -25,7 +25,7 @@ NEVER: Final[Place] = inf, inf, inf
 _LATE: Final = attrgetter("late")
 
 
-class Part(IntEnum):
+class LinePart(IntEnum):
     """The parts of one line, in order. Other lines can come between them."""
 
     EFFECT = 0
@@ -57,17 +57,17 @@ class Moment:
     last: Place
     early: Place
     late: Place
-    part: Part = Part.EFFECT
+    part: LinePart = LinePart.EFFECT
 
     @property
     def is_open(self) -> bool:
         """Whether the call never returned, so that it may take effect at any later time."""
         return self.line.returned == UNKNOWN and self.line.done is None
 
-    def as_part(self, part: Part) -> "Moment":
+    def as_part(self, part: LinePart) -> "Moment":
         """Return a later part of the same line."""
         first, last = (
-            (*place[:2], place[2] + part / len(Part)) for place in (self.first, self.last)
+            (*place[:2], place[2] + part / len(LinePart)) for place in (self.first, self.last)
         )
         return replace(self, part=part, first=first, last=last)
 

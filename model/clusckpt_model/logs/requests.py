@@ -10,6 +10,7 @@ from typing import Final
 
 from clusckpt_model.logs.actions import Action, Option
 from clusckpt_model.logs.cluster import (
+    ACCEPTED,
     DELETED,
     FAILED,
     OFFLINE,
@@ -23,6 +24,7 @@ from clusckpt_model.logs.cluster import (
     Poll,
     Resource,
     down,
+    may_report_failure,
     status_of,
 )
 from clusckpt_model.logs.evidence import asks_for_restart, logged_ends, outlives_failure, stop_limit
@@ -35,7 +37,7 @@ from clusckpt_model.logs.lifetimes import (
     seen_online,
     terminated,
 )
-from clusckpt_model.logs.moments import FLOAT_TOLERANCE, Moment, Part, precedes
+from clusckpt_model.logs.moments import FLOAT_TOLERANCE, LinePart, Moment, precedes
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN
@@ -46,9 +48,6 @@ REQUESTS: Final = (
     events.OfflineClusterResource,
 )
 """To test an event's exact type. `Started` and `Stopped` are subclasses of the last two."""
-
-ACCEPTED: Final = frozenset({None, Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING, UNKNOWN})
-"""The statuses with which a call may have had its effect."""
 
 _STOPPED_FROM: Final[dict[object, tuple[str, ...]]] = {
     Status.ERROR_IO_PENDING: (ONLINE,),
@@ -112,6 +111,11 @@ def _moves(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
 
 
 def _resource_requests(log: Log, moment: Moment, resource: Resource) -> Iterator[Action]:
+    """Yield the ways to accept a request to bring a resource online or to take it offline.
+
+    A start also concerns the providers, and a stop the dependents. So `1 online D 0`,
+    `2 offline A 0`, `3 poll D Online` violates, because D depends on A.
+    """
     is_start = isinstance(moment.line.event, events.OnlineClusterResource)
     group = resource.group
     others = resource.providers if is_start else resource.dependents
@@ -164,7 +168,12 @@ def _asked_to_leave(log: Log, moment: Moment, resource: Resource) -> Action:
 
 
 def refused(log: Log, moment: Moment, group: Group) -> Action:
-    """Take a request that the state of the cluster rules out."""
+    """Take a request that the state of the cluster rules out.
+
+    The reasons are a pending state, a deleted resource, a move in progress, and a node that is down
+    or cannot host it. `1 online A 0`, `2 move G N2 5023`, `3 poll G N1` violates, because none of
+    them holds.
+    """
     event = moment.line.event
     resource = log.resource_of(moment.line.event)
     members = [resource] if resource else group.members
@@ -256,8 +265,7 @@ def failed(log: Log, moment: Moment, resource: Resource, *, may_recover: bool) -
 
 def reports_failure(log: Log, moment: Moment) -> bool:
     """Return whether a request has returned an error, and a poll explains that by a failure."""
-    status = status_of(moment.line)
-    is_error = status not in ACCEPTED and status != Status.ERROR_INVALID_STATE
+    is_error = may_report_failure(moment.line)
     is_request = type(moment.line.event) in REQUESTS
     return is_request and is_error and log.allows_failures and is_polled_as_failed(log, moment)
 
@@ -309,7 +317,12 @@ def shows_recovery(log: Log, moment: Moment, group: Group) -> bool:
 
 
 def settled(log: Log, moment: Moment, group: Group) -> Action:
-    """Require that the resources without a log have reached their persistent states."""
+    """Require that the resources without a log have reached their persistent states.
+
+    Otherwise a search could delay a start for hours, until its restore explains a lost write.
+    `1 online A`, `300 set N1 5`, `301 read N1 1` violates for that reason. The guard does not apply
+    if a later line has given the group new work, or if the group has no node to run on.
+    """
     action = Action(subject=group)
     is_superseded = group.busy_with.is_not(moment.first)
     if not group.is_logging:  # Otherwise a move waits for the application's lines.
@@ -365,9 +378,12 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
     That is when the line ends, or else the last line that shows the work unfinished. Slow work may
     also last until the next poll, if that is within the pending time. Whoever reads the registry
     before that poll has waited for the work. A failover is slow, and so is a call that returns 997.
+
+    So `1 online A`, `200 poll A OnlinePending`, `300 set N1 5`, `301 poll A Online`,
+    `302 read N1 1` conforms: the polls show that the restore may have come after the write.
     """
     event = moment.line.event
-    end = moment.as_part(Part.SETTLED)
+    end = moment.as_part(LinePart.SETTLED)
     is_slow = not isinstance(event, REQUESTS) or status_of(moment.line) == Status.ERROR_IO_PENDING
     is_failure = isinstance(event, events.FailClusterResource)
     unfinished = moment
@@ -421,7 +437,7 @@ def _first_read(log: Log, begin: Moment, end: Moment, *, may_be_same: bool) -> M
 
 def _until(log: Log, moment: Moment, end: Moment, *, is_read: bool = False) -> Moment:
     """Return a part of a line that can last until just after another, or just before a read."""
-    part = moment.as_part(Part.SETTLED_LATER)
+    part = moment.as_part(LinePart.SETTLED_LATER)
     if end is moment:
         return part
     section, time, rank = end.first if is_read else end.last
@@ -432,6 +448,12 @@ def _until(log: Log, moment: Moment, end: Moment, *, is_read: bool = False) -> M
 
 
 def _shows_unfinished(log: Log, cause: Moment, later: Moment, poll: Poll, group: Group) -> bool:
+    """Return whether a later line shows that the work which `cause` gave a group is not over.
+
+    A pending state always does, and so does status 5023. After a failure or a crash, so does the
+    old owner or a resource that is still down. After a move that did not return 0, so does any
+    owner but its target.
+    """
     event = cause.line.event
     is_behind = False
     if log.group_of(later.line.event) is group:

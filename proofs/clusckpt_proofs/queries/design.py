@@ -67,7 +67,7 @@ class Member:
 
 
 @dataclass(frozen=True)
-class Part:
+class DesignPart:
     """Some nodes and resources, each with some of its roots. The position of each is its number."""
 
     nodes: tuple[str, ...]
@@ -108,14 +108,14 @@ class Design:
         return {fold(member.name): member for member in self.members}
 
     @cached_property
-    def whole(self) -> Part:
+    def whole(self) -> DesignPart:
         """The part with every resource that is fully known."""
-        return Part(self.nodes, tuple(member for member in self.members if member.is_exact))
+        return DesignPart(self.nodes, tuple(member for member in self.members if member.is_exact))
 
     @property
     def is_large(self) -> bool:
         """Whether the selected resources or their roots are too many to search them all at once."""
-        selected = Part(self.nodes, self.members[: self.selected])
+        selected = DesignPart(self.nodes, self.members[: self.selected])
         return max(self.selected, len(selected.roots)) > MAX_SIZE
 
     def hosts_of(self, member: Member) -> list[str]:
@@ -240,7 +240,7 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
     names = {resource.name for resource in selected}
     rest = (resource for resource in cluster.resources if resource.name not in names)
     members = tuple(_members(cluster, [*selected, *rest]))
-    chosen = Part(cluster.nodes, members[: len(selected)])
+    chosen = DesignPart(cluster.nodes, members[: len(selected)])
     for member in chosen.members:
         if not member.has_a_place:
             problem = f"no node can host the whole group {quoted(member.group)}"

@@ -33,7 +33,7 @@ from clusckpt_proofs.queries.attempt import (
 )
 from clusckpt_proofs.queries.bounded import MAX_SIZE, FiniteRun
 from clusckpt_proofs.queries.building import SYMBOLS
-from clusckpt_proofs.queries.design import Design, Part
+from clusckpt_proofs.queries.design import Design, DesignPart
 from clusckpt_proofs.queries.design_parts import MAX_KEYS, MAX_NAMED, PartChooser, named_part
 from clusckpt_proofs.queries.design_runs import DesignRun
 from clusckpt_proofs.queries.design_system import ProofFacts, SearchFacts
@@ -70,7 +70,7 @@ class _PartPlace(Place):
     """A part of a design. Its runs count only if they violate the formula on the whole design."""
 
     def __init__(
-        self, attempt: "DesignAttempt", part: Part, written: Term, *, is_first: bool
+        self, attempt: "DesignAttempt", part: DesignPart, written: Term, *, is_first: bool
     ) -> None:
         """Prepare two searches for a violation of the formula `written`, as the user wrote it.
 
@@ -96,7 +96,7 @@ class _PartPlace(Place):
         """Whether the part has violating runs only if groups and dependencies are ignored."""
         return self._breaks_a_group and not self._had_runs
 
-    def makes_redundant(self, other: Part) -> bool:
+    def makes_redundant(self, other: DesignPart) -> bool:
         """Return whether another part is not worth searching. This is a heuristic.
 
         If all runs of this part break the rules of groups, a part that includes its resources
@@ -176,7 +176,7 @@ class DesignAttempt(Attempt):
         self._excluded = excluded
         self._prepare_proof(named_part(design, names), FIRST_TRY)
 
-    def _prepare_proof(self, named: Part, time_limit: float) -> None:
+    def _prepare_proof(self, named: DesignPart, time_limit: float) -> None:
         """Give the next proof a constant for each resource and root of a part, and a time limit."""
         self._facts = ProofFacts(cast("State", self._system.before), self.design, named)
         self._induction = replace(
@@ -187,7 +187,7 @@ class DesignAttempt(Attempt):
             time_limit=time_limit,
         )
 
-    def on_design(self, part: Part, run: FiniteRun) -> DesignRun:
+    def on_design(self, part: DesignPart, run: FiniteRun) -> DesignRun:
         """Return a run of a part, ready to be replayed on the whole design."""
         return DesignRun(self.design, part, run, self._excluded)
 
@@ -249,7 +249,7 @@ class DesignAttempt(Attempt):
         chooser = PartChooser(
             self._system, self._facts, formula, self._for_proof(formula, self._query)
         )
-        parts: set[Part] = set()
+        parts: set[DesignPart] = set()
         for part in chooser.parts(self.task.effort):
             if part not in parts and not any(place.makes_redundant(part) for place in self._places):
                 self._places.append(_PartPlace(self, part, formula, is_first=not parts))

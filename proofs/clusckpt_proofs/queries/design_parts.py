@@ -20,7 +20,7 @@ import z3
 
 from clusckpt_model.names import fold, lies_under
 from clusckpt_proofs.queries.bounded import MAX_SIZE
-from clusckpt_proofs.queries.design import Design, Member, Part, folded_path
+from clusckpt_proofs.queries.design import Design, DesignPart, Member, folded_path
 from clusckpt_proofs.queries.design_system import (
     FIRST_OWNER,
     IS_ROOT,
@@ -62,16 +62,16 @@ _OF_PLACEMENT: Final = {
 """Only invariants over these symbols and those of the formula constrain the violating state."""
 
 
-def named_part(design: Design, names: Iterable[Name]) -> Part:
+def named_part(design: Design, names: Iterable[Name]) -> DesignPart:
     """Return the resources that a query names, and one for each key that it names."""
     keys = design.named(names, "key")
     members = [design.by_name[fold(name)] for name in design.named(names, "resource")]
     members += (next(m for m in design.whole.members if key in m.roots) for key in keys)
-    part = Part(design.nodes, tuple(dict.fromkeys(members)))
+    part = DesignPart(design.nodes, tuple(dict.fromkeys(members)))
     return part if len(part.roots) <= MAX_NAMED else _with_roots(part, keys)
 
 
-def _with_roots(part: Part, keys: Sequence[str]) -> Part:
+def _with_roots(part: DesignPart, keys: Sequence[str]) -> DesignPart:
     """Keep only the roots at or above some keys."""
     paths = [*map(folded_path, keys)]
     members = (
@@ -113,7 +113,7 @@ class PartChooser:
         self._universal = quantified_sorts(self._negation)
         self._symbols = state_symbols(formula)
 
-    def parts(self, effort: Effort) -> Iterator[Part]:
+    def parts(self, effort: Effort) -> Iterator[DesignPart]:
         """Yield the most likely part first. A small design is also tried as a whole."""
         choices = []
         for choice in islice(self._choices(effort), _MAX_STATES):
@@ -203,18 +203,18 @@ class PartChooser:
         for member in members:
             if "Key" in self._universal:
                 keys += member.roots
-            elif not _with_roots(Part((), (member,)), keys).roots:
+            elif not _with_roots(DesignPart((), (member,)), keys).roots:
                 keys += member.roots[:1]  # Without a root, the member cannot affect any key.
         return _Choice(choice.nodes, members, keys, max(choice.spare_keys, 1))
 
-    def _part(self, choice: _Choice) -> Part:
+    def _part(self, choice: _Choice) -> DesignPart:
         design = self._design
         members = [*choice.members]
         for key in choice.keys:
             if not any(key in member.roots for member in members):
                 members += islice((m for m in design.whole.members if key in m.roots), 1)
         members = members or [max(design.members[: design.selected], key=lambda m: bool(m.roots))]
-        part = _with_roots(Part(design.nodes, tuple(dict.fromkeys(members))), choice.keys)
+        part = _with_roots(DesignPart(design.nodes, tuple(dict.fromkeys(members))), choice.keys)
         part = replace(part, spare_keys=max(choice.spare_keys, not part.roots))
         is_known = all(member.hosts.known and member.owner for member in members)
         if "Node" in self._universal or "possible" in self._symbols or not is_known:
@@ -250,7 +250,7 @@ def _arguments_in(formula: Term) -> frozenset[Name]:
     return frozenset[Name]().union(*map(_arguments_in, parts)) if parts else names_in(formula)
 
 
-def _few_nodes(design: Design, part: Part, chosen: Iterable[str]) -> tuple[str, ...]:
+def _few_nodes(design: Design, part: DesignPart, chosen: Iterable[str]) -> tuple[str, ...]:
     """Return the chosen nodes, the owners, a node where the members meet, and one to move to."""
     kept = {*chosen, *(member.owner for member in part.members)}
     hosts = [design.hosts_of(member) for member in part.members]

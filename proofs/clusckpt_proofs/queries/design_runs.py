@@ -16,7 +16,7 @@ from clusckpt.oracle.decision import BudgetedLines, decide
 from clusckpt_model.names import Folded, fold, join_path, parse_path
 from clusckpt_model.rules import rulebook
 from clusckpt_proofs.queries.bounded import FiniteRun
-from clusckpt_proofs.queries.design import Design, Member, Part, folded_path
+from clusckpt_proofs.queries.design import Design, DesignPart, Member, folded_path
 from clusckpt_proofs.queries.design_system import HOSTS
 from clusckpt_proofs.queries.formulas import normalized, opened
 from clusckpt_proofs.queries.names import names_in
@@ -139,7 +139,7 @@ class DesignRun:
     """A run of a part. In the design, it needs further steps, such as the start of a dependency."""
 
     def __init__(
-        self, design: Design, part: Part, run: FiniteRun, excluded: Collection[str]
+        self, design: Design, part: DesignPart, run: FiniteRun, excluded: Collection[str]
     ) -> None:
         """Prepare the start of the run on the whole design."""
         self._design = design
@@ -339,7 +339,7 @@ def _key_paths(run: FiniteRun, roots: Sequence[str]) -> tuple[str, ...]:
 class _PartCluster(StartedCluster):
     """A small cluster with the names, groups and checkpoints of a part."""
 
-    part: Part
+    part: DesignPart
 
     @property
     def node_names(self) -> list[str]:

@@ -24,7 +24,7 @@ from z3 import And, ForAll, If, Implies, Not, Or
 from clusckpt.design.collisions.hosts import NO_NODES, Hosts
 from clusckpt_model.names import Folded, fold, lies_under
 from clusckpt_proofs.queries.bounded import Constraints
-from clusckpt_proofs.queries.design import Design, Member, Part, folded_path
+from clusckpt_proofs.queries.design import Design, DesignPart, Member, folded_path
 from clusckpt_proofs.queries.formulas import opened
 from clusckpt_proofs.queries.names import names_in
 from clusckpt_spec.register.record import RuleID
@@ -94,7 +94,7 @@ def for_designs(specification: Specification) -> Specification:
 class DesignTerms:
     """The constants for a part of a design, and what the file says about them."""
 
-    def __init__(self, s: State, design: Design, part: Part) -> None:
+    def __init__(self, s: State, design: Design, part: DesignPart) -> None:
         """Declare the constants. Each has its number in its name."""
         self.s = s
         self.design = design

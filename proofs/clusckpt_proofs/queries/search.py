@@ -6,7 +6,7 @@ from typing import Final
 
 from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_proofs.queries.bounded import MAX_SIZE, Bounds, DesignBounds
-from clusckpt_proofs.queries.design import Part
+from clusckpt_proofs.queries.design import DesignPart
 from clusckpt_proofs.queries.formulas import is_finite
 from clusckpt_spec.system.terms import Term
 
@@ -30,7 +30,7 @@ def default_scopes(formula: Term, steps: int | None) -> list[Bounds]:
     return [Bounds(*scope, _depth(scope) if steps is None else steps) for scope in ordered]
 
 
-def bounds_of(part: Part, steps: int | None, *, is_first: bool) -> Bounds:
+def bounds_of(part: DesignPart, steps: int | None, *, is_first: bool) -> Bounds:
     """Return the size of a part of a design, and how deep to search it."""
     scope = len(part.nodes), len(part.members), len(part.roots) + part.spare_keys
     depth = SMALL_SCOPE_STEPS if is_first else _depth(scope)

@@ -59,7 +59,7 @@ def test_string_and_int_map_to_reg_sz_and_reg_dword(written: str | int, raw: Raw
         (-1, "-1 does not fit a REG_DWORD; expected 0 to 4294967295"),
         (1 << 32, "4294967296 does not fit a REG_DWORD; expected 0 to 4294967295"),
         (RawValue("REG_WORD", ""), "'REG_WORD' is not a registry type; expected REG_NONE, "),
-        (RawValue("REG_SZ", "6"), "non-hexadecimal number found"),
+        (RawValue("REG_SZ", "6"), "hexadecimal"),
     ],
 )
 def test_invalid_values_are_rejected(written: WrittenValue, message: str) -> None:

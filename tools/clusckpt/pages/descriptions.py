@@ -15,7 +15,7 @@ from clusckpt.oracle.decision import LOG_MISSING_EVENTS
 from clusckpt.oracle.explanation import describe_observation
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name
 from clusckpt.pages.causes import CauseText
-from clusckpt_model.logs.moments import Part
+from clusckpt_model.logs.moments import LinePart
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
@@ -157,7 +157,11 @@ def describe_step(line: TraceLine) -> str:
     if line.variant and line.source.returned == UNKNOWN and not line.opens:
         return f"Without effect: {describe_event(call)}"
     is_request = call.traits.origin == "request" and not isinstance(call, events.RunEvent)
-    if is_request and isinstance(line.event, events.Observe) and line.moment.part is Part.EFFECT:
+    if (
+        is_request
+        and isinstance(line.event, events.Observe)
+        and line.moment.part is LinePart.EFFECT
+    ):
         return f"Accepted: {describe_event(call)}"  # Later steps carry it out.
     return _origin(line) + describe_event(line.event)
 

@@ -5,12 +5,12 @@ only if there is no failure. Start with `plan`.
 """
 
 from clusckpt.design.plans.plan import (
-    Action,
     CopyKey,
     ExportKey,
     ImportKey,
     OwnerOf,
     Plan,
+    PlanAction,
     PlanStep,
     SetOwners,
     add_checkpoint,
@@ -25,7 +25,6 @@ from clusckpt.design.plans.verifier import Failure, Goal, Property, good_copies,
 from clusckpt.pages.powershell import Placeholder, literal
 
 __all__ = [
-    "Action",
     "CopyKey",
     "ExportKey",
     "Failure",
@@ -34,6 +33,7 @@ __all__ = [
     "OwnerOf",
     "Placeholder",
     "Plan",
+    "PlanAction",
     "PlanStep",
     "Property",
     "SetOwners",

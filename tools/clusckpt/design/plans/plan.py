@@ -53,7 +53,7 @@ class SetOwners(Struct, frozen=True):
     nodes: tuple[str, ...]
 
 
-Action = AnyEvent | ExportKey | ImportKey | CopyKey | SetOwners
+PlanAction = AnyEvent | ExportKey | ImportKey | CopyKey | SetOwners
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +69,7 @@ class PlanStep:
         permanent: the step removes a checkpoint permanently, and `reason` says so.
     """
 
-    action: Action | None
+    action: PlanAction | None
     reason: str
     rule: RuleID | None = None
     manual: str = ""

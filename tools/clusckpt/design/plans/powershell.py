@@ -3,10 +3,10 @@
 from typing import Final
 
 from clusckpt.design.plans.plan import (
-    Action,
     CopyKey,
     ExportKey,
     ImportKey,
+    PlanAction,
     PlanStep,
     SetOwners,
     physical_key,
@@ -48,7 +48,7 @@ def _target(step: PlanStep) -> str:
     return step.action.target if isinstance(step.action, CopyKey) else ""
 
 
-def _cluster_command(action: Action) -> str:
+def _cluster_command(action: PlanAction) -> str:
     if isinstance(action, SetOwners):
         owners = ",".join(map(literal, action.nodes))
         return f"{cmdlet('Set-ClusterOwnerNode', 'Resource', action.resource)} -Owners {owners}"
@@ -57,7 +57,7 @@ def _cluster_command(action: Action) -> str:
     return cluster_command(action)
 
 
-def _registry_command(action: Action) -> str:  # noqa: PLR0911 - a table of commands
+def _registry_command(action: PlanAction) -> str:  # noqa: PLR0911 - a table of commands
     match action:
         case ExportKey(key):
             return f'reg export {_path(key)} "$HOME\\$env:COMPUTERNAME.reg" /reg:64'

@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.design.plans.plan import Action, CopyKey, ExportKey, ImportKey, OwnerOf, SetOwners
+from clusckpt.design.plans.plan import CopyKey, ExportKey, ImportKey, OwnerOf, PlanAction, SetOwners
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, overlap, parse_path
 from clusckpt_model.registry import RegistryKey, canonical, find
 from clusckpt_model.registry.serialization import written_tree
@@ -68,7 +68,7 @@ def successors(
     return after
 
 
-def perform(run: Run, action: Action, rules: Rulebook) -> set[Run]:
+def perform(run: Run, action: PlanAction, rules: Rulebook) -> set[Run]:
     """Return every result of an action.
 
     Raises:

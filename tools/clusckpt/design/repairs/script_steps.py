@@ -8,12 +8,12 @@ from clusckpt.design.plans.plan import ADD_CRYPTO, ADD_REGISTRY, DELETE_CRYPTO, 
 from clusckpt_spec.formats import events
 from clusckpt_spec.register import RuleID
 
-Action = Literal[
+ScriptAction = Literal[
     "backup", "export", "move", "manual", "stop", "start", "copy", "owners",
     "add", "remove", "add-container", "remove-container",
 ]  # fmt: skip
 
-_CHECKPOINT_ACTIONS: Final[dict[str, Action]] = {
+_CHECKPOINT_ACTIONS: Final[dict[str, ScriptAction]] = {
     ADD_REGISTRY: "add",
     DELETE_REGISTRY: "remove",
     ADD_CRYPTO: "add-container",
@@ -24,7 +24,7 @@ _CHECKPOINT_ACTIONS: Final[dict[str, Action]] = {
 class ScriptStep(NamedTuple):
     """An action of the script, with the resource or group that it acts on, if any."""
 
-    action: Action
+    action: ScriptAction
     subject: str = ""
     arguments: tuple[str, ...] = ()
 
@@ -36,7 +36,7 @@ class ScriptStep(NamedTuple):
     def read(cls, written: Sequence[str]) -> Self:
         """Return the step that a review stores."""
         action, subject, *arguments = written
-        return cls(cast("Action", action), subject, tuple(arguments))
+        return cls(cast("ScriptAction", action), subject, tuple(arguments))
 
 
 def script_step(step: PlanStep) -> ScriptStep | None:  # noqa: C901, PLR0911 - a table of actions

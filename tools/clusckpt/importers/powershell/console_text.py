@@ -69,7 +69,8 @@ _EQUIVALENT_CMDLET = {
     "resource group": "Get-ClusterGroup",
     "node": "Get-ClusterNode",
 }
-_DASHED = re.compile(r"^ *+(?:-{2,}+ ++--|-{4,}+ ++-|\|?+ *+:?+-++:?+ *+\|).*$", re.MULTILINE)
+_ONLY_PUNCTUATION = re.compile(r"^(?! *+-{2,3}+ ++-(?!-))[-:| ]++(?=\r*+$)", re.MULTILINE)
+"""A line for `is_dashed` to decide. One such as "-- -" is too short to show a table by itself."""
 _NO_HEADER = f"the table has no header; print it with {PRINT_IN_FULL}"
 _NO_TABLE = "the line is not part of a table or list"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
@@ -109,8 +110,8 @@ _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 def has_table_or_list(text: str) -> bool:
     """Return whether a text has the dashed line of a table, or a property of a cluster object."""
-    tables = (match[0].rstrip("\r") for match in _DASHED.finditer(_without_tabs(text)))
-    return any(map(is_dashed, tables)) or _LISTED.search(text) is not None
+    lines = (match[0] for match in _ONLY_PUNCTUATION.finditer(_without_tabs(text)))
+    return any(map(is_dashed, lines)) or _LISTED.search(text) is not None
 
 
 def _recognises(contents: FileContents) -> bool:

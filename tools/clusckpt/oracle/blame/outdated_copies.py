@@ -9,7 +9,7 @@ from collections.abc import Collection, Sequence
 from itertools import takewhile
 
 from clusckpt.oracle.blame import wording
-from clusckpt.oracle.blame.seen_trees import Slots, Version, node_slots
+from clusckpt.oracle.blame.seen_trees import Slots, TreeVersion, node_slots
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import PossibleCause, Violation
@@ -23,14 +23,14 @@ Fields = dict[str, str | TraceLine]
 """The names and lines that fill the templates of a report."""
 
 
-def end_of(versions: Sequence[Version]) -> Version | None:
+def end_of(versions: Sequence[TreeVersion]) -> TreeVersion | None:
     """Return the stop or the failure that ends the lifetime with which some versions begin."""
     lifetime = takewhile(lambda version: version.kind != "start", versions)
     ends = [version for version in lifetime if version.kind in {"stop", "failure"}]
     return ends[-1] if ends else None
 
 
-def describe_loss(later: Sequence[Version]) -> str:
+def describe_loss(later: Sequence[TreeVersion]) -> str:
     """Return the end of a sentence about the version before some others."""
     starts_and_stops = [n for n, version in enumerate(later) if version.kind in {"stop", "start"}]
     if starts_and_stops and later[starts_and_stops[-1]].kind == "stop":
@@ -53,7 +53,7 @@ class OutdatedCopies:
         self._violation = violation
         self._nodes = nodes
 
-    def allowed_versions(self, past: list[Version], line: TraceLine) -> list[Version]:
+    def allowed_versions(self, past: list[TreeVersion], line: TraceLine) -> list[TreeVersion]:
         """Return the versions that the stored copy may be at a line: no later one had to be."""
         is_saved = self._rules.reading.saves_at_offline and past[-1].kind != "failure"
         signs_of_life = [version for version in past if version.kind not in {"failure", "wait"}]
@@ -67,7 +67,7 @@ class OutdatedCopies:
         return past
 
     def why_not_stored(
-        self, versions: Sequence[Version], later: Sequence[Version], wrong: Slots
+        self, versions: Sequence[TreeVersion], later: Sequence[TreeVersion], wrong: Slots
     ) -> tuple[PossibleCause, Fields]:
         """Return the fault that would lose `later`, which are the last of the `versions`."""
         for version in later:
@@ -90,7 +90,7 @@ class OutdatedCopies:
         return fault, {"stop": end.line}
 
     def _is_capture_suspected(
-        self, versions: Sequence[Version], later: Sequence[Version], stop: Version
+        self, versions: Sequence[TreeVersion], later: Sequence[TreeVersion], stop: TreeVersion
     ) -> bool:
         """Return whether more than the save at a stop may have failed."""
         if not (self._rules.delays_captures and self._rules.reading.saves_at_offline):
@@ -102,7 +102,7 @@ class OutdatedCopies:
         has_captured = versions[-len(later) - 1].kind == "write"
         return RuleID.CAPTURE_ONLINE in self._violation.suspects and not has_captured
 
-    def _was_due(self, write: Version, end: Version) -> bool:
+    def _was_due(self, write: TreeVersion, end: TreeVersion) -> bool:
         """Return whether the times show that the capture of a write was due at a later version."""
         if write.line is None or end.line is None:
             return False
@@ -110,7 +110,7 @@ class OutdatedCopies:
         ended = source_of(end.line).at
         return began is not None and ended is not None and ended - began > self._delay
 
-    def _shows(self, version: Version, wrong: Slots) -> bool:
+    def _shows(self, version: TreeVersion, wrong: Slots) -> bool:
         """Return whether a version is an observation of every place that is wrong now."""
         if version.kind != "observation" or version.line is None or not version.line.observed:
             return False

@@ -57,7 +57,7 @@ Kind = Literal["add", "start", "write", "observation", "other start", "wait", "s
 """An `observation` is the first after a start, or one that corrects the run."""
 
 
-class Version(NamedTuple):
+class TreeVersion(NamedTuple):
     """The registry of a checkpoint's node after a line. The header's version has no line."""
 
     kind: Kind
@@ -100,12 +100,12 @@ class CheckpointHistory:
     entry: Checkpoint
     root: FoldedPath
     is_listed: bool = False
-    versions: deque[Version] = field(default_factory=lambda: deque(maxlen=MAX_VERSIONS))
+    versions: deque[TreeVersion] = field(default_factory=lambda: deque(maxlen=MAX_VERSIONS))
     restored_on: Folded | None = None
     replaced: RegistryKey = EMPTY_KEY
     restore_number: int = 0
 
-    def split(self) -> tuple[list[Version], list[Version]]:
+    def split(self) -> tuple[list[TreeVersion], list[TreeVersion]]:
         """Return the versions before the last start, and those from it on."""
         versions = [*self.versions]
         last = max((n for n, version in enumerate(versions) if version.kind == "start"), default=0)
@@ -127,7 +127,7 @@ def matches(tree: RegistryKey, slots: Slots) -> bool:
     return all(data_at(tree, slot) == data for slot, data in slots.items())
 
 
-def versions_after(versions: Sequence[Version], seen: Slots) -> Sequence[Version]:
+def versions_after(versions: Sequence[TreeVersion], seen: Slots) -> Sequence[TreeVersion]:
     """Return the versions after the last one that has some data, or none if no version has it."""
     found = (n for n in reversed(range(len(versions))) if matches(versions[n].tree, seen))
     return versions[next(found, len(versions)) + 1 :]
@@ -283,7 +283,7 @@ class SeenTrees:
             for history in self._watching(node):
                 is_first = history.versions[-1].kind == "start"
                 if is_first or find(new, history.root) != find(old, history.root):
-                    history.versions.append(Version("observation", line, new))
+                    history.versions.append(TreeVersion("observation", line, new))
 
     def last_read(self, node: Folded, slots: Iterable[Slot]) -> LastRead:
         """Return when all of some data was last observed."""
@@ -314,13 +314,13 @@ class SeenTrees:
         tree = self.nodes[node] if has_root else history.versions[-1].tree
         if kind == "failure" and not history.entry.root:  # Only a stop saves a key container.
             tree = history.split()[1][0].tree
-        history.versions.append(Version(kind, line, tree))
+        history.versions.append(TreeVersion(kind, line, tree))
 
     def _add_checkpoint(self, history: CheckpointHistory, line: TraceLine | None) -> None:
         owner = self._owners[self._groups[history.resource]]
         history.is_listed = True
         history.restored_on = None
-        history.versions.append(Version("add", line, self.nodes[owner] if owner else EMPTY_KEY))
+        history.versions.append(TreeVersion("add", line, self.nodes[owner] if owner else EMPTY_KEY))
 
     def _write(self, line: TraceLine, event: _Write) -> None:
         node = fold(event.node)

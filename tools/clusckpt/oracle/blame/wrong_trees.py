@@ -25,7 +25,7 @@ from clusckpt.oracle.blame.seen_trees import (
     CheckpointHistory,
     SeenTrees,
     Slots,
-    Version,
+    TreeVersion,
     container_slots,
     data_at,
     matches,
@@ -87,7 +87,7 @@ class _Start(NamedTuple):
     """
 
     history: CheckpointHistory
-    past: list[Version]
+    past: list[TreeVersion]
     own: RegistryKey
     seen: Slots
     rejected: Slots
@@ -205,6 +205,11 @@ class WrongTree:
     # A stored copy
 
     def _stored_copy(self, history: CheckpointHistory) -> ClassifiedTree | None:
+        """Classify a wrong stored copy, by comparing it with the trees that the owner has had.
+
+        If the owner has had {a: 1}, {a: 2} and {a: 2, b: 3}, then {a: 2} is an earlier copy, {a: 1,
+        b: 3} lacks a change, and {a: 7} is damaged.
+        """
         seen = _under_root(history, stored_slots(self._observed, history))
         versions = list(history.versions)
         unexpected = self._unexpected(versions, seen) if versions else {}
@@ -232,6 +237,11 @@ class WrongTree:
     # A node's tree after a start
 
     def _after_start(self, history: CheckpointHistory) -> ClassifiedTree | None:
+        """Classify the tree of the node on which a checkpoint was last restored.
+
+        If N2 starts, writes b, and then shows a wrong a, only a is compared with the earlier
+        versions. If b is wrong, the restore is not the first suspect.
+        """
         node = self._mismatch.subject
         past, (start, *since) = history.split()
         seen = self._rejected | _under_root(history, node_slots(self._observed, node))
@@ -307,8 +317,8 @@ class WrongTree:
     def _add_lost_versions(
         self,
         found: ClassifiedTree,
-        versions: Sequence[Version],
-        later: Sequence[Version],
+        versions: Sequence[TreeVersion],
+        later: Sequence[TreeVersion],
         wrong: Slots,
     ) -> None:
         fault, fields = self._copies.why_not_stored(versions, later, wrong)
@@ -337,7 +347,7 @@ class WrongTree:
             return put_key(own, history.root, EMPTY_KEY)
         return own
 
-    def _unexpected(self, past: list[Version], seen: Slots) -> Slots:
+    def _unexpected(self, past: list[TreeVersion], seen: Slots) -> Slots:
         """Return the data that no allowed version has, or else that in which the last differs."""
         allowed = self._copies.allowed_versions(past, self._line)
         return _differences(allowed, seen) or _differences(past[-1:], seen)
@@ -405,7 +415,7 @@ def _is_added_to_copy(start: _Start) -> bool:
     return is_own and not any(data_at(copy, slot) for slot in start.unexpected)
 
 
-def _as_restored(start: _Start) -> list[Version]:
+def _as_restored(start: _Start) -> list[TreeVersion]:
     """Return what a restore of each version gives. One without the root leaves the node's tree."""
     root = start.history.root
     return [
@@ -414,7 +424,7 @@ def _as_restored(start: _Start) -> list[Version]:
     ]
 
 
-def _last_stopped_line(past: Sequence[Version]) -> TraceLine | None:
+def _last_stopped_line(past: Sequence[TreeVersion]) -> TraceLine | None:
     """Return the `Stopped` line of the last lifetime. Only it shows that a stop was orderly."""
     ends = (version.line for version in reversed(past) if version.kind in {"start", "stop"})
     end = next(ends, None)
@@ -439,7 +449,7 @@ def _under_root(history: CheckpointHistory, seen: Slots) -> Slots:
     return {slot: data for slot, data in seen.items() if lies_under(history.root, slot[0])}
 
 
-def _differences(versions: Sequence[Version], seen: Slots) -> Slots:
+def _differences(versions: Sequence[TreeVersion], seen: Slots) -> Slots:
     """Return the data that none of some versions has."""
     return {
         slot: data
@@ -448,7 +458,7 @@ def _differences(versions: Sequence[Version], seen: Slots) -> Slots:
     }
 
 
-def _missed_write(versions: Sequence[Version], wrong: Slots) -> TraceLine | None:
+def _missed_write(versions: Sequence[TreeVersion], wrong: Slots) -> TraceLine | None:
     """Return the first line that replaced some data, if all of it is in earlier versions."""
     found = []
     for slot, data in wrong.items():
@@ -466,12 +476,12 @@ def _counted(slots: Slots) -> str:
     return f"one {noun}" if count == 1 else f"{count} {noun}s"
 
 
-def _has_lost_type(versions: Sequence[Version], wrong: Slots) -> bool:
+def _has_lost_type(versions: Sequence[TreeVersion], wrong: Slots) -> bool:
     pairs = ((data, data_at(versions[-1].tree, slot)) for slot, data in wrong.items())
     return any(data and right and data[1] == right[1] for data, right in pairs)
 
 
-def _describe_changes(versions: Sequence[Version], wrong: Slots) -> str:
+def _describe_changes(versions: Sequence[TreeVersion], wrong: Slots) -> str:
     """Say how many values are missing, new or changed."""
     kinds: dict[str, Slots] = {}
     for slot, data in wrong.items():

@@ -33,7 +33,7 @@ from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
 from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
 from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
-from clusckpt.oracle.preparation.capture_delay import with_capture_delay
+from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.logs.actions import Action, Guard
@@ -73,7 +73,6 @@ class GuardSearch:
         self._history = history
         self._is_ordinary = is_ordinary
         self._checks_data = checks_data
-        self._is_too_eager = False
         self._problem = Problem(trace, history, is_ordinary=is_ordinary, checks_data=checks_data)
         self._engine = engine_for(self._problem.log, checks_data=checks_data)
         self._found: Result = search_for_run(self._problem, may_split=self._engine is Engine.GUARDS)
@@ -353,12 +352,20 @@ class GuardSearch:
         """Add the captures that the delay requires, unless a plan or a full quorum decides."""
         if self._problem.may_be_full or (steps and steps[0].planned_roots):
             return steps
+        return [*self._delayed(steps)]
+
+    def _delayed(self, steps: Sequence[Step]) -> WithCaptureDelay:
         lines = with_capture_delay(self._trace, steps, is_ordinary=self._is_ordinary)
         # If the guards have not checked the data, only an eager capture is certainly in time.
         lines.is_eager = not self._checks_data
-        marked = [*lines]
-        self._is_too_eager |= lines.is_eager and lines.has_early_capture
-        return marked
+        return lines
+
+    def _is_too_eager(self) -> bool:
+        """Return whether a replay forces a capture before it is due, and so allows too little."""
+        if self._checks_data or self._problem.may_be_full:
+            return False
+        lines = self._delayed(self._steps(is_planned=False))
+        return any(lines.has_early_capture for _ in lines)
 
     def _describer(self) -> ProductFollower:
         trace = self._trace
@@ -388,7 +395,7 @@ class GuardSearch:
             or is_checked
             or step.event.traits.is_write
         ):
-            return not (self._history.has_choices or needs_unchecked or self._is_too_eager)
+            return not (self._history.has_choices or needs_unchecked or self._is_too_eager())
         moment = step.moment
         return all(
             not other.is_open and (precedes(other, moment) or precedes(moment, other))

@@ -24,7 +24,7 @@ from clusckpt.oracle.common.steps import BrokenGuard, Step, without_call
 from clusckpt.oracle.ordering.linearizability import Stuck
 from clusckpt_model.logs.actions import Guard
 from clusckpt_model.logs.cluster import ONLINE, Log, Resource
-from clusckpt_model.logs.moments import Moment, Part
+from clusckpt_model.logs.moments import LinePart, Moment
 from clusckpt_model.names import fold
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
@@ -184,7 +184,7 @@ def _until_second_start(
 def late_line(log: Log, stuck: Stuck) -> tuple[Moment, BrokenGuard] | None:
     """Return the `Started` or `Stopped` line that comes after its request has succeeded."""
     request = stuck.taken.moment
-    if not (request and request.part is Part.RETURN and stuck.condition.name == "request"):
+    if not (request and request.part is LinePart.RETURN and stuck.condition.name == "request"):
         return None
     event = request.line.event
     kind = events.Started if isinstance(event, events.OnlineClusterResource) else events.Stopped

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from clusckpt.oracle.ordering.linearizability import Taken
 from clusckpt_model.logs.cluster import FAILED, ONLINE, STARTING, Group, Poll, Resource, Write
 from clusckpt_model.logs.definition import Definition
-from clusckpt_model.logs.moments import Moment, Part
+from clusckpt_model.logs.moments import LinePart, Moment
 from clusckpt_model.names import fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import InferenceRecord
@@ -34,9 +34,9 @@ def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRe
             if what := _what_happened(definition, taken, group, resource):
                 found.append(_record(what, group, resource, last_lines.get(group, 1), line))
                 shown.add((line, group))
-        elif moment and moment.part in {Part.EFFECT, Part.OBSERVATION}:
+        elif moment and moment.part in {LinePart.EFFECT, LinePart.OBSERVATION}:
             number = moment.line.number
-            is_poll = moment.part is Part.OBSERVATION or isinstance(event, events.Observe)
+            is_poll = moment.part is LinePart.OBSERVATION or isinstance(event, events.Observe)
             for group in _groups_of(definition, moment):
                 if is_poll and (number, group) not in shown and log.allows_failures:
                     shown.add((number, group))

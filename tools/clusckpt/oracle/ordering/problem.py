@@ -25,6 +25,7 @@ from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt_model.logs import requests
 from clusckpt_model.logs.actions import Action, Var
 from clusckpt_model.logs.cluster import (
+    ACCEPTED,
     FAILED,
     OFFLINE,
     STARTING,
@@ -38,8 +39,8 @@ from clusckpt_model.logs.cluster import (
 )
 from clusckpt_model.logs.definition import Definition, shows_copy
 from clusckpt_model.logs.lifetimes import ended
-from clusckpt_model.logs.moments import Moment, Part, Place
-from clusckpt_model.logs.requests import ACCEPTED, REQUESTS
+from clusckpt_model.logs.moments import LinePart, Moment, Place
+from clusckpt_model.logs.requests import REQUESTS
 from clusckpt_model.names import fold, overlap
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -113,13 +114,17 @@ class Problem(Definition):
     def _make_requests_atomic(self) -> None:
         """Keep other calls from coming between a request and its return, which needs `done`."""
         is_open = Var("requests", "one has not returned")
-        returning = {moment.line.number for moment, _ in self.moments if moment.part is Part.RETURN}
+        returning = {
+            moment.line.number for moment, _ in self.moments if moment.part is LinePart.RETURN
+        }
         for moment, ways in self.moments:
             for way in ways:
-                if moment.part is Part.RETURN:
+                if moment.part is LinePart.RETURN:
                     way.clears(is_open)
                 else:
-                    is_request = moment.part is Part.EFFECT and type(moment.line.event) in REQUESTS
+                    is_request = (
+                        moment.part is LinePart.EFFECT and type(moment.line.event) in REQUESTS
+                    )
                     way.needs("order", is_open.is_unset)
                     way.sets(is_open, when=is_request and moment.line.number in returning)
         for late in (step for step in self.hidden if isinstance(step.subject, Moment)):

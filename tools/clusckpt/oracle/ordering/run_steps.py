@@ -29,6 +29,7 @@ from clusckpt.oracle.ordering.linearizability import Taken
 from clusckpt.oracle.preparation.history import History
 from clusckpt_model.logs.actions import Action, State
 from clusckpt_model.logs.cluster import (
+    ACCEPTED,
     DELETED,
     FAILED,
     OFFLINE,
@@ -44,8 +45,8 @@ from clusckpt_model.logs.cluster import (
     status_of,
 )
 from clusckpt_model.logs.definition import Definition
-from clusckpt_model.logs.moments import Moment, Part
-from clusckpt_model.logs.requests import ACCEPTED, REQUESTS, reports_failure
+from clusckpt_model.logs.moments import LinePart, Moment
+from clusckpt_model.logs.requests import REQUESTS, reports_failure
 from clusckpt_model.names import fold, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status
@@ -304,7 +305,7 @@ class RunSteps:
             return False
         elif log.group_of(event) in {None, group} and not isinstance(event, events.Observe):
             is_accepted = type(event) in REQUESTS and status_of(moment.line) in ACCEPTED
-            return not (is_accepted and (group in self._stepwise or moment.part is Part.RETURN))
+            return not (is_accepted and (group in self._stepwise or moment.part is LinePart.RETURN))
         is_poll = seen and any(
             (seen.states, seen.owners, seen.groups, seen.stored, seen.containers)
         )
@@ -318,20 +319,20 @@ class RunSteps:
         _, action, _, after = self._run[position]
         line = moment.line
         group = action.subject
-        if moment.part is Part.EFFECT and isinstance(line.event, events.RunEvent):
+        if moment.part is LinePart.EFFECT and isinstance(line.event, events.RunEvent):
             self._run_event(position, moment, line.event)
-        elif moment.part is Part.EFFECT and self._is_like_hidden_step(position, line.event):
+        elif moment.part is LinePart.EFFECT and self._is_like_hidden_step(position, line.event):
             self._hidden(position)
             self._mark(moment)
-        elif moment.part is Part.EFFECT:
+        elif moment.part is LinePart.EFFECT:
             self._effect(position, moment)
-        elif moment.part is Part.OBSERVATION and id(line) not in self._observed:
+        elif moment.part is LinePart.OBSERVATION and id(line) not in self._observed:
             _, seen = _split(self._history.step(moment, 0).observed)
             self._mark(moment, observed=self._visible(position, seen))
         elif isinstance(group, Group) and group in self._open and self._open[group].source is line:
             self._mark(moment, at=self._now, done=None, **self._closing(group))
         self._close_finished(position, after)
-        if line.at is not None and moment.part is Part.EFFECT:
+        if line.at is not None and moment.part is LinePart.EFFECT:
             self._now = line.at
 
     def _is_like_hidden_step(self, position: int, event: events.Event) -> bool:
@@ -365,7 +366,7 @@ class RunSteps:
         changes = self._changed_call(position, moment, slow)
         is_poll = isinstance(event, events.Observe)
         seen = self._history.step(moment, 0).observed
-        look = position if is_poll else self._next_part(position, moment, Part.OBSERVATION)
+        look = position if is_poll else self._next_part(position, moment, LinePart.OBSERVATION)
         takes_time = slow or (group and group in self._stepwise) or "event" in changes
         # A planned capture can come between a write and what its line sees.
         takes_time = takes_time or (self._is_planned and event.traits.is_write)
@@ -413,7 +414,7 @@ class RunSteps:
             group in self._stepwise and is_accepted
         ):  # The hidden steps that carry it out are the calls.
             return {"event": _OBSERVE, "returned": None}
-        is_pending = is_accepted and self._next_part(position, moment, Part.RETURN) is None
+        is_pending = is_accepted and self._next_part(position, moment, LinePart.RETURN) is None
         changes = self._opening(slow[0]) if slow else {}
         if is_pending and slow:
             return changes | {"returned": _PENDING}
@@ -441,7 +442,7 @@ class RunSteps:
                 return True
         return False
 
-    def _next_part(self, position: int, origin: Moment, part: Part) -> int | None:
+    def _next_part(self, position: int, origin: Moment, part: LinePart) -> int | None:
         """Return the position of another part of a line, if no other line comes first."""
         for later in range(position + 1, len(self._run)):
             moment, action, _, _ = self._run[later]

@@ -20,9 +20,9 @@ from typing import Final, Literal, NamedTuple
 from msgspec.structs import replace
 
 from clusckpt.files.trace_line import status_number
-from clusckpt_model.logs.cluster import OFFLINE, ONLINE, Group, Log, Poll, status_of
+from clusckpt_model.logs.cluster import ACCEPTED, OFFLINE, ONLINE, Group, Log, Poll, status_of
 from clusckpt_model.logs.moments import Moment, first_not_before, moments_of, precedes
-from clusckpt_model.logs.requests import ACCEPTED, REQUESTS, is_polled_as_failed, later_lines
+from clusckpt_model.logs.requests import REQUESTS, is_polled_as_failed, later_lines
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.status import Status

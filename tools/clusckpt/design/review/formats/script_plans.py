@@ -15,7 +15,7 @@ from clusckpt.design.plans import physical_key
 from clusckpt.design.repairs import NarrowedOwners, RenamedRoot
 from clusckpt.design.repairs.changes import changed_cluster
 from clusckpt.design.repairs.planning import DesignIndex, renaming_plan
-from clusckpt.design.repairs.script_steps import Action, ScriptStep, script_step
+from clusckpt.design.repairs.script_steps import ScriptAction, ScriptStep, script_step
 from clusckpt_model.names import SEPARATOR, Folded, fold, join_path, parse_path
 from clusckpt_model.registry import in_32bit_view
 from clusckpt_model.state import CheckpointKind
@@ -33,7 +33,7 @@ class Calls:
 Data = str | Calls | Sequence["Data"] | Mapping[str, "Data"]
 """A PowerShell string, script block, array or hashtable."""
 
-_PHASES: Final[dict[Action, int]] = {
+_PHASES: Final[dict[ScriptAction, int]] = {
     "backup": 0,
     "export": 1,
     "stop": 2,
@@ -243,7 +243,7 @@ def _call(step: ScriptStep) -> tuple[str, Sequence[Data]]:
     action, subject, arguments = step
     kind = "".join(arguments).partition(SEPARATOR)[0]
     untyped = _without_type("".join(arguments))
-    calls: dict[Action, tuple[str, Sequence[Data]]] = {
+    calls: dict[ScriptAction, tuple[str, Sequence[Data]]] = {
         "export": ("Export-Everywhere", arguments),
         "stop": ("Stop-Member", [subject]),
         "copy": ("Copy-Key", arguments),

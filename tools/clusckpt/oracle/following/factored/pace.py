@@ -63,7 +63,7 @@ _StateChange = events.BringOnline | events.DllOnline | events.TakeOffline | even
 _OwnerChange = events.FailoverClusterGroup | events.FailbackClusterGroup
 
 
-class Moment(Enum):
+class PointInLine(Enum):
     """When, within one line, the Cluster service takes steps."""
 
     BEFORE_EVENT = auto()
@@ -169,7 +169,7 @@ def advanced(
     component: Component,
     pace: LineTiming,
     line: TraceLine,
-    moment: Moment,
+    moment: PointInLine,
     used: Collection[Cell] | None = None,
 ) -> Component:
     """Take the steps that are due, and return the states in which none is left.
@@ -183,7 +183,9 @@ def advanced(
     if component.is_idle:
         return component.closed()
     seen = line.observed or Observation()
-    if moment is Moment.BEFORE_EVENT and line.event.traits.can_change("states", "owners", "nodes"):
+    if moment is PointInLine.BEFORE_EVENT and line.event.traits.can_change(
+        "states", "owners", "nodes"
+    ):
         seen = Observation()  # it may show the effect of the event
     with_log = bool(seen.logged)
     count = 0
@@ -193,7 +195,7 @@ def advanced(
         judge = _StepChooser(component, start, pace, seen, moment)
         if used is not None:
             is_delay = isinstance(line.event, events.CaptureDelayPasses)
-            may_capture = is_delay and moment is Moment.BEFORE_EVENT
+            may_capture = is_delay and moment is PointInLine.BEFORE_EVENT
             judge.postpone_all_but([*used, *(cells_with_changes(start) if may_capture else ())])
         waiting = deque([_Successor(start, frozenset())])
         while waiting:
@@ -257,15 +259,15 @@ class _StepChooser:
         start: Product,
         pace: LineTiming,
         seen: Observation,
-        moment: Moment,
+        moment: PointInLine,
     ) -> None:
         self._component = component
         self._pace = pace
         self._moment = moment
         self._start = state = start.control.state
-        self._unfinished = pace.before if moment is Moment.BEFORE_EVENT else pace.after
+        self._unfinished = pace.before if moment is PointInLine.BEFORE_EVENT else pace.after
         self._kept_offline = (
-            pace.kept_offline_before if moment is Moment.BEFORE_EVENT else pace.kept_offline
+            pace.kept_offline_before if moment is PointInLine.BEFORE_EVENT else pace.kept_offline
         )
         self._states = {fold(name): label for name, label in seen.states.items()}
         self._owners = {fold(group): fold(node) for group, node in seen.owners.items()}
@@ -275,7 +277,7 @@ class _StepChooser:
         }
         # The last line left work undone only where it had to. That may end at any time in this one.
         self._behind = frozenset[Folded]()
-        if moment is Moment.BEFORE_EVENT:
+        if moment is PointInLine.BEFORE_EVENT:
             self._behind = frozenset(
                 resource.group
                 for resource in state.resources.values()
@@ -384,7 +386,7 @@ class _StepChooser:
             return (), ()
         wanted = {name for name in self._used if name in state.resources}
         groups = set[Folded]()
-        is_observed = self._moment is Moment.BEFORE_OBSERVATION
+        is_observed = self._moment is PointInLine.BEFORE_OBSERVATION
         for group in filter(state.groups.__contains__, self._pace.slow_movers):
             label = self._groups.get(group) if is_observed else None
             if label in {None, ONLINE, group_label(group_state(state, group))}:
@@ -461,7 +463,7 @@ class _StepChooser:
         has_left = not stays and (
             group in self._owners or _STARTING in map(self._states.get, members)
         )
-        if has_left and self._moment is Moment.BEFORE_OBSERVATION:
+        if has_left and self._moment is PointInLine.BEFORE_OBSERVATION:
             return _Urgency.DUE
         may_wait = (
             stays
@@ -480,12 +482,12 @@ class _StepChooser:
             # Online alone is also true of the new node, so it does not hold the resource here.
             if self._stays(resource.group, state):
                 return _Urgency.FORBIDDEN
-        elif shown and self._moment is Moment.BEFORE_OBSERVATION:
+        elif shown and self._moment is PointInLine.BEFORE_OBSERVATION:
             return _Urgency.DUE
         return self._of_move(resource.group, state)
 
     def _shown_owner(self, group: Folded) -> Folded | None:
-        return None if self._moment is Moment.AFTER_OBSERVATION else self._owners.get(group)
+        return None if self._moment is PointInLine.AFTER_OBSERVATION else self._owners.get(group)
 
     def _of_progress(self, name: Folded, state: ClusterState) -> _Urgency:
         """Return the urgency of a resource's next change of state, other than a stop for a move."""
@@ -509,7 +511,7 @@ class _StepChooser:
             or self._groups.get(group) == GROUP_PENDING
             or name in self._pace.slow
         )
-        is_needed = shown in _STARTED and self._moment is Moment.BEFORE_OBSERVATION
+        is_needed = shown in _STARTED and self._moment is PointInLine.BEFORE_OBSERVATION
         return _Urgency.OPTIONAL if may_wait and not is_needed else _Urgency.DUE
 
     def _seen_state(self, name: Folded, state: ClusterState) -> str | None:
@@ -522,7 +524,7 @@ class _StepChooser:
         group = state.resources[name].group
         shown = self._seen_state(name, state)
         # An observation may come too early for a failover. Only a pending state excuses more.
-        if self._moment is Moment.AFTER_OBSERVATION and not any(
+        if self._moment is PointInLine.AFTER_OBSERVATION and not any(
             state.resources[member].state in PENDING for member in state.members(group)
         ):
             shown = shown if state.resources[name].state is ResourceState.FAILED else None

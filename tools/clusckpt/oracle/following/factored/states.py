@@ -38,7 +38,7 @@ from clusckpt.oracle.following.factored.layout import (
     LayoutTooFine,
     initial_layout,
 )
-from clusckpt.oracle.following.factored.pace import LineTiming, Moment, advanced
+from clusckpt.oracle.following.factored.pace import LineTiming, PointInLine, advanced
 from clusckpt.oracle.following.factored.projection import backup_contents, checkpoint_lists, join
 from clusckpt.oracle.following.factored.provenance import LINE_START, NO_HISTORY
 from clusckpt.oracle.following.factored.regrouping import initial_components, merged, with_data
@@ -213,7 +213,7 @@ class LineApplier:
     def _begun(self, states: FactoredStates) -> FactoredStates:
         def begun(component: Component) -> Component:
             if states.pace:
-                return self._advanced(component.begin_line(), states.pace, Moment.BEFORE_EVENT)
+                return self._advanced(component.begin_line(), states.pace, PointInLine.BEFORE_EVENT)
             return component.begin_line().closed(
                 with_log=self._with_log, max_controls=states.max_controls
             )
@@ -224,11 +224,11 @@ class LineApplier:
         )
         return before
 
-    def _advanced(self, component: Component, pace: LineTiming, moment: Moment) -> Component:
+    def _advanced(self, component: Component, pace: LineTiming, moment: PointInLine) -> Component:
         used = self._used_cells(moment) if pace.slow_movers else None
         return advanced(component, pace, self._line, moment, used)
 
-    def _used_cells(self, moment: Moment) -> Collection[Cell] | None:
+    def _used_cells(self, moment: PointInLine) -> Collection[Cell] | None:
         """Return the cells that the line goes on to use; None if every resource may matter.
 
         A *cell* has the data of one root, or of several that overlap (see `layout`). The steps of a
@@ -239,9 +239,9 @@ class LineApplier:
         route = self._route
         layout = self._states.layout
         event = self._line.event
-        if moment is Moment.AFTER_OBSERVATION:
+        if moment is PointInLine.AFTER_OBSERVATION:
             return ()
-        if moment is Moment.BEFORE_OBSERVATION:
+        if moment is PointInLine.BEFORE_OBSERVATION:
             checked = filter(None, chain.from_iterable(route.checks.values()))
             return layout.cells if self._with_log or route.parents else [*layout.coupled, *checked]
         if isinstance(event, events.CaptureDelayPasses):
@@ -293,7 +293,7 @@ class LineApplier:
         """In the ordinary run, finish the work that the observation came too early for."""
         if states.pace is None or self._line.observed is None:
             return states
-        finish = partial(self._advanced, pace=states.pace, moment=Moment.AFTER_OBSERVATION)
+        finish = partial(self._advanced, pace=states.pace, moment=PointInLine.AFTER_OBSERVATION)
         return states.mapped(self._route.components, finish)
 
     def _rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Rejection | None]:
@@ -379,7 +379,7 @@ class LineApplier:
 
         def closed(component: Component) -> Component:
             if states.pace:
-                return self._advanced(component, states.pace, Moment.BEFORE_OBSERVATION)
+                return self._advanced(component, states.pace, PointInLine.BEFORE_OBSERVATION)
             if component.is_sample:
                 keeps_unfinished = states.keeps_unfinished or is_recent
                 return sampled(component, self._seen, keeps_unfinished=keeps_unfinished)
