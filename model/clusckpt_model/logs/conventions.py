@@ -97,7 +97,7 @@ arrival:
 poll:
     A poll shows the present state. It may show `Online` before `Started`, `OnlinePending` after it,
     and `OfflinePending` before `Stopped`. It may show the earlier state for the detection time
-    after a crash or a death.
+    after a crash or a death, until a poll has shown that end.
     Example: `1 Started A N1`, `2 poll A Offline`, `3 Stopped A N1`
 
 failover:

@@ -269,7 +269,10 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
     if label not in RUNNING:
         return ways
     # The cluster has not yet noticed an end, whether or not a line logs it.
-    was_running = resource.stale.is_(*(RUNNING if is_logging else [label]))
+    earlier = [*RUNNING] if is_logging else [label]
+    if is_logging and label == STOPPING:  # It may clean up after a poll of Failed.
+        earlier.append(FAILED)
+    was_running = resource.stale.is_(*earlier)
     for node in log.nodes:
         is_fresh = log.is_just_after(moment, events.NodeCrash, node, log.detection_time)
         ways.append([is_fresh, was_running, group.owner.is_(node)])
@@ -296,7 +299,11 @@ def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: O
     is_current = _is_about_current_lifetime(log, moment, resource, label)
     if label not in {*RUNNING, PENDING}:
         action.includes(terminated(resource), when=[label == FAILED, state.is_(ONLINE)])
-        return action.includes(shown, when=is_current).clears(resource.stale, when=label == OFFLINE)
+        action.includes(shown, when=is_current)
+        # The cluster knows of the end now, so a later poll of Online shows a restart.
+        was_running = resource.stale.is_(STARTING, ONLINE)
+        action.sets(resource.stale, FAILED, when=[label == FAILED, was_running])
+        return action.clears(resource.stale, when=label == OFFLINE)
     shown.clears(resource.start_not_yet_logged)
     if label in {ONLINE, STOPPING}:
         shown.sets(last, label, when=state.is_(ONLINE, STARTING))

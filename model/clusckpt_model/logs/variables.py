@@ -39,7 +39,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | unpolled change | a failure, a failed start or retry, or a stop | an inferred failure or stop | the poll that shows it | death, poll, settled, stop, unlogged move |
 | is steady | | a poll after which none shows a failure or a stop | a poll after which one does | death |
 | polled | the last polled state of this run | a poll | the end of its run | abandon, poll |
-| stale | its state before its last end, which a poll may still show | a logged end, or the end of a stop | a start, a move, or a poll of Offline | poll |
+| stale | its state before its last end, which a poll may still show | a logged end, the end of a stop, or a poll of Failed | a start, a move, or a poll of Offline | poll |
 
 | Variable of a checkpoint | Values | Set by | Cleared by | Read by |
 |---|---|---|---|---|

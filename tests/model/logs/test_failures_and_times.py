@@ -385,3 +385,20 @@ def test_a_death_keeps_the_deadline_of_a_snapshot():
     lines = [START, WRITE, {"at": 3, "call": "Observe", "observed": copy}]
 
     assert not conforms([*lines, poll(200, "N1", A="Online"), "210 Started A N2 1"])
+
+
+@pytest.mark.parametrize("failure", ["2 FailClusterResource A", "2 Died A"])
+@pytest.mark.parametrize("end", ["Failed", "Offline"])
+def test_a_poll_of_online_is_a_restart_once_a_poll_has_shown_the_end(failure, end):
+    before = ["1 online A 0", failure]
+    after = [poll(30, "N1", A="Online"), "34 set N1 5", "500 move G N2 0", poll(501, A="Online")]
+
+    assert conforms([*before, f"3 poll A {end}", *after, "502 read N2 5"])
+    assert not conforms([*before, f"3 poll A {end}", *after, "502 read N2 1"])
+    assert conforms([*before, *after, "502 read N2 1"])  # The poll of Online may lag.
+
+
+def test_an_application_may_be_stopping_after_a_poll_of_failed():
+    lines = [START, "2 FailClusterResource A", "3 poll A Failed", "4 poll A OfflinePending"]
+
+    assert conforms(lines, allows_failures=False)
