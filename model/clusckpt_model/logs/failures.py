@@ -175,7 +175,7 @@ def _failures(resource: Resource) -> Iterator[Action]:
 
 
 def _stop(resource: Resource) -> Action:
-    """Let a resource without a log stop with its group, or because of another one. That saves."""
+    """Let a resource without a log stop with its group, or with another member. That saves."""
     group = resource.group
     has_stopped = [other.state.is_not(ONLINE) for other in group.members if other.is_logging]
     stop = Action(events.OfflineClusterResource(resource.name), is_inferred=not group.is_logging)

@@ -427,7 +427,11 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
 
 
 def _first_read(log: Log, begin: Moment, end: Moment, *, may_be_same: bool) -> Moment | None:
-    """Return the first read of a node's data that follows one line, and may precede another."""
+    """Return the first read of a node's data between slow work and the poll that shows it over.
+
+    Whoever reads has waited for the work, so it ends before that read. `begin` is the request, or
+    the last poll of a pending state. With `may_be_same`, its own observation counts.
+    """
     between = takewhile(lambda moment: not precedes(end, moment), log.lines_after(begin))
     lines = chain([begin] if may_be_same else [], between)
     return next(

@@ -178,7 +178,11 @@ def check_unsat(refutation: list[Term]) -> Answer:
 def step_theorem_obligations(
     specification: Specification, reading: Reading
 ) -> Iterator[Obligation]:
-    """Yield an obligation for each step theorem and action, noninterference, and the page."""
+    """Yield an obligation for each step theorem and each action.
+
+    The system of checkpoints has two more kinds. A stored copy depends only on its owner's tree,
+    which is a claim about two runs. And the formulas for Microsoft's "Checkpointing" page hold.
+    """
     system = TransitionSystem(specification, reading, unbounded())
     prefix = f"{reading.name}/{specification.name}/theorem"
     for theorem in specification.step_theorems_under(reading):

@@ -150,7 +150,10 @@ class Design:
                     yield other, other.is_exact and bool(shared.at_least)
 
     def is_alone(self, member: Member, *, replicates: bool) -> bool | None:
-        """Return whether a resource has no key collision, or None if the file leaves that open."""
+        """Return whether a resource has no key collision, or None if the file leaves that open.
+
+        `replicates` says that the reading also writes copies to nodes where it does not run.
+        """
         if not member.is_exact or (member.roots and self.has_unlisted_resources):
             return None
         answer: bool | None = True

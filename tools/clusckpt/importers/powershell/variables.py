@@ -95,19 +95,23 @@ class Variables:
         reject_if(self._steps > MAX_STEPS, "the script has too many variables and loop passes")
 
     def assigned(self, written: str) -> list[str]:
-        """Return the source of each value that a variable can get, or "" where it has none."""
+        """Return the source of each value that a variable can get, wherever in the script it is.
+
+        A value without a source is "": that of a parameter, a loop variable or an unknown write.
+        """
         name = variable_name(written)
         if name not in self._values:
             self._values[name] = self._assigned(name)
         return self._values[name]
 
     def _assigned(self, name: str) -> list[str]:
-        return ([""] if self._unknown_writes else []) + [
-            source_of(parts_of(node)[-1]) if node.type == "assignment_expression" else ""
-            for node in self._writes[name]
-            if node.type in {"foreach_statement", "script_parameter"}
-            or (node.type == "assignment_expression" and _is_variable(node.children[0]))
-        ]
+        sources = [""] if self._unknown_writes else []
+        for node in self._writes[name]:
+            if node.type in {"foreach_statement", "script_parameter"}:
+                sources.append("")
+            elif node.type == "assignment_expression" and _is_variable(node.children[0]):
+                sources.append(source_of(parts_of(node)[-1]))
+        return sources
 
     def definition(self, written: str, use: Node) -> Node:
         """Return the plain assignment or the foreach loop that sets a variable for a use.

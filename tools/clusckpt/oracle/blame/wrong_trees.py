@@ -353,7 +353,10 @@ class WrongTree:
         return _differences(allowed, seen) or _differences(past[-1:], seen)
 
     def _unwatched_write(self, wrong: Slots, *, only_offline: bool) -> TraceLine | None:
-        """Return a write of the wrong data where its resource was not online, or nowhere was."""
+        """Return the last write of the wrong data that no online resource had to capture.
+
+        With `only_offline`, a write on a passive node does not count: the resource ran nowhere.
+        """
         for (_, written), write in reversed(self._trees.unwatched.items()):
             if only_offline and not write.is_offline:
                 continue
