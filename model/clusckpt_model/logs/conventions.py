@@ -2,7 +2,8 @@
 
 This module only describes them; the package's docstring says where each is defined. Each entry ends
 with a log that only this guard rejects, which a test checks. docs/reference/events.md explains the
-notation, the pending time and the detection time.
+notation, the pending time and the detection time. Here, B is a resource of another group on N2 that
+checkpoints the same key as A, and a request without a status returns 997.
 
 - After a death that no line logs, a poll of `Online` could still be about the lifetime that died.
   So it excuses neither a lost write nor a write that survives the next start, unless it also has
