@@ -1,6 +1,6 @@
 """A seeded campaign: an ordinary cluster passes outright, and one with a visible bug does not.
 
-`python -m tests.oracle.simulated_campaign --show SEED` prints the trace of a failure.
+`python -m tests.support.oracle.simulated_campaign --show SEED` prints the trace of a failure.
 """
 
 from dataclasses import replace

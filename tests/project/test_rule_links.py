@@ -16,7 +16,7 @@ from tests.support.rule_links import (
 
 
 def test_the_list_of_marked_tests_is_current() -> None:
-    """The committed list must match the marks; `python -m tests.rule_links` regenerates it."""
+    """The list must match the marks; `python -m tests.support.rule_links` regenerates it."""
     assert COMMITTED.read_text(encoding="utf-8") == written()
     assert COMMITTED_MONITORS.read_text(encoding="utf-8") == written_monitors()
 

@@ -140,7 +140,7 @@ def planned(pythons: Sequence[str], *, every: bool) -> list[Installation]:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Test the installations and print a table. Return 1 if any fails."""
-    parser = argparse.ArgumentParser("python -m tests.installations", description=__doc__)
+    parser = argparse.ArgumentParser("python -m tests.support.installations", description=__doc__)
     parser.add_argument("--python", nargs="+", help="interpreters to use; default: all installed")
     parser.add_argument("--all", action="store_true", help="try every combination")
     chosen = parser.parse_args(arguments)

@@ -1,4 +1,4 @@
-"""Regenerate the lists of tests and monitors per rule: `python -m tests.rule_links`.
+"""Regenerate the lists of tests and monitors per rule: `python -m tests.support.rule_links`.
 
 Tests are marked with `@pytest.mark.rule(...)`. The wheel has no tests, so `clusckpt rules ID` reads
 the committed lists, and a test checks that they are current.

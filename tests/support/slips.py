@@ -1,4 +1,4 @@
-"""The released name of `python -m tests.mutants`."""
+"""The released name of `python -m tests.support.mutants`."""
 
 import sys
 

@@ -1,8 +1,8 @@
 """Benchmark the review of a fleet: 10,000 clusters of 2 to 20 resources, with some bad input.
 
-`python -m tests.benchmarks.fleet` writes the fleet to a temporary folder and reviews it twice in a
-subprocess: once with all files new, and once with none changed. On a shared machine, CPU time is
-more reliable than elapsed time.
+`python -m tests.support.benchmarks.fleet` writes the fleet to a temporary folder and reviews it
+twice in a subprocess: once with all files new, and once with none changed. On a shared machine, CPU
+time is more reliable than elapsed time.
 """
 
 import argparse

@@ -1,7 +1,7 @@
 """Benchmark the registry file readers on 1,000,000 values, as a 100 MB hive and a `.reg` file.
 
-`python -m tests.benchmarks.hives` also times hivex, a C library, reading every value of the same
-hive from Debian's Python. `--values` sets the number of values.
+`python -m tests.support.benchmarks.hives` also times hivex, a C library, reading every value of the
+same hive from Debian's Python. `--values` sets the number of values.
 """
 
 import argparse

@@ -359,7 +359,9 @@ def _call(call: str, seen: dict[str, object], **fields: object) -> dict[str, obj
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.oracle", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog="python -m tests.support.benchmarks.oracle", description=__doc__
+    )
     parser.add_argument(
         "--events",
         type=int,

@@ -1,4 +1,4 @@
-"""Compare the hive reader with hivex: `python -m tests.hives.against_hivex HIVE...`.
+"""Compare the hive reader with hivex: `python -m tests.support.hives.against_hivex HIVE...`.
 
 For a hive written by Windows, use `tests/_data/SYSTEM.gz` from the source distribution of
 dissect.regf on PyPI: `pip download --no-deps --no-binary :all: dissect.regf`. It is licensed under

@@ -1,8 +1,8 @@
 """Mutation testing: run `clusckpt conform` on mutants of the example cluster.
 
-    python -m tests.mutants                     # 300 mutants, with the default budget
-    python -m tests.mutants --again missed      # rerun only the undetected mutants
-    python -m tests.mutants -- --budget 500     # pass options to `clusckpt conform`
+    python -m tests.support.mutants                     # 300 mutants, with the default budget
+    python -m tests.support.mutants --again missed      # rerun only the undetected mutants
+    python -m tests.support.mutants -- --budget 500     # pass options to `clusckpt conform`
 
 `harmless.toml` lists the mutants that no test could detect, each with a reason. To resume an
 interrupted run, use `--again none`.
@@ -157,7 +157,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 def _parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        "python -m tests.mutants",
+        "python -m tests.support.mutants",
         description=__doc__,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )

@@ -1,7 +1,7 @@
 """Check the oracle with simulated traces.
 
-python -m tests.oracle.simulated_campaign --traces 1000     # run a campaign
-python -m tests.oracle.simulated_campaign --show 17         # print the trace of one seed
+python -m tests.support.oracle.simulated_campaign --traces 1000     # run a campaign
+python -m tests.support.oracle.simulated_campaign --show 17         # print the trace of one seed
 """
 
 import argparse

@@ -31,7 +31,7 @@ _REFERENCE_STATES = 300
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the campaign and print its result."""
     parser = argparse.ArgumentParser(
-        "python -m tests.oracle.factored.campaign", description=__doc__
+        "python -m tests.support.oracle.factored.campaign", description=__doc__
     )
     parser.add_argument("--seconds", type=float, default=600, help="default: %(default)s")
     parser.add_argument("--seed", type=int, help="the seed of the first trace; default: random")
