@@ -103,6 +103,21 @@ _TEXTS: Final = {
         "a group moves at most once between two of its lines",
         _MOVE,
     ),
+    "arrival": (
+        "an owner other than the target of a move that has just returned 0",
+        "the target, or a poll of Failed that explains another owner",
+        _MOVE,
+    ),
+    "settled": (
+        "a start, a stop or a move that is still unfinished",
+        "the work of a line ends with it, unless a poll shows a pending state",
+        _MOVE,
+    ),
+    "death": (
+        "a failure that no line shows",
+        "a poll or a start shows each failure that is not logged",
+        _MOVE,
+    ),
     "failover": (
         "an owner that has been down for too long",
         "the other nodes take over its groups",
