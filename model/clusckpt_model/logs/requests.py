@@ -23,6 +23,7 @@ from clusckpt_model.logs.cluster import (
     Log,
     Poll,
     Resource,
+    container_path,
     down,
     may_report_failure,
     status_of,
@@ -38,6 +39,8 @@ from clusckpt_model.logs.lifetimes import (
     terminated,
 )
 from clusckpt_model.logs.moments import FLOAT_TOLERANCE, LinePart, Moment, precedes
+from clusckpt_model.names import FoldedPath
+from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN
@@ -361,15 +364,33 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
     return action
 
 
-def later_lines(log: Log, moment: Moment, group: Group) -> Iterator[Moment]:
-    """Yield a line itself, and those after it until the next one that gives its group work."""
+def later_lines(
+    log: Log, moment: Moment, group: Group, *, with_batch: bool = False
+) -> Iterator[Moment]:
+    """Yield a line itself, and those after it until the next one that gives its group work.
+
+    With `with_batch`, they go on past the requests that were made together with that line.
+    """
     yield moment
     for later in log.lines_after(moment):
         event = later.line.event
         is_work = isinstance(event, (*REQUESTS, events.FailClusterResource))
-        if is_work and log.group_of(event) is group and status_of(later.line) in ACCEPTED:
+        is_next = is_work and log.group_of(event) is group and status_of(later.line) in ACCEPTED
+        if is_next and not (with_batch and _is_same_batch(log, moment, later)):
             return
         yield later
+
+
+def _is_same_batch(log: Log, first: Moment, second: Moment) -> bool:
+    """Return whether two starts, or two stops, may have been requested without a wait between them.
+
+    A script can start several members of a group, and only then poll. So `1 online D`,
+    `5 online A`, `8 poll A OnlinePending` conforms, although the poll follows another request.
+    """
+    kind = type(first.line.event)
+    is_same_kind = kind is type(second.line.event) and kind is not events.MoveClusterGroup
+    is_slow = status_of(first.line) == Status.ERROR_IO_PENDING
+    return is_same_kind and is_slow and log.is_timed and log.is_near(first, second)
 
 
 def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
@@ -390,7 +411,7 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
     nearby = (log.next(moment, kind, group) for kind in REQUESTS)
     requests = [request for request in nearby if request and precedes(moment, request)]
     looks_finished = False
-    for later in later_lines(log, moment, group):
+    for later in later_lines(log, moment, group, with_batch=True):
         if looks_finished and any(not precedes(later, request) for request in requests):
             break  # What this line shows may be the work of the next request.
         poll = Poll.of(later.line.observed, group)
@@ -412,7 +433,7 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
         # A failed resource can wait long for its restart.
         elif is_next and poll.shows(ONLINE) if is_failure else is_soon and any(poll):
             is_slow = False
-            read = _first_read(log, unfinished, later, may_be_same=unfinished is moment)
+            read = _first_read(log, group, unfinished, later, is_polled=unfinished is not moment)
             end = end if read is moment else _until(log, moment, read or later, is_read=bool(read))
     # A start or a stop that is still pending at the last poll may have lasted until it failed.
     failure = log.next(unfinished, events.FailClusterResource, group)
@@ -426,17 +447,30 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
     return end
 
 
-def _first_read(log: Log, begin: Moment, end: Moment, *, may_be_same: bool) -> Moment | None:
-    """Return the first read of a node's data between slow work and the poll that shows it over.
+def _first_read(
+    log: Log, group: Group, begin: Moment, end: Moment, *, is_polled: bool
+) -> Moment | None:
+    """Return the first read of a group's data between slow work and the poll that shows it over.
 
-    Whoever reads has waited for the work, so it ends before that read. `begin` is the request, or
-    the last poll of a pending state. With `may_be_same`, its own observation counts.
+    Whoever reads has waited for the work, so it ends before that read. `begin` is the request or,
+    with `is_polled`, the last poll of a pending state. Whoever polls is then still waiting, so a
+    read of a shared key is that of another instance.
     """
     between = takewhile(lambda moment: not precedes(end, moment), log.lines_after(begin))
-    lines = chain([begin] if may_be_same else [], between)
-    return next(
-        (m for m in lines if (seen := m.line.observed) and (seen.registry or seen.containers)), None
-    )
+    for moment in chain([] if is_polled else [begin], between):
+        for path in _paths_read(moment):
+            groups = {checkpoint.resource.group for checkpoint in log.covering(path)}
+            if groups <= {group} or (group in groups and not is_polled):
+                return moment
+    return None
+
+
+def _paths_read(moment: Moment) -> Iterator[FoldedPath]:
+    if seen := moment.line.observed:
+        for tree in seen.registry.values():
+            yield from map(key_path, tree)
+        for containers in seen.containers.values():
+            yield from map(container_path, containers)
 
 
 def _until(log: Log, moment: Moment, end: Moment, *, is_read: bool = False) -> Moment:

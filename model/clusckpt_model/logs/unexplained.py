@@ -11,8 +11,9 @@ would excuse one more lost write. In the notation of docs/reference/events.md:
 | poll G N1, move G N2 | poll G N2 | that move, with its save |
 | poll A Online | poll A OnlinePending | a failure and a restart |
 | poll A Online | poll A OfflinePending | a stop that nobody requested, with its save |
+| poll A Online | poll A Offline, without an owner | such a stop, or a crash, if A runs again |
 
-The last four rows are for a group without `Started` lines. In another group, those lines say more.
+The last five rows are for a group without `Started` lines. In another group, those lines say more.
 """
 
 from bisect import bisect_left
@@ -233,6 +234,7 @@ class _GroupHistory:
             self._failures.clear()
             if event.traits.can_change("owners", "quorum", "resources"):
                 self._owner = None
+                self._successful_move = None
 
     def _affected(self, event: events.Event, resource: Resource | None) -> Sequence[Resource]:
         """Return the members that an event can give work. A start leaves an online one alone."""
@@ -302,7 +304,7 @@ class _GroupHistory:
             for earlier in filter(None, (self._owner_poll, *self._polls_without_owner)):
                 self.news[earlier].stays = True
         if poll.owner:
-            self._compare_owner(moment, poll.owner)
+            self._compare_owner(moment, poll, poll.owner)
         else:
             self._polls_without_owner.append(moment)
         if self.news[moment].may_move and self._polls[1:] and not poll.shows(FAILED):
@@ -334,7 +336,7 @@ class _GroupHistory:
             earliest = last_poll.begin - self._log.detection_time - self._log.skew
             self.crashes.append(_UnnoticedCrash(node, earliest, moment))
 
-    def _compare_owner(self, moment: Moment, owner: Folded) -> None:
+    def _compare_owner(self, moment: Moment, poll: Poll, owner: Folded) -> None:
         """Record a failover if nothing explains a polled owner, and then expect that owner.
 
         In `2 poll G N1`, `3 poll G N2`, the second poll shows a failover. It does not if a move to
@@ -353,6 +355,8 @@ class _GroupHistory:
             self.news[moment].contradicts_move = move.line.done is not None
         elif not (owner == self._owner or is_requested or is_on_its_way or is_free):
             self._add_failover(moment)
+        elif is_on_its_way and self._has_come_back(poll) and not self.news[moment].change:
+            self.news[moment].may_move = self._add_change(moment, ORDERLY)
         if owner not in self._crashed:
             self._crashed.clear()
         if owner != self._polled_owner:
@@ -362,6 +366,20 @@ class _GroupHistory:
         self._owner_poll = moment
         self._polls_without_owner.clear()
         self._may_have_returned = False
+
+    def _has_come_back(self, poll: Poll) -> bool:
+        """Return whether a group starts on the node that it was seen leaving, after status 997.
+
+        The move explains a stop there, but no start. So its start on the target has failed, and the
+        group has come back: in order, because the stop of the move has saved its keys.
+        """
+        last = self._state_poll
+        has_left = any(
+            status_of(move.line) == Status.ERROR_IO_PENDING and move.node != poll.owner
+            for move in self._moves
+            if last and precedes(move, last)
+        )
+        return has_left and self._is_moving and poll.shows(STARTING)
 
     def _may_show(self, move: Moment, poll: Moment) -> bool:
         """Return whether a poll can be the first to show the result of a move."""
@@ -423,7 +441,9 @@ class _GroupHistory:
                 stopped.add(member)
             elif self._is_new_stop(moment, member, label):
                 stopped.add(member)
-        is_abrupt = bool(restarted) and not self._is_stopping
+        # Without an owner, a group that is suddenly Offline may also have lost its node.
+        is_gone = poll.owner is None and not poll.shows(ONLINE, PARTLY_ONLINE, STOPPING)
+        is_abrupt = bool(restarted or is_gone) and not self._is_stopping
         if (restarted or stopped) and self._add_change(moment, ABRUPT if is_abrupt else ORDERLY):
             news = self.news[moment]
             news.restarted, news.stopped = (restarted, stopped) if is_abrupt else (set(), stopped)

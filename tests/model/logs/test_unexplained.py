@@ -313,3 +313,57 @@ def test_a_full_quorum_is_no_cause_of_a_move():
     log = log_of(*ONLINE, full, poll(90, "Online", "N2"))
 
     assert Unexplained(log).news(log.other_lines[-1], log.groups["G"]).may_move
+
+
+def test_a_group_that_is_suddenly_offline_may_have_lost_its_node():
+    start = ["1 online A 0", "2 poll A Online", "30 set N1 5", "35 poll A Online"]
+    restart = ["60 poll A Offline", "70 poll A Online"]
+
+    assert conforms([*start, "45 poll A Online", *restart, "80 read N2 1"])
+    assert not conforms([*start, "45 poll A OfflinePending", *restart, "80 read N2 1"])
+    late = ["300 poll A Online", "310 poll A Offline", "320 poll A Online", "330 read N2 1"]
+    assert not conforms([*start, *late])
+
+
+@pytest.mark.parametrize(("value", "is_allowed"), [(5, True), (1, False)])
+def test_a_group_that_was_leaving_may_come_back_with_its_data(value, is_allowed):
+    move = ["1 online A 0", "2 set N1 5", "3 move G N2", poll(4, "OfflinePending")]
+    back = [poll(40, "OnlinePending"), poll(50, "Online"), f"51 read N1 {value}"]
+
+    assert conforms([*move, *back]) is is_allowed
+    assert not conforms([*move, *back], allows_failures=False)
+
+
+def test_a_read_of_a_shared_key_does_not_end_a_move_that_polls_wait_for():
+    move = ["1 online A 0", "2 online B 0", "3 move G N2"]
+    arrived = poll(20, "Online", "N2")
+
+    assert conforms([*move, poll(4, "OfflinePending"), "10 read N2 2", arrived, "21 read N2 1"])
+    assert not conforms([*move, poll(4, "OfflinePending"), arrived, "21 read N2 2"])
+    assert not conforms([*move, "10 read N2 2", arrived, "21 read N2 1"])
+
+
+@pytest.mark.parametrize("is_restored", [True, False])
+def test_a_restored_database_explains_another_owner_after_a_move(is_restored):
+    restore = {"at": 9, "call": "RestoreClusterDatabase", "path": "C:\\B", "node": "N1"}
+    log = log_of("2 move G N2 0", *([restore] if is_restored else []), "20 poll G N1")
+
+    news = Unexplained(log).news(log.other_lines[-1], log.groups["G"])
+
+    assert news.contradicts_move is not is_restored
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_allowed"),
+    [
+        (["1 online A", "5 online D", "8 poll A OnlinePending"], True),
+        (["1 online A", "5 online D", "6 set N1 5", "9 poll A Online", "10 read N1 1"], True),
+        (["1 online D 0", "2 offline D", "5 offline A", "8 poll D OfflinePending"], True),
+        (["1 online A 0", "5 online D", "6 set N1 5", "9 poll A Online", "10 read N1 1"], False),
+        (["1 online A", "2 set N1 5", "400 online D", "401 poll A Online", "402 read N1 1"], False),
+        (["1 online A", "2 set N1 5", "3 move G N2", "9 poll A Online", "10 read N2 1"], False),
+        (["1 online A", "2 poll A Online", "3 set N1 5", "5 online D", "10 read N1 1"], False),
+    ],
+)
+def test_a_script_may_make_several_requests_before_it_polls(lines, is_allowed):
+    assert conforms(lines) is is_allowed
