@@ -1,7 +1,7 @@
 """The lines that write and read, and our conventions about whose writes and reads they are."""
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable
+from collections.abc import Hashable, Iterable, Iterator
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -99,6 +99,7 @@ class Accesses:
         self._counts = Counter(self._written.values())
         self._counts.update(pair for node in log.nodes for pair in log.initial_items(node))
         self._has_requests = any(m.line.event.traits.origin == "request" for m in log.other_lines)
+        self._has_open_writes = any(moment.is_open for moment in self._written)
         self.open_since = dict[Var, None]()
         self._below = defaultdict[FoldedPath, dict[Item, None]](dict)
         deleted = {path for (path, name), data in self._counts if name is None and data is None}
@@ -221,6 +222,8 @@ class Accesses:
         effect.effects += [
             Effect(var, new, when + is_change) for var, new, when in change.on_change
         ]
+        if self._has_open_writes and not is_unique:
+            effect.effects += _delay_begins(change, due)
         if moment.is_open:
             return [sign], None, self._leave_open(moment, change, sign, effect)
         effect.guards[:0] = sign.guards
@@ -459,6 +462,17 @@ class Accesses:
             }
             action.includes(matches(self._log, checkpoint, tree, seen))
         return action
+
+
+def _delay_begins(change: _Change, due: AtMost) -> Iterator[Effect]:
+    """Yield the effects that give a deadline to the changes which precede a write.
+
+    A write that never returned has none, because it may take effect at any time. If a later write
+    of the same data were no change either, neither would ever have to be captured.
+    """
+    online = {c.due: c.resource.state.is_(ONLINE) for c in change.checkpoints}
+    for var, _, when in change.deadlines:
+        yield Effect(var, due, (*when, var.is_below(OPTIONAL), online[var]))
 
 
 def _is_past_start(resource: Resource) -> list[Test]:

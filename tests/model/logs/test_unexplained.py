@@ -367,3 +367,10 @@ def test_a_restored_database_explains_another_owner_after_a_move(is_restored):
 )
 def test_a_script_may_make_several_requests_before_it_polls(lines, is_allowed):
     assert conforms(lines) is is_allowed
+
+
+@pytest.mark.parametrize(("crash", "is_allowed"), [(30, True), (600, False)])
+def test_a_write_that_never_returned_does_not_excuse_the_same_write_later(crash, is_allowed):
+    writes = ["1 Started A N1", "2 set N1 5 unknown", "3 set N1 5"]
+
+    assert conforms([*writes, f"{crash} NodeCrash N1", "700 Started A N2 1"]) is is_allowed
