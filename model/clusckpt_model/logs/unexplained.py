@@ -205,6 +205,7 @@ class _GroupHistory:
         self._labels: dict[Resource, str] = {}  # what the last poll of each member has shown
         self._seen_online: set[Resource] = set()
         self._is_stopping = False  # polls show a stop that nobody requested
+        self._has_arrived = False  # that stop has already led to a new owner
         self._is_moving = False  # the last poll has shown a member that is stopping
 
     def add_event(self, moment: Moment) -> None:
@@ -361,6 +362,7 @@ class _GroupHistory:
             self._crashed.clear()
         if owner != self._polled_owner:
             self._moves = [move for move in self._moves if move.node not in {"", owner}]
+            self._has_arrived = self._is_stopping
         self._owner = self._owner if is_on_its_way else owner
         self._polled_owner = owner
         self._owner_poll = moment
@@ -390,7 +392,8 @@ class _GroupHistory:
         return is_slow and (self._is_moving or self._log.is_near(move, poll))
 
     def _add_failover(self, poll: Moment) -> None:
-        if not self._is_stopping and self._add_change(poll, ABRUPT):
+        is_explained = self._is_stopping and not self._has_arrived  # A stop begins one move.
+        if not is_explained and self._add_change(poll, ABRUPT):
             news = self.news[poll]  # The failover explains the states of the members too.
             news.may_move = True
             news.restarted = set()
@@ -550,5 +553,6 @@ class _GroupHistory:
         stopped = (member for member, label in labels.items() if label == OFFLINE)
         is_over = is_at_rest and all(self._has_cause(moment, r, OFFLINE) for r in stopped)
         self._is_stopping = news.change == ORDERLY or (self._is_stopping and not is_over)
+        self._has_arrived &= self._is_stopping
         self._is_moving = poll.shows(STOPPING, PENDING)
         self._state_poll = moment

@@ -374,3 +374,11 @@ def test_a_write_that_never_returned_does_not_excuse_the_same_write_later(crash,
     writes = ["1 Started A N1", "2 set N1 5 unknown", "3 set N1 5"]
 
     assert conforms([*writes, f"{crash} NodeCrash N1", "700 Started A N2 1"]) is is_allowed
+
+
+@pytest.mark.parametrize(("value", "is_allowed"), [(5, True), (1, False)])
+def test_a_stop_that_nobody_requested_explains_only_one_new_owner(value, is_allowed):
+    start = ["1 online A 0", "2 set N1 5", poll(3, "Online"), poll(30, "OfflinePending")]
+    moves = [poll(60, "OnlinePending", "N2"), poll(90, "OnlinePending"), poll(120, "Online")]
+
+    assert conforms([*start, *moves, f"121 read N1 {value}"]) is is_allowed
