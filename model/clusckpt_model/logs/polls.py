@@ -310,12 +310,26 @@ def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: O
     else:
         shown.sets(last, STARTING, when=state.is_(STARTING))
         shown.sets(last, STOPPING, last.is_(ONLINE))
+    if label == ONLINE and resource.providers and not resource.is_logging:
+        action.includes(_has_outlasted_providers(resource))
     if label == ONLINE and isinstance(is_current, Test):
         action.includes(_is_alive(log, moment, resource, is_current))
         if resource.is_logging:
             online = seen_online(log, moment, resource, "poll", state.is_not(STARTING), ~is_current)
             shown.includes(online, when=state.is_(STARTING))
     return action.includes(shown, when=is_current)
+
+
+def _has_outlasted_providers(resource: Resource) -> Action:
+    """Cancel the stop that a failed provider has caused, once both are seen online again.
+
+    Otherwise that stop and a restart could come at any later time, and overwrite any write.
+    """
+    is_over = [resource.held.is_unset, resource.unpolled_change.is_unset]
+    is_over.append(resource.must_stop.is_not(TERMINATED))
+    for provider in resource.providers:
+        is_over += provider.state.is_(ONLINE), provider.must_stop.is_unset
+    return Action().clears(resource.must_stop, when=is_over)
 
 
 def _is_alive(log: Log, moment: Moment, resource: Resource, is_current: Test) -> Action:

@@ -25,7 +25,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | state | the five states, or deleted | each start, stop and failure | | most guards |
 | wanted | | an online request, or `Started` | an offline request, `Stopped` outside a move, or a death | abandon, request, settled, start, stop, unlogged move |
 | held | | an offline request, or a failure without a restart | an online request, or a move | request, settled, start, unlogged move |
-| must stop | requested, or terminated | a request, the stop of a dependency, or a failure that `Stopped` follows | the end of its run, or an online request | death, dependents, poll, settled, stop, unlogged move |
+| must stop | requested, or terminated | a request, the stop of a dependency, or a failure that `Stopped` follows | the end of its run, an online request, or a poll of Online once its dependencies are back | death, dependents, poll, settled, stop, unlogged move |
 | cause | a request, or another line | the line that its next start follows | `Started`, an offline request, or an inferred failure | either order |
 | start not yet logged | | a hidden start that nobody has requested | a line that shows the start, or the end of its run | abandon, early read, early write, either order, settled, sign of life, two lifetimes |
 | started by | the time by which `Started` is due | a line that shows it online before its `Started` | `Started`, a stop, or the end of its run | sign of life, started |

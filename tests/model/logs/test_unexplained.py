@@ -382,3 +382,14 @@ def test_a_stop_that_nobody_requested_explains_only_one_new_owner(value, is_allo
     moves = [poll(60, "OnlinePending", "N2"), poll(90, "OnlinePending"), poll(120, "Online")]
 
     assert conforms([*start, *moves, f"121 read N1 {value}"]) is is_allowed
+
+
+@pytest.mark.parametrize(("value", "is_allowed"), [(5, True), (1, False)])
+def test_a_provider_that_is_online_again_excuses_no_later_restart(value, is_allowed):
+    provider = {"name": "Name", "group": "G", "registry_checkpoints": [{"key": "Software\\Name"}]}
+    own = {"name": "A", "group": "G", "dependencies": ["Name"]}
+    resources = [provider, own | {"registry_checkpoints": [{"key": KEY}]}]
+    failure = ["1 online A 0", "2 poll G Online", "10 poll G Failed", "40 poll G Online"]
+    later = ["50 set N1 5", "60 poll G Online", f"200 read N1 {value}"]
+
+    assert conforms([*failure, *later], cluster={"resources": resources}) is is_allowed
