@@ -31,6 +31,7 @@ from clusckpt_model.logs.cluster import (
     Resource,
     Write,
     container_path,
+    down,
     status_of,
 )
 from clusckpt_model.logs.evidence import logged_ends, may_be_starting, reaches_own_line
@@ -289,6 +290,10 @@ class Accesses:
         begin = AtMost(moment.begin)
         call.sets(of_node)
         call.sets(of_node_since, begin)
+        # If the clocks cannot order it with a crash, that crash is why it never returned.
+        crash = self._log.next(moment, events.NodeCrash, moment.node)
+        if crash and not precedes(moment, crash):
+            call.needs("unknown", down(moment.node).is_unset)
         owners = [of_node]
         for resource in dict.fromkeys(
             r for checkpoint in change.checkpoints for r in checkpoint.resource.confirming_resources

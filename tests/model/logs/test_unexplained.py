@@ -393,3 +393,10 @@ def test_a_provider_that_is_online_again_excuses_no_later_restart(value, is_allo
     later = ["50 set N1 5", "60 poll G Online", f"200 read N1 {value}"]
 
     assert conforms([*failure, *later], cluster={"resources": resources}) is is_allowed
+
+
+@pytest.mark.parametrize(("value", "is_allowed"), [(1, True), (5, False)])
+def test_a_write_that_a_crash_may_have_cut_off_ends_with_it(value, is_allowed):
+    crash = ["10 set N1 5 unknown", "10.2 NodeCrash N1", "50 NodeJoin N1"]
+
+    assert conforms([*crash, "60 read N1 1", f"70 read N1 {value}"], skew=1) is is_allowed
