@@ -400,3 +400,20 @@ def test_a_write_that_a_crash_may_have_cut_off_ends_with_it(value, is_allowed):
     crash = ["10 set N1 5 unknown", "10.2 NodeCrash N1", "50 NodeJoin N1"]
 
     assert conforms([*crash, "60 read N1 1", f"70 read N1 {value}"], skew=1) is is_allowed
+
+
+@pytest.mark.parametrize(("start", "is_contradiction"), [(30, False), (900, True)])
+def test_a_start_soon_after_a_poll_explains_another_owner_after_a_move(start, is_contradiction):
+    log = log_of("2 move G N2 0", "20 poll G N1", f"{start} Started A N1")
+
+    news = Unexplained(log).news(log.other_lines[1], log.groups["G"])
+
+    assert news.contradicts_move is is_contradiction
+
+
+@pytest.mark.parametrize(("container", "is_allowed"), [({}, True), ({"1\\\\B": None}, False)])
+def test_a_read_of_a_container_shows_that_a_slow_start_is_over(container, is_allowed):
+    read = {"at": 2, "call": "Observe", "observed": {"containers": {"N1": container}}}
+    lines = ["1 online A", read, "3 set N1 5", "9 poll A Online", "10 read N1 1"]
+
+    assert conforms(lines) is is_allowed
