@@ -1,7 +1,7 @@
 """Obligations get the same verdicts in a batch as on their own."""
 
 import pytest
-from z3 import Bool, Not
+from z3 import And, Bool, Not
 
 from clusckpt_proofs import Kind, Obligation, Result, obligations
 from clusckpt_proofs.proving import unbounded
@@ -11,7 +11,7 @@ from clusckpt_spec.readings import KB174070, MSCS_PAGE
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.terms import Term
-from tests.support.undecided import undecided
+from tests.support.undecided import script_solvers, undecided
 
 RULES = (RuleID.NOT_PASSED_TO_DLL,)
 
@@ -67,6 +67,22 @@ def test_solver_timeout_gives_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(unbounded, "TIMEOUT_MILLISECONDS", 100)
 
     assert [one.result for one in discharge_all([undecided()])] == [Result.UNKNOWN]
+
+
+def test_solver_is_shared_until_it_gives_up(monkeypatch):
+    """After a timeout, another check in the same solver can crash Z3."""
+    checked = script_solvers(monkeypatch, gives_up=lambda number: number == 1)
+    flags = [Bool(name) for name in "abcd"]
+    steps = [_step(str(flag), And(flags), Not(flag)) for flag in flags]
+
+    results = [one.result for one in discharge_all(steps)]
+
+    first, gave_up, alone, third, fourth = checked
+    assert results == [Result.HOLDS] * 4
+    assert gave_up is first
+    assert alone is not gave_up
+    assert third is not gave_up
+    assert fourth is third
 
 
 def test_every_obligation_is_in_exactly_one_batch() -> None:

@@ -129,19 +129,27 @@ class FiniteInstance:
         some = self.terms.logic.some(wanted.values())
         if some is False:
             return None
-        self.solver.push()
-        try:
-            self.solver.add(some)
-            answer = self.solver.check()
-            if answer == z3.unknown:
-                raise TimeoutError(self.solver.reason_unknown())
-            if answer == z3.unsat:
-                return None
-            model = self.solver.model()
-            holding = tuple(name for name, condition in wanted.items() if _holds(model, condition))
-            return Example(self._decode(model, action, fixed), holding)
-        finally:
-            self.solver.pop()
+        model = self._model_of(some)
+        if model is None:
+            return None
+        holding = tuple(name for name, condition in wanted.items() if _holds(model, condition))
+        return Example(self._decode(model, action, fixed), holding)
+
+    def _model_of(self, condition: Condition) -> z3.ModelRef | None:
+        """Return a model of the assumptions and a condition, or None if there is none."""
+        # A solver that gave up must not be used again (see `check_interruptibly`), so it
+        # returns to the cache only after an answer.
+        solver = self.solver
+        del self.solver
+        solver.push()
+        solver.add(condition)
+        answer = solver.check()
+        if answer == z3.unknown:
+            raise TimeoutError(solver.reason_unknown())
+        model = solver.model() if answer == z3.sat else None
+        solver.pop()
+        self.solver = solver
+        return model
 
     def _leaf(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
         if name in CONSTANTS:

@@ -73,16 +73,19 @@ class Batch:
         """Return whether the solver shared for all terms but the last finds them unsatisfiable."""
         *common, last = terms
         key = tuple(term.get_id() for term in common)
-        if key not in self._solvers:
+        if key in self._solvers:
+            solver, _ = self._solvers.pop(key)
+        else:
             solver = z3.Solver()
             solver.add(*common)
-            self._solvers[key] = solver, common
-        solver, _ = self._solvers[key]
         solver.set("timeout", min(SHARED_TIMEOUT_MILLISECONDS, unbounded.TIMEOUT_MILLISECONDS))
         solver.push()
         solver.add(last)
         answer = check_interruptibly(solver)
-        solver.pop()
+        # A solver that gave up must not be used again: see `check_interruptibly`.
+        if answer != z3.unknown:
+            solver.pop()
+            self._solvers[key] = solver, common
         return bool(answer == z3.unsat)
 
 

@@ -31,6 +31,9 @@ def check_interruptibly(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
 
     By default Z3 swallows Ctrl-C and returns unknown. The check therefore runs in its own thread,
     and this thread interrupts it and re-raises `KeyboardInterrupt`.
+
+    Discard the solver after a result of unknown or an interrupt. Z3 may have stopped halfway
+    through an update of its state, and in version 5.4 a later check can then crash the process.
     """
     allow_release_from_any_thread(solver.ctx)
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:

@@ -7,6 +7,7 @@ from clusckpt_proofs.mutation.findings import describe_difference
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
 from tests.support.proofs.mutation.toy import SYSTEM, fates, harness
+from tests.support.undecided import script_solvers
 
 
 def _of(fate: Fate, name: str) -> set[str]:
@@ -103,13 +104,27 @@ def test_mutants_and_their_names_are_unique(name: str) -> None:
     assert len(set(said)) == len(said)
 
 
-def test_solver_timeout_gives_unknown() -> None:
+def test_solver_timeout_gives_unknown(monkeypatch) -> None:
     chosen = harness("dim")
     chosen.cases.clear()
-    chosen.instance.timeout_milliseconds = 1
-    judge = Classifier(chosen, timeout_milliseconds=1)
-    chosen.instance.solver.set("rlimit", 1)
+    judge = Classifier(chosen)
+    script_solvers(monkeypatch, gives_up=lambda _: True)
     decided = {judge.classify(one).fate(MSCS_PAGE.name) for one in mutants(SYSTEM, chosen.clause)}
 
     assert Fate.UNKNOWN in decided
     assert Fate.PROOF not in decided
+
+
+def test_solver_is_shared_until_it_gives_up(monkeypatch):
+    """After a timeout, another check in the same solver can crash Z3."""
+    chosen = harness("dim")
+    checked = script_solvers(monkeypatch, gives_up=lambda number: number == 1)
+
+    assert chosen.example({"any case": True}) is not None
+    with pytest.raises(TimeoutError):
+        chosen.example({"any case": True})
+    assert chosen.example({"any case": True}) is not None
+
+    first, gave_up, third = checked
+    assert gave_up is first
+    assert third is not gave_up
