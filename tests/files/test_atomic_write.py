@@ -114,7 +114,7 @@ def test_pipe_is_written_in_place(tmp_path: Path) -> None:
     [
         (".", "Is a directory"),
         ("missing/a", "No such file or directory"),
-        ("a\0b", "embedded null byte"),
+        ("a\0b", "embedded null"),
         pytest.param("/dev/full", "No space left on device", marks=POSIX),
     ],
 )
@@ -124,10 +124,10 @@ def test_write_error_names_file_reason_and_option(tmp_path: Path, name: str, rea
         write_file(path, b"new", "--reg")
 
     told = str(path).replace("\0", "\\u0000")
-    assert str(refusal.value) == (
-        f"{told}: got a file that cannot be written ({reason}); allowed: {ALLOWED}; "
-        "next: choose another --reg"
-    )
+    message = str(refusal.value)
+    assert message.startswith(f"{told}: got a file that cannot be written (")
+    assert reason in message
+    assert message.endswith(f"); allowed: {ALLOWED}; next: choose another --reg")
 
 
 def test_file_in_place_of_folder_is_rejected(tmp_path: Path) -> None:

@@ -459,9 +459,8 @@ class Accesses:
         if copy is None:
             return finds([checkpoint.has_copy.is_unset for checkpoint in named])
         action = finds(*(checkpoint.has_copy.is_set for checkpoint in named))
-        for checkpoint in named[
-            :1
-        ]:  # Its keys are spelled in the view in which the root was added.
+        for checkpoint in named[:1]:
+            # Its keys are spelled in the view in which the root was added.
             tree = {
                 checkpoint.path + key_path(key)[len(key_path(root)) :]: copy[key] for key in copy
             }
