@@ -9,13 +9,15 @@ would excuse one more lost write. In the notation of docs/reference/events.md:
 | FailClusterResource A | poll A Failed | nothing new; at most a retry has failed |
 | poll G N1 | poll G N2 | a failover, which may have cut the resources off |
 | poll G N1, move G N2 | poll G N2 | that move, with its save |
+| poll A Failed, poll A OnlinePending | poll G N2 | a failover: the failure led to the restart |
 | poll A Online | poll A OnlinePending | a failure and a restart |
 | poll A Online | poll A OfflinePending | a stop that nobody requested, with its save |
 | poll A Online | poll A Offline, without an owner | such a stop, or a crash, if A runs again |
 
-The last five rows are for a group without `Started` lines. In another group, those lines say more.
+The last six rows are for a group without `Started` lines. In another group, those lines say more.
 """
 
+import math
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Sequence
@@ -191,7 +193,9 @@ class _GroupHistory:
         self._owner: Folded | None = log.first_owner(group)
         self._polled_owner = log.first_owner(group)
         self._crashed: set[Folded] = set()
-        self._is_down = False  # a member has failed and none is online, so it may fail over
+        # The line that shows a failure, while no member runs. The group may then fail over.
+        self._down_at: Moment | None = None
+        self._restarted_after = -math.inf  # a restart shows that the owner was up at this time
         self._moves: list[Moment] = []  # those that the next poll of the owner may show
         self._successful_move: Moment | None = None
         self._owner_poll: Moment | None = None
@@ -219,7 +223,7 @@ class _GroupHistory:
             self._causes[member].append(moment)
         if isinstance(event, events.FailClusterResource | events.Died) and resource:
             self._failures[resource] = moment
-            self._is_down = True
+            self._down_at = moment
             self._successful_move = None
         elif isinstance(event, events.NodeCrash):
             self._crashed.add(moment.node)
@@ -282,7 +286,7 @@ class _GroupHistory:
         self._requests.append(request)
         if status_of(request.line) not in {*_CARRIED_OUT, UNKNOWN}:
             return  # After an error, the resource has not come online.
-        self._is_down = False
+        self._down_at = None
         for started in (resource, *resource.providers):
             self._failures.pop(started, None)
             if status_of(request.line) == Status.ERROR_SUCCESS:
@@ -335,6 +339,7 @@ class _GroupHistory:
     def _add_crash(self, node: Folded | None, last_poll: Moment | None, moment: Moment) -> None:
         if last_poll:
             earliest = last_poll.begin - self._log.detection_time - self._log.skew
+            earliest = max(earliest, self._restarted_after)
             self.crashes.append(_UnnoticedCrash(node, earliest, moment))
 
     def _compare_owner(self, moment: Moment, poll: Poll, owner: Folded) -> None:
@@ -350,7 +355,7 @@ class _GroupHistory:
             for move in self._moves
             if self._is_moving or self._log.is_near(move, moment)
         )
-        is_free = self._owner is None or self._owner in self._crashed or self._is_down
+        is_free = self._owner is None or self._owner in self._crashed or bool(self._down_at)
         if move := self._contradicted_move(moment, owner):
             # Without `done`, an application can log its stop after the line of the move.
             self.news[moment].contradicts_move = move.line.done is not None
@@ -546,13 +551,28 @@ class _GroupHistory:
             elif label:
                 self._failures.pop(member, None)
         self._labels |= {member: label for member, label in labels.items() if label}
-        is_running = poll.shows(ONLINE, PARTLY_ONLINE)
-        is_certain = bool(poll.states) or len(labels) == 1  # A label may be about any member.
-        if is_running or poll.shows(FAILED):
-            self._is_down = is_certain and not is_running
+        self._expect_failover(moment, poll)
         stopped = (member for member, label in labels.items() if label == OFFLINE)
         is_over = is_at_rest and all(self._has_cause(moment, r, OFFLINE) for r in stopped)
         self._is_stopping = news.change == ORDERLY or (self._is_stopping and not is_over)
         self._has_arrived &= self._is_stopping
         self._is_moving = poll.shows(STOPPING, PENDING)
         self._state_poll = moment
+
+    def _expect_failover(self, moment: Moment, poll: Poll) -> None:
+        """Record whether a failure would explain a new owner at the next poll.
+
+        It does until a poll shows a restart. If the group moves after that, something else has
+        gone wrong, but not before the first failure: a node that has crashed restarts nothing.
+        """
+        is_alone = len(self._group.members) == 1  # Otherwise a label may be about any member.
+        is_running = poll.shows(ONLINE, PARTLY_ONLINE)
+        is_starting = poll.shows(STARTING) or (is_alone and poll.shows(PENDING))
+        if poll.shows(FAILED):
+            is_down = (is_alone or bool(poll.states)) and not is_running
+            self._down_at = moment if is_down else None
+        elif self._down_at and (is_running or is_starting):
+            if not self._failures:
+                self._restarted_after = self._down_at.begin - self._log.skew
+            if is_running or not self._failures:
+                self._down_at = None

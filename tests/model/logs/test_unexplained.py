@@ -74,6 +74,31 @@ INFERRED = {
         ["91 read N2 1"],
         ["91 read N2 5"],
     ),
+    "a restart that fails leads to a failover": (
+        [*ONLINE, "30 set N1 5", "200 FailClusterResource A", poll(210, "OnlinePending")],
+        [poll(250, "Online", "N2"), "251 read N2 5"],
+        [poll(250, "Online", "N2"), "251 read N2 1"],
+    ),
+    "so does one that the label of the group shows": (
+        [*ONLINE, poll(50, "Failed"), "60 set N1 5", poll(70, "Failed"), poll(80, "Pending")],
+        [poll(120, "Online", "N2"), "121 read N2 1"],
+        [poll(120, "Online", "N2"), "121 read N2 2"],
+    ),
+    "a start that fails after a failover leads to another": (
+        [*ONLINE, "30 set N1 5", poll(190, "Online"), poll(200, "Failed")],
+        [poll(210, "OnlinePending", "N2"), poll(250, "Online"), "251 read N1 5"],
+        [poll(210, "OnlinePending", "N2"), poll(250, "Online"), "251 read N1 1"],
+    ),
+    "a node that restarts a resource had not crashed before the failure": (
+        [*ONLINE, "30 set N1 5", poll(110, "Online"), poll(120, "Failed"), poll(130, "Online")],
+        [poll(200, "Online", "N2"), "201 read N2 5"],
+        [poll(200, "Online", "N2"), "201 read N2 1"],
+    ),
+    "but it may crash right after the restart": (
+        [*ONLINE, poll(120, "Failed"), poll(130, "Online"), "131 set N1 5", poll(140, "Online")],
+        [poll(200, "Online", "N2"), "201 read N2 1"],
+        [poll(200, "Online", "N2"), "201 read N2 2"],
+    ),
     "a logged crash explains the loss": (
         [*ONLINE, "30 set N1 5", "900 NodeCrash N1", poll(930, "Failed", "N2"), "940 online A 0"],
         ["941 read N2 5"],
@@ -161,6 +186,14 @@ INFERRED = {
 def test_what_a_poll_lets_one_infer(lines, allowed, forbidden):
     assert conforms([*lines, *allowed])
     assert not conforms([*lines, *forbidden])
+
+
+def test_the_start_of_another_member_does_not_use_up_a_failure():
+    log = log_of(
+        "1 online D 0", "30 FailClusterResource A", "40 poll D OnlinePending", "90 poll G N2"
+    )
+
+    assert not Unexplained(log).news(log.other_lines[-1], log.groups["G"]).may_move
 
 
 def test_no_failover_is_inferred_without_outside_causes():
