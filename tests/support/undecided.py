@@ -1,7 +1,4 @@
-"""An obligation that no solver decides within 0.1 seconds, and solvers that give up on demand.
-
-Do not use a shorter timeout: Z3 may miss it and run forever.
-"""
+"""An obligation that no solver decides within 0.1 seconds, and solvers that give up on demand."""
 
 import z3
 

@@ -74,7 +74,7 @@ class FiniteSystem:
         for action, relation in self.relations:
             solver.push()
             solver.add(relation.translate(solver.ctx))
-            answer = check_interruptibly(solver)
+            answer = check_interruptibly(solver, TIMEOUT_MILLISECONDS)
             if answer == z3.sat:
                 return self._decode(action, solver, (*asserted, relation))
             if answer == z3.unknown:
@@ -89,7 +89,7 @@ class FiniteSystem:
         negation = z3.Not(invariant.formula(self.system.before, without=premise))
         solver, asserted = self._new_solver(negation)
         solver.add(self.initial.translate(solver.ctx))
-        answer = check_interruptibly(solver)
+        answer = check_interruptibly(solver, TIMEOUT_MILLISECONDS)
         if answer == z3.unknown:
             return str(solver.reason_unknown())
         satisfiable = answer == z3.sat
@@ -98,7 +98,6 @@ class FiniteSystem:
     def _new_solver(self, *terms: Term) -> tuple[z3.Solver, tuple[Term, ...]]:
         """Return a fresh solver with the assumptions and `terms`, and the asserted terms."""
         solver = z3.Solver(ctx=new_context())
-        solver.set("timeout", TIMEOUT_MILLISECONDS)
         grounded = tuple(_ground_and_simplify(term, solver.ctx) for term in terms)
         solver.add(self.assumptions.translate(solver.ctx), *grounded)
         # A term keeps its context alive, which takes megabytes, so move it to the main context.

@@ -10,6 +10,7 @@ import z3
 
 from clusckpt_proofs.finite.clause import FREE, Clause, Definition
 from clusckpt_proofs.mutation.mutants import GUARD, Mutant
+from clusckpt_spec.system.solver import check_interruptibly
 from clusckpt_spec.system.symbols import mutable_symbols, variables
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
@@ -38,9 +39,8 @@ def equivalent(
     assumptions = [*system.axioms.values(), system.invariant]
     for difference in _differences(system, original, mutant):
         solver = z3.Solver()
-        solver.set("timeout", timeout_milliseconds)
         solver.add(*assumptions, *difference)
-        if solver.check() == z3.unsat:
+        if check_interruptibly(solver, timeout_milliseconds) == z3.unsat:
             return True
     return False
 

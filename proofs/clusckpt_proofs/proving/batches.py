@@ -78,10 +78,10 @@ class Batch:
         else:
             solver = z3.Solver()
             solver.add(*common)
-        solver.set("timeout", min(SHARED_TIMEOUT_MILLISECONDS, unbounded.TIMEOUT_MILLISECONDS))
+        milliseconds = min(SHARED_TIMEOUT_MILLISECONDS, unbounded.TIMEOUT_MILLISECONDS)
         solver.push()
         solver.add(last)
-        answer = check_interruptibly(solver)
+        answer = check_interruptibly(solver, milliseconds)
         # A solver that gave up must not be used again: see `check_interruptibly`.
         if answer != z3.unknown:
             solver.pop()

@@ -52,9 +52,8 @@ def small_counterexample(
     for scope in SCOPES:
         small = TransitionSystem(system.specification, system.reading, enumerated(scope))
         solver = z3.Solver()
-        solver.set("timeout", SEARCH_MILLISECONDS)
         solver.add(*(z3.simplify(ground(term)) for term in build(small)))
-        if check_interruptibly(solver) == z3.sat:
+        if check_interruptibly(solver, SEARCH_MILLISECONDS) == z3.sat:
             return decode(small, action, solver.model()).description
     return ()
 
@@ -164,9 +163,9 @@ def check_unsat(refutation: list[Term]) -> Answer:
     for seed, milliseconds in enumerate((short, short, short, TIMEOUT_MILLISECONDS)):
         context = new_context() if seed else z3.main_ctx()
         solver = z3.Solver(ctx=context)
-        solver.set("timeout", milliseconds, "random_seed", seed, "macro_finder", seed > 0)
+        solver.set("random_seed", seed, "macro_finder", seed > 0)
         solver.add(*(term.translate(context) if seed else term for term in refutation))
-        if (answer := check_interruptibly(solver)) != z3.unknown:
+        if (answer := check_interruptibly(solver, milliseconds)) != z3.unknown:
             break
     if answer == z3.unsat:
         return Answer(Result.HOLDS)

@@ -48,10 +48,9 @@ class Effort:
             raise TimeoutError
         if self._counts_work:
             solver.set("rlimit", int(seconds * speed))
-        else:
-            solver.set("timeout", int(seconds * 1000))
+        milliseconds = None if self._counts_work else int(seconds * 1000)
         before = _work_so_far(solver)
-        answer = check_interruptibly(solver)
+        answer = check_interruptibly(solver, milliseconds)
         self._worked += (_work_so_far(solver) - before) / speed
         if answer == z3.unknown:
             raise TimeoutError

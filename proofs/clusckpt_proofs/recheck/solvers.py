@@ -28,12 +28,12 @@ def z3_answer(text: str, milliseconds: int) -> SolverResult:
     for has_macros, share in ((False, 0.1), (True, 0.9)):
         context = new_context()
         solver = z3.Solver(ctx=context)
-        solver.set("timeout", math.ceil(milliseconds * share), "macro_finder", has_macros)
+        solver.set("macro_finder", has_macros)
         try:
             solver.add(z3.parse_smt2_string(text, ctx=context))
         except z3.Z3Exception as error:
             return f"parse error: {_first_line(error)}"
-        if (answer := check_interruptibly(solver)) != z3.unknown:
+        if (answer := check_interruptibly(solver, math.ceil(milliseconds * share))) != z3.unknown:
             break
     return f"unknown: {solver.reason_unknown()}" if answer == z3.unknown else str(answer)
 

@@ -1,6 +1,8 @@
-"""Z3 contexts that are safe beside other threads, and a check that Ctrl-C can interrupt."""
+"""Z3 contexts that are safe beside other threads, and a check that a timeout or Ctrl-C stops."""
 
+import math
 import signal
+import time
 from concurrent.futures import Future, wait
 from threading import Thread
 from typing import Final
@@ -9,6 +11,9 @@ import z3
 
 POLL_INTERVAL_S: Final = 0.1
 """The polling interval in seconds. On Windows, Ctrl-C does not interrupt a blocking wait."""
+
+GRACE_PERIOD_S: Final = 1.0
+"""How long Z3 may take to obey its own timeout, before the check is interrupted."""
 
 
 def allow_release_from_any_thread(context: z3.Context) -> z3.Context:
@@ -26,19 +31,25 @@ def new_context() -> z3.Context:
     return allow_release_from_any_thread(z3.Context())
 
 
-def check_interruptibly(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
-    """Check a solver's assertions and return the result.
+def check_interruptibly(
+    solver: z3.Solver | z3.Optimize, milliseconds: int | None = None
+) -> z3.CheckSatResult:
+    """Check a solver's assertions and return the result, which is unknown after `milliseconds`.
 
     By default Z3 swallows Ctrl-C and returns unknown. The check therefore runs in its own thread,
-    and this thread interrupts it and re-raises `KeyboardInterrupt`.
+    and this thread interrupts it and re-raises `KeyboardInterrupt`. It also interrupts a check that
+    is overdue, because Z3 sometimes loses the signal of its own timer and then runs on forever.
 
     Discard the solver after a result of unknown or an interrupt. Z3 may have stopped halfway
     through an update of its state, and in version 5.4 a later check can then crash the process.
     """
     allow_release_from_any_thread(solver.ctx)
-    if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
-        return solver.check()  # the parent process handles Ctrl-C
-    solver.set(ctrl_c=False)
+    if signal.getsignal(signal.SIGINT) is not signal.SIG_IGN:  # else a parent process handles it
+        solver.set(ctrl_c=False)
+    deadline = math.inf
+    if milliseconds is not None:
+        solver.set(timeout=milliseconds)
+        deadline = time.monotonic() + milliseconds / 1000 + GRACE_PERIOD_S
     result: Future[z3.CheckSatResult] = Future()
 
     def check() -> None:
@@ -53,6 +64,8 @@ def check_interruptibly(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
         Thread(target=check).start()
         while not result.done():
             wait([result], POLL_INTERVAL_S)
+            if result.running() and time.monotonic() > deadline:
+                break
     finally:
         _stop(solver.ctx, result)
     return result.result()
@@ -60,9 +73,13 @@ def check_interruptibly(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
 
 def _stop(context: z3.Context, result: Future[z3.CheckSatResult]) -> None:
     """Return only when the check is over, because the caller will use the context again."""
-    while not result.cancel() and not result.done():
+    if result.cancel() or result.done():
+        return
+    while not result.done():
         try:
             context.interrupt()  # repeated: Z3 ignores an interrupt sent before the check starts
             wait([result], POLL_INTERVAL_S)
         except KeyboardInterrupt:
             continue  # the first exception is still on its way to the caller
+    # An interrupt that arrives as the check ends makes later calls fail. Any check clears it.
+    z3.SimpleSolver(ctx=context).check()

@@ -33,6 +33,28 @@ print(threading.active_count())
 """
 """A question for which z3 needs far longer than the test may take."""
 
+LOST_TIMEOUT: Final = """
+import signal, z3
+from clusckpt_spec.system import solver as checks
+
+signal.signal(signal.SIGINT, signal.{handler})
+checks.GRACE_PERIOD_S = 0
+x, y, z = z3.Ints("x y z")
+solver, check = z3.Solver(), z3.Solver.check
+solver.add(x > 0, y > 0, z > 0, x * x * x + y * y * y == z * z * z)
+
+def check_without_timeout():
+    solver.set(timeout=2**32 - 1)
+    answer = check(solver)
+    solver.ctx.interrupt()
+    return answer
+
+solver.check = check_without_timeout
+print(checks.check_interruptibly(solver, 1))
+print(z3.simplify(x + 1 + 1))
+"""
+"""A check that would never end by itself, and that gets one interrupt too many."""
+
 RELEASES: Final = """
 import threading, z3
 from clusckpt_spec.system.solver import check_interruptibly
@@ -77,6 +99,12 @@ def test_check_returns_the_solver_result() -> None:
 def test_ctrl_c_interrupts_the_solver(kind: str) -> None:
     """Ctrl-C stops the check without waiting for a result, and leaves the context usable."""
     assert run(FACTORS.format(kind=kind)) == ("interrupted\nsat\n1\n", "")
+
+
+@pytest.mark.parametrize("handler", ["default_int_handler", "SIG_IGN"])
+def test_check_ends_although_z3_loses_its_timeout(handler):
+    """Worker processes ignore Ctrl-C. The context stays usable after an interrupt that is late."""
+    assert run(LOST_TIMEOUT.format(handler=handler)) == ("unknown\n2 + x\n", "")
 
 
 @pytest.mark.parametrize("context", ["z3.main_ctx()", "z3.Context()"])
