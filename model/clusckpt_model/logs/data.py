@@ -72,7 +72,7 @@ class _Excuses(NamedTuple):
     """The resources that need not capture a write, although they are running.
 
     Attributes:
-        without_run: those whose start at this time fails or logs no `Started`. It captures nothing.
+        without_run: those whose start at this time fails or logs no `Started`. It writes nothing.
         before_crash: those whose node may crash unlogged before the capture is due.
     """
 
@@ -154,6 +154,10 @@ class Accesses:
             is_watched = watched(log, checkpoint, node)
             is_real_run = _is_past_start(resource) if resource in excuses.without_run else []
             action.includes(touched(log, checkpoint, node), when=is_real_run)
+            if is_real_run:
+                # A start without a run explains no write, but may capture that of another instance.
+                for is_other_running in self._others(checkpoint, node, path):
+                    action.includes(touched(log, checkpoint, node), when=is_other_running)
             is_due = [*is_watched, *is_real_run, resource.must_stop.is_not(TERMINATED)]
             deadlines.sets(checkpoint.due, when=[resource not in excuses.before_crash, *is_due])
             is_severed = (

@@ -482,6 +482,10 @@ class _GroupHistory:
         kind = type(cause.line.event)
         is_over = status_of(cause.line) == Status.ERROR_SUCCESS and precedes(cause, poll)
         if kind is events.OnlineClusterResource:
+            # Once its start has begun, a member is Offline only to wait for a provider.
+            has_begun = status_of(cause.line) in _CARRIED_OUT and precedes(cause, poll)
+            if label == OFFLINE and has_begun and not member.providers:
+                return False
             return label != STOPPING and not is_over
         if kind is events.MoveClusterGroup and is_over and label == STOPPING:
             # Unless it was seen online since, this is the stop of that move, which should be over.

@@ -164,6 +164,16 @@ INFERRED = {
         ["20 Started A N1 1"],
         ["20 Started A N1 5"],
     ),
+    "unless another instance made the change": (
+        [START, "2 Started B N2", "3 move G N2", "4 Stopped A N1", "6 set N2 5"],
+        ["9 poll A Failed", "20 Started A N1 5"],
+        ["9 poll A Failed", "20 Started A N1 2"],
+    ),
+    "a stop may come before any poll of Online": (
+        ["1 online A", "30 poll A Offline"],
+        ["60 poll A Online"],
+        ["900 poll A Offline"],
+    ),
     "a start that never logs Started is the old lifetime": (
         [START, "100 Started A N2", poll(110, "Online")],
         [poll(200, "Online")],
