@@ -18,8 +18,8 @@ from clusckpt.testkit.conformance.generators.walk import random_walk
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.gallery import GALLERY_CASES
+from clusckpt.testkit.systems.methods import OPERATIONS
 from clusckpt.testkit.systems.model import ModelSystem
-from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED

@@ -15,8 +15,9 @@ from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt.testkit.conformance.programs import sandbox
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.planted import GALLERY
+from clusckpt.testkit.systems.methods import event_of
 from clusckpt.testkit.systems.model import ModelSystem
-from clusckpt.testkit.systems.objects import ObjectSystem, event_of
+from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams

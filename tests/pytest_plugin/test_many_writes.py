@@ -10,7 +10,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.common import budget
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster, UndecidedWarning
 from clusckpt.testkit.next_steps import regression_test
-from clusckpt.testkit.systems.objects import event_of
+from clusckpt.testkit.systems.methods import event_of
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.trace import Observation
 from tests.support.selection import sampled

@@ -12,7 +12,7 @@ from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.testkit.conformance.generators.short_programs import short_programs
 from clusckpt.testkit.next_steps import exclusion_advice
-from clusckpt.testkit.systems.objects import OPERATIONS
+from clusckpt.testkit.systems.methods import OPERATIONS
 from clusckpt_spec.formats.adapter import ResetParams
 from tests.support.messages import assert_facts
 from tests.support.stateful import small_cluster

@@ -3,7 +3,7 @@
 
 from copy import deepcopy
 
-from clusckpt.testkit.systems.objects import OPERATIONS, method_of
+from clusckpt.testkit.systems.methods import OPERATIONS, method_of
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ADAPTER_PROTOCOL, Answer, Capabilities, Implementation

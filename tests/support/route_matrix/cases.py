@@ -5,7 +5,7 @@ from random import Random
 
 from clusckpt.testkit.conformance.programs import sandbox
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.systems.objects import REQUIRED, event_of, method_of
+from clusckpt.testkit.systems.methods import REQUIRED, event_of, method_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import (

@@ -16,7 +16,8 @@ from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit.conformance import Plan
 from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.conformance.suites.saved_traces import session_header
-from clusckpt.testkit.systems.objects import OPERATIONS, ObjectSystem, method_of
+from clusckpt.testkit.systems.methods import OPERATIONS, method_of
+from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.route_matrix.adapter import Adapter

@@ -11,7 +11,8 @@ from clusckpt.testkit.conformance.generators.awkward_data import catalogue_progr
 from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster, walk_start
 from clusckpt.testkit.conformance.generators.histories import history_programs
 from clusckpt.testkit.conformance.generators.walk import random_walk
-from clusckpt.testkit.systems.objects import OPERATIONS, ObjectSystem, operations_of
+from clusckpt.testkit.systems.methods import OPERATIONS, operations_of
+from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams

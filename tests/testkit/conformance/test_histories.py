@@ -16,7 +16,8 @@ from clusckpt.testkit.conformance.execution.tolerances import tolerant_rulebook
 from clusckpt.testkit.conformance.generators.awkward_data import catalogue
 from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster
 from clusckpt.testkit.conformance.generators.histories import history_programs
-from clusckpt.testkit.systems.objects import OPERATIONS, ObjectSystem, operations_of
+from clusckpt.testkit.systems.methods import OPERATIONS, operations_of
+from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_model.registry import value_of
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.readings import WINDOWS_OBSERVED

@@ -18,9 +18,9 @@ from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.decision import open_choices as underspecified
 from clusckpt.oracle.decision import own_choices
 from clusckpt.testkit.conformance import Plan, Program
-from clusckpt.testkit.conformance.programs.sandbox import BACKUP
 from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.conformance.suites.session import Session
+from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AmbiguityID

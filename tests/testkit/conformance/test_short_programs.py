@@ -18,7 +18,8 @@ from clusckpt.testkit.conformance.generators.histories import history_programs
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.reduction import shrink_program
 from clusckpt.testkit.next_steps import exclusion_advice
-from clusckpt.testkit.systems.objects import ObjectSystem, event_of, method_of, operations_of
+from clusckpt.testkit.systems.methods import event_of, method_of, operations_of
+from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.readings import READINGS
 from tests.support.route_matrix.adapter import ADAPTER_FEATURES, Adapter

@@ -33,7 +33,7 @@ from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.api import DEFAULT_TIMEOUT, is_shrinking, plan_for, print_unused_options
 from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget
-from clusckpt.testkit.conformance.programs.sandbox import BACKUP, TEST_CONTAINERS
+from clusckpt.testkit.conformance.programs.sandbox import TEST_CONTAINERS
 from clusckpt.testkit.conformance.reports.artifacts import write_artifacts, write_slices
 from clusckpt.testkit.conformance.reports.junit import junit
 from clusckpt.testkit.conformance.reports.report import (
@@ -49,6 +49,7 @@ from clusckpt.testkit.conformance.suites.quick_cases import CASES, SUITE
 from clusckpt.testkit.conformance.suites.result import Plan, Result
 from clusckpt.testkit.conformance.suites.run import run
 from clusckpt.testkit.systems.console import ConsoleSystem
+from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.prompts import Dialogue

@@ -41,7 +41,10 @@ def watch_notes(system: object, header: Header) -> Iterator[str]:
     """Yield a note for each setting that `watch` was given but cannot use."""
     has_crypto = any(resource.crypto_checkpoints for resource in header.cluster.resources)
     if header.containers or has_crypto:
-        yield "key containers do not apply to watch, which checks only the registry; use saw"
+        yield (
+            "key containers do not apply to watch if the cluster starts with some, so none is "
+            'checked; start without any and declare "containers" in checkpoint_features, or use saw'
+        )
     if header.conform is not None:
         yield 'the header\'s "conform" does not apply to watch, which replaces it'
     if getattr(system, "excluded_inputs", None):

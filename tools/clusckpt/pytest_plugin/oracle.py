@@ -178,7 +178,9 @@ class CheckpointOracle:
     def notes(self) -> list[str]:
         """What a pass of the watched objects does not cover."""
         return [
-            f"{type(watch.target).__name__}: {watch.note}" for watch in self._watched if watch.note
+            f"{type(watch.target).__name__}: {note}"
+            for watch in self._watched
+            for note in watch.notes
         ]
 
     @property
@@ -395,7 +397,8 @@ class CheckpointOracle:
         can_record = CanRecord.ANYTHING if self._watch is None else CanRecord.NOTHING
         message = failure_message(live.trace, report.violation, can_record, f" under {names}{run}")
         pointer = f'   trace    in the report section "{TRACE_SECTION}", and from text()'
-        return f"{message}\n{pointer}"
+        notes = self._watch.undeclared.values() if self._watch else ()
+        return "\n".join((message, *(f"   note     {note}" for note in notes), pointer))
 
 
 def _header_of(cluster: AnyCluster) -> Header:

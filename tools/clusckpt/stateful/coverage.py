@@ -21,7 +21,7 @@ from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.hypothesis_internals import current_draws, current_test
-from clusckpt.testkit.systems.objects import OPERATIONS, method_of
+from clusckpt.testkit.systems.methods import OPERATIONS, method_of
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster

@@ -69,13 +69,8 @@ from clusckpt.testkit.hypothesis_internals import (
     postpone_initializers,
     withheld_output,
 )
-from clusckpt.testkit.systems.objects import (
-    OPERATIONS,
-    CheckpointSystem,
-    ObjectSystem,
-    method_of,
-    operations_of,
-)
+from clusckpt.testkit.systems.methods import OPERATIONS, arguments_of, method_of, operations_of
+from clusckpt.testkit.systems.objects import CheckpointSystem, ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import error_output, output_lines
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
@@ -484,9 +479,9 @@ class CheckpointMachine(Operations, PrintingMachine):
                     self._calls.append(event)
                     self._is_in_burst = continues_burst(confined, index)
                     name = method_of(event)
-                    if name:
-                        getattr(self, name)(*(getattr(event, f) for f in OPERATIONS[name][1]))
-                    else:
+                    if name in OPERATIONS:
+                        getattr(self, name)(*arguments_of(event))
+                    else:  # A subclass may have a rule of its own that is named `back_up`.
                         self.perform(event)
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
             self._failure = error

@@ -8,7 +8,7 @@ from traceback import walk_stack
 import msgspec
 
 from clusckpt.testkit.next_steps import literal
-from clusckpt.testkit.systems.objects import OPERATIONS, method_of
+from clusckpt.testkit.systems.methods import OPERATIONS, method_of
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 
@@ -50,7 +50,7 @@ def cluster_notes(cluster: Cluster) -> Iterator[str]:
 def event_text(event: AnyEvent) -> str:
     """Return the call of the machine's method for an event."""
     name = method_of(event)
-    if not name:
+    if name not in OPERATIONS:  # A machine may have a rule of its own that is named `back_up`.
         return call_text("perform", {"event": event})
     renamed = {"key": "subkey"} if name == "delete_key" else {"input": "root"}
     return call_text(name, {renamed.get(f, f): getattr(event, f) for f in OPERATIONS[name][1]})

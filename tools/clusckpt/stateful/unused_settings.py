@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from clusckpt.files.messages import listed
-from clusckpt.testkit.systems.objects import OPERATIONS
+from clusckpt.testkit.systems.methods import OPERATIONS
 
 _CAN_BE_LEFT_OUT: Final = (*OPERATIONS, "QuorumChange")
 

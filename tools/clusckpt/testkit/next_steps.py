@@ -7,7 +7,7 @@ import msgspec
 
 from clusckpt.pages.abbreviation import counted_runs, numbered_part
 from clusckpt.testkit.exclusions import is_plain, kinds_of
-from clusckpt.testkit.systems.objects import OPERATIONS, method_of
+from clusckpt.testkit.systems.methods import arguments_of, method_of
 from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent, Observe, RegistryWrite
@@ -70,7 +70,7 @@ def regression_test(trace: Trace, factory: str) -> list[str]:
     if not all(name for name, _ in calls):
         return []
     body = [*_cluster(trace.header), f"system = checkpoint_oracle.watch({factory}, cluster)"]
-    rows = [(name, *(getattr(event, f) for f in OPERATIONS[name][1])) for name, event in calls]
+    rows = [(name, *arguments_of(event)) for name, event in calls]
     for loop, (_, *arguments), (name, *_) in _loops(rows):
         call = f"system.{name}({', '.join(arguments)})"
         body += [f"{loop}:", f"    {call}"] if loop else [call]

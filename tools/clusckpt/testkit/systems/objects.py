@@ -3,10 +3,11 @@
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from inspect import signature
+from inspect import ismethod, signature
 from traceback import format_exception
-from typing import Any, Final, NoReturn, Protocol
+from typing import Any, Final, NamedTuple, NoReturn, Protocol
 
+from clusckpt.files.key_checks import container_fault
 from clusckpt.files.messages import MAX_ADAPTER_CHARACTERS, cut
 from clusckpt.files.syntax import SURROGATE
 from clusckpt.testkit.exclusions import (
@@ -14,16 +15,23 @@ from clusckpt.testkit.exclusions import (
     input_kinds,
     predicates_in,
 )
+from clusckpt.testkit.systems.methods import (
+    ALL_OPERATIONS,
+    FEATURE_OF,
+    REQUIRED,
+    arguments_of,
+    declared_features,
+    method_of,
+)
+from clusckpt.testkit.systems.preconditions import Preconditions
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
-from clusckpt_model.names import SEPARATOR, Folded, fold
+from clusckpt_model.names import fold
 from clusckpt_model.registry.serialization import (
     tree_from_written,
     value_of,
     written_tree,
     written_value,
 )
-from clusckpt_spec.api.control_codes import ControlCode, control_code
-from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
     EXCLUDES,
@@ -38,7 +46,7 @@ from clusckpt_spec.formats.adapter import (
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation, ObservedKey
-from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 
 class CheckpointSystem(Protocol):
@@ -62,44 +70,22 @@ class CheckpointSystem(Protocol):
 
 Factory = Callable[[Cluster, dict[str, WrittenTree]], CheckpointSystem]
 
-REQUIRED: Final = ("set_value", "read_key", "online", "offline", "move")
-OPERATIONS: Final[Mapping[str, tuple[type[AnyEvent], tuple[str, ...]]]] = {
-    "set_value": (events.RegSetValueEx, ("node", "key", "name", "value")),
-    "online": (events.OnlineClusterResource, ("resource",)),
-    "offline": (events.OfflineClusterResource, ("resource",)),
-    "move": (events.MoveClusterGroup, ("group", "node")),
-    "delete_value": (events.RegDeleteValue, ("node", "key", "name")),
-    "delete_key": (events.RegDeleteTree, ("node", "key")),
-    "wait": (events.CaptureDelayPasses, ()),
-    "fail": (events.FailClusterResource, ("resource",)),
-    "crash": (events.NodeCrash, ("node",)),
-    "join": (events.NodeJoin, ("node",)),
-    "add_checkpoint": (events.ClusterResourceControl, ("resource", "input")),
-    "remove_checkpoint": (events.ClusterResourceControl, ("resource", "input")),
-    "open_handle": (events.RegOpenKeyEx, ("node", "key")),
-    "close_handles": (events.RegCloseKey, ("node", "key")),
-    "set_writable": (events.RegSetKeySecurity, ("node", "key", "writable")),
-}
-"""For each method: its event, and the event's fields that are its arguments."""
-
-_METHODS: Final = {kind: name for name, (kind, _) in OPERATIONS.items()}
-_CODES: Final = {
-    ControlCode.ADD_REGISTRY_CHECKPOINT: "add_checkpoint",
-    ControlCode.DELETE_REGISTRY_CHECKPOINT: "remove_checkpoint",
-}
 _OBSERVERS: Final[Mapping[Observable, str]] = {
     "registry": "read_key",
     "states": "state",
     "owners": "owner",
+    "containers": "read_container",
+    "checkpoints": "checkpoints",
 }
+_ONLY_PLAIN_CALLS: Final = "a Python class gets only plain calls that must succeed"
 _PROBE: Final = Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G1", "N1"),), (Resource("R1", "G1"),))
 
 
-def method_of(event: AnyEvent) -> str:
-    """Return the name of the method for an event, or an empty string if there is none."""
-    if isinstance(event, events.ClusterResourceControl):
-        return _CODES.get(control_code(event.code), "")
-    return _METHODS.get(type(event), "")
+class Checkpoints(NamedTuple):
+    """The checkpoints of a resource. A class lists them together, and a trace lists them apart."""
+
+    roots: tuple[str, ...]
+    containers: tuple[str, ...]
 
 
 def initial_registry(
@@ -108,17 +94,6 @@ def initial_registry(
     """Return the registry that a new object gets: every node, with the parents of every key."""
     trees = {fold(node): tree for node, tree in registry.items()}
     return {node: written_tree(tree_from_written(trees.get(fold(node), {}))) for node in nodes}
-
-
-def event_of(method: str, *arguments: Any) -> AnyEvent:  # noqa: ANN401 - fields
-    """Return the event for a call of a method."""
-    kind, fields = OPERATIONS[method]
-    given = dict(zip(fields, arguments, strict=True))
-    for code in (code for code, name in _CODES.items() if name == method):
-        given["code"] = f"CLUSCTL_RESOURCE_{code.name}"
-    if isinstance(given.get("value"), Mapping):
-        given["value"] = RawValue(**given["value"])
-    return kind(**given)
 
 
 def _encodable(name: str) -> str:
@@ -133,15 +108,38 @@ def encodable_value(value: WrittenValue) -> WrittenValue:
     return value if is_plain else written_value(value_of("", value))
 
 
-def operations_of(capabilities: Capabilities) -> list[str]:
-    """Return the names of the methods whose events an adapter supports."""
-    return [name for name, (kind, _) in OPERATIONS.items() if kind.__name__ in capabilities.calls]
+def _has_containers(start: ResetParams) -> bool:
+    resources = start.cluster.resources
+    return any(start.containers.values()) or any(entry.crypto_checkpoints for entry in resources)
+
+
+def _is_method(target: object, name: str) -> bool:
+    with suppress(Exception):  # It may be a property, or a proxy may raise an error of its own.
+        return ismethod(getattr(target, name))
+    return False
+
+
+def _names(method: str, result: object) -> list[str]:
+    """Validate the result of a method that returns names."""
+    if isinstance(result, Iterable) and not isinstance(result, str):
+        names = [*result]
+        if all(isinstance(name, str) for name in names):
+            return [*map(_encodable, names)]
+    message = f"{method} returned {cut(repr(result))}; expected a list of names"
+    raise TypeError(message)
 
 
 class ObjectSystem:
     """Translates events to method calls. Requests that would have to fail are not passed on.
 
     With `plain_clusters`, clusters with dependencies or restricted owners are refused.
+
+    Attributes:
+        target: the object, between `reset` and `close`.
+        kind: the class of the latest object.
+        declared: its `checkpoint_features`.
+        features: those that are tested. An object gets no key containers at its creation, so they
+            are not tested in a cluster that starts with some.
     """
 
     def __init__(self, factory: Factory, *, plain_clusters: bool = False) -> None:
@@ -149,22 +147,44 @@ class ObjectSystem:
         self._factory = factory
         self._plain_clusters = plain_clusters
         self.target: Any = None
-        self._nodes: tuple[str, ...] = ()
+        self.kind: type = object
+        self.declared: frozenset[str] = frozenset()
+        self.features: frozenset[str] = frozenset()
         self._predicates: tuple[Predicate, ...] = ()
-        self._down: set[str] = set()
-        self._failed: set[str] = set()
-        self._groups: dict[str, str] = {}
-        self._roots: set[tuple[str, Folded]] = set()
+        self._preconditions = Preconditions(_PROBE, None)
+        self._listed: dict[str, tuple[str, ...]] = {}  # the containers that the last call listed
 
     def has(self, method: str) -> bool:
-        """Return whether the object has a method."""
+        """Return whether the object has a method that tests may call."""
+        if method in FEATURE_OF:
+            return FEATURE_OF[method] in self.features
         return callable(getattr(self.target, method, None))
+
+    def can_receive(self, operation: str) -> bool:
+        """Return whether the object can receive the event of an operation."""
+        return self.has(operation) and (operation != "checkpoints" or "containers" in self.features)
+
+    @property
+    def operations(self) -> list[str]:
+        """The operations that the object can receive."""
+        return [*filter(self.can_receive, ALL_OPERATIONS)]
+
+    @property
+    def undeclared_methods(self) -> list[str]:
+        """The object's methods that have a name from a feature which it does not declare."""
+        names = (name for name, feature in FEATURE_OF.items() if feature not in self.declared)
+        return [name for name in names if _is_method(self.target, name)]
+
+    @property
+    def resources(self) -> list[str]:
+        """The resources that exist after the calls so far."""
+        return [resource.name for resource in self._preconditions.resources.values()]
 
     def initialize(self) -> Capabilities:
         """Derive the capabilities from the object's methods."""
         if self.target is None:
             self.reset(ResetParams(_PROBE))
-        calls = {kind.__name__ for name, (kind, _) in OPERATIONS.items() if self.has(name)}
+        calls = {ALL_OPERATIONS[name][0].__name__ for name in self.operations}
         # A class may be older than this method, and use its name for something else.
         with suppress(AttributeError, TypeError, ValueError):
             signature(self.target.list_subkeys).bind("node", "key")
@@ -187,24 +207,23 @@ class ObjectSystem:
         """Replace the object with a new one.
 
         Raises:
-            TypeError: if it lacks a required method.
+            TypeError: if it lacks a required method, or its `checkpoint_features` are invalid.
         """
         resources = start.cluster.resources
         if self._plain_clusters and any(
             resource.dependencies or resource.possible_owners for resource in resources
         ):
             _refuse("reset", "a Python class is not given dependencies or restricted owners")
+        if self._plain_clusters and "containers" in self.declared and _has_containers(start):
+            _refuse("reset", "a Python class is not given key containers at its creation")
         self.close()
-        self._nodes = start.cluster.nodes
-        self._down = set()
-        self._failed = set()
-        self._groups = {resource.name: resource.group for resource in resources}
-        self._roots = {
-            (resource.name, fold(root.key))
-            for resource in resources
-            for root in resource.registry_checkpoints
-        }
-        self.target = self._factory(start.cluster, initial_registry(self._nodes, start.registry))
+        registry = initial_registry(start.cluster.nodes, start.registry)
+        self.target = self._factory(start.cluster, registry)
+        self.kind = type(self.target)
+        self._preconditions = Preconditions(start.cluster, self.target)
+        self._listed = {}
+        self.declared = declared_features(self.target)
+        self.features = self.declared - {"containers"} if _has_containers(start) else self.declared
         if missing := [name for name in REQUIRED if not self.has(name)]:
             message = (
                 f"{type(self.target).__name__} has no method {', '.join(missing)}; it needs "
@@ -215,94 +234,78 @@ class ObjectSystem:
     def call(self, event: AnyEvent) -> Answer:
         """Call the event's method. Its result is ignored, and its exceptions propagate."""
         self.require_valid(event)
+        if not self._preconditions.can_be_generated(event):
+            _refuse(type(event).__name__, _ONLY_PLAIN_CALLS)
         name = method_of(event)
-        getattr(self.target, name)(*(getattr(event, field) for field in OPERATIONS[name][1]))
+        arguments = arguments_of(event)
+        if name == "checkpoints":
+            self._listed = {arguments[0]: self.checkpoints(*arguments).containers}
+        else:
+            self._listed = {}
+            getattr(self.target, name)(*arguments)
         self.record(event)
         return Answer()
 
     def require_valid(self, event: AnyEvent) -> None:
         """Refuse a call that the object lacks, or that would have to fail."""
         name = method_of(event)
-        if not self.has(name):
-            detail = f"a Python class {f'without {name}() ' if name else ''}cannot receive it"
-            _refuse(type(event).__name__, detail)
-        if not self._is_valid(event, name):
-            _refuse(type(event).__name__, "a Python class gets only plain calls that must succeed")
+        if not self.can_receive(name):
+            lacking = f"without {name}() " if name and name not in FEATURE_OF else ""
+            _refuse(type(event).__name__, f"a Python class {lacking}cannot receive it")
+        if not self._preconditions.are_met(event):
+            _refuse(type(event).__name__, _ONLY_PLAIN_CALLS)
 
     def record(self, event: AnyEvent) -> None:
         """Note how a call that has been made changes which calls are valid."""
-        if isinstance(event, events.NodeCrash | events.NodeJoin):
-            self._down ^= {event.node}
-        if isinstance(event, events.ClusterResourceControl):
-            self._roots ^= {(event.resource, fold(event.input or ""))}
-        if isinstance(event, events.FailClusterResource):
-            self._failed.add(event.resource)
-        if isinstance(event, events.OnlineClusterResource):
-            self._failed.discard(event.resource)
-
-    def _is_valid(self, event: AnyEvent, method: str) -> bool:
-        match event:
-            case events.NodeJoin(node=node):
-                return node in self._down
-            case events.NodeCrash(node=node):
-                return node not in self._down and len(self._down) + 1 < len(self._nodes)
-            case events.OfflineClusterResource(resource=resource):
-                return not self._may_have_failed(resource)
-            case events.ClusterResourceControl(resource=resource, code=code, input=key):
-                if (
-                    not key
-                    or "" in key.split(SEPARATOR)
-                    or event != type(event)(resource, code, key)
-                ):
-                    return False
-                is_listed = (resource, fold(key)) in self._roots
-                exists = all(
-                    self.target.read_key(node, key) is not None
-                    for node in self._possible_owners(resource)
-                )
-                return is_listed if method == "remove_checkpoint" else exists and not is_listed
-            case _:
-                is_native = getattr(event, "view", "native") == "native"
-                is_plain = is_native and getattr(event, "node", "") not in {None, *self._down}
-                return is_plain and not self._blocks_missing_key(event)
-
-    def _blocks_missing_key(self, event: AnyEvent) -> bool:
-        return (
-            isinstance(event, events.RegOpenKeyEx | events.RegSetKeySecurity)
-            and self.target.read_key(event.node, event.key) is None
-        )
-
-    def _may_have_failed(self, resource: str) -> bool:
-        if self.has("state"):
-            return bool(self.target.state(resource) == "Failed")
-        return resource in self._failed
-
-    def _possible_owners(self, resource: str) -> list[str]:
-        if self.has("owner") and resource in self._groups:
-            return [self.target.owner(self._groups[resource])]
-        return [node for node in self._nodes if node not in self._down]
+        self._preconditions.record(event)
 
     def observe(self, wanted: ObserveParams) -> Observation:
-        """Read the wanted keys on the nodes that are up."""
+        """Read the wanted data on the nodes that are up, and the resources that exist now."""
+        is_up = self._preconditions.is_up
+        with_state = self.resources if wanted.states else []
+        with_list = self.resources if wanted.checkpoints else []
         return Observation(
-            states={name: _encodable(self.target.state(name)) for name in wanted.states},
+            states={name: _encodable(self.target.state(name)) for name in with_state},
             owners={name: _encodable(self.target.owner(name)) for name in wanted.owners},
             registry={
                 node: {key: self._read(node, key, names) for key, names in keys.items()}
                 for node, keys in wanted.registry.items()
-                if node not in self._down
+                if is_up(node)
             },
+            containers={
+                node: {name: self._read_container(node, name) for name in names}
+                for node, names in wanted.containers.items()
+                if is_up(node)
+            },
+            checkpoints=self._listed or {name: self.checkpoints(name).roots for name in with_list},
         )
+
+    def checkpoints(self, resource: str) -> Checkpoints:
+        """Return what the object lists for a resource, spelled as it was added."""
+        added = self._preconditions.resources[fold(resource)]
+        roots = []
+        containers = []
+        for name in sorted(_names("checkpoints", self.target.checkpoints(resource))):
+            if fold(name) in added.roots or container_fault(name):
+                roots.append(added.roots.get(fold(name), name))
+            else:
+                containers.append(added.containers.get(fold(name), name))
+        return Checkpoints(tuple(roots), tuple(containers))
+
+    def added_containers(self, resource: str) -> list[str]:
+        """Return the containers that the calls so far have given to a resource."""
+        return [*self._preconditions.resources[fold(resource)].containers.values()]
+
+    def _read_container(self, node: str, container: str) -> str | None:
+        keys = self.target.read_container(node, container)
+        if not isinstance(keys, str | None):
+            message = f"read_container returned {cut(repr(keys))}; expected a str or None"
+            raise TypeError(message)
+        return keys and _encodable(keys)
 
     def list_subkeys(self, node: str, key: str) -> list[str]:
         """Return the names of the direct subkeys of an existing key."""
-        names = self.target.list_subkeys(node, key)
-        if isinstance(names, Iterable) and not isinstance(names, str):
-            listed = [*names]
-            if all(isinstance(name, str) for name in listed):
-                return [*map(_encodable, listed)]
-        message = f"list_subkeys returned {cut(repr(names))}; expected a list of names"
-        raise TypeError(message)
+        return _names(LIST_SUBKEYS, self.target.list_subkeys(node, key))
 
     def excludes(self, key: str, name: str, value: WrittenValue) -> bool:
         """Return whether a predicate of the object excludes a value."""

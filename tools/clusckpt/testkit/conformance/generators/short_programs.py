@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from clusckpt.testkit.conformance.generators.awkward_data import JOINERS
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.exclusions import MAX_ROOTS, Exclusion, is_excluded
-from clusckpt.testkit.systems.objects import event_of, method_of
+from clusckpt.testkit.systems.methods import event_of, method_of
 from clusckpt_model.initial import initial_state
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource

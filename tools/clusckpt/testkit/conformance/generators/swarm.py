@@ -19,7 +19,7 @@ from clusckpt.testkit.conformance.execution.transfers import transfers
 from clusckpt.testkit.conformance.execution.walk_state import Block
 from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.conformance.programs.sandbox import BACKUP
+from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt_model.names import fold, join_path, parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_spec.formats import events

@@ -40,7 +40,7 @@ from clusckpt.testkit.conformance.generators.walk_edits import (
     split_edit,
 )
 from clusckpt.testkit.conformance.programs.alphabets import draw_key_name
-from clusckpt.testkit.systems.objects import method_of
+from clusckpt.testkit.systems.methods import method_of
 from clusckpt_model.names import SEPARATOR, fold, is_under, parse_path
 from clusckpt_model.registry import key_fits, value_name_fits
 from clusckpt_spec.formats import events

@@ -9,7 +9,7 @@ from random import Random
 from typing import Final
 
 from clusckpt.testkit.conformance.execution.walk_state import Block, KnownCluster, Tree
-from clusckpt.testkit.systems.objects import method_of
+from clusckpt.testkit.systems.methods import method_of
 from clusckpt_model.names import SEPARATOR, fold, is_under
 from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.values import WrittenValue

@@ -17,6 +17,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.messages import quoted
 from clusckpt.testkit.conformance.programs.program import TEST_KEYS, Program
+from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt_model.buffers import read_string
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import SEPARATOR, fold, fold_path
@@ -35,8 +36,6 @@ TEST_CONTAINERS: Final[tuple[str, ...]] = (
     "1\\\\Nobody",
     "24\\Provider\\Key",
 )
-BACKUP: Final = "D:\\Backup\\clusckpt\\"
-"""A backup overwrites its folder, so the folder has a name that only the kit uses."""
 
 _OLD_BACKUP: Final = "D:\\Backup\\"
 """The folder in programs that 0.2.0 saved."""

@@ -14,14 +14,12 @@ from hypothesis import strategies as st
 
 from clusckpt.testkit.conformance.programs.contents import value_names, values
 from clusckpt.testkit.conformance.programs.program import ProgramNames
+from clusckpt.testkit.systems.methods import LARGE_BUFFER
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenValue
 from clusckpt_spec.register import RuleID
-
-LARGE_BUFFER: Final = 4096
-"""In bytes."""
 
 CAPTURE_RULES: Final = frozenset({RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE})
 RESTORE_RULES: Final = frozenset(

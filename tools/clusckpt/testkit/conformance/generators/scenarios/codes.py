@@ -5,10 +5,10 @@ from typing import Final
 
 from clusckpt.testkit.conformance.generators.scenarios.builder import (
     CAPTURE_RULES,
-    LARGE_BUFFER,
     Scenario,
     ScenarioBuilder,
 )
+from clusckpt.testkit.systems.methods import LARGE_BUFFER
 from clusckpt_spec.formats.events import (
     ClusterResourceControl,
     OnlineClusterResource,

@@ -3,7 +3,7 @@ r"""Scenarios for crypto checkpoints: container names (`Type\Name\Key`), keys an
 from typing import Final
 
 from clusckpt.testkit.conformance.generators.scenarios.builder import Scenario
-from clusckpt.testkit.conformance.programs.sandbox import BACKUP
+from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt_spec.formats.events import (
     BackupClusterDatabase,
     ClusterResourceControl,

@@ -8,7 +8,7 @@ from clusckpt.testkit.conformance.generators.scenarios.builder import (
     Scenario,
     ScenarioBuilder,
 )
-from clusckpt.testkit.conformance.programs.sandbox import BACKUP
+from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt_spec.formats.events import (
     BackupClusterDatabase,
     ClusterResourceControl,
