@@ -7,7 +7,7 @@ each test, and any that are left are printed when Python exits.
 import atexit
 import sys
 import warnings
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import permutations
 from typing import Final
@@ -22,6 +22,7 @@ from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.hypothesis_internals import current_draws, current_test
 from clusckpt.testkit.systems.methods import OPERATIONS, method_of
+from clusckpt.testkit.tested_rules import SUBJECTS, tested_lines
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
@@ -56,6 +57,7 @@ class Coverage:
     disabled: Sequence[str] = ()
     excluded: Sequence[str] = ()
     notes: Sequence[str] = ()
+    needs: Mapping[RuleID, str] = field(default_factory=dict)
     lists_subkeys: bool = True
     has_checkpoint: bool = False
     has_failed: bool = False
@@ -66,14 +68,23 @@ class Coverage:
         calls = [line.event for line in run.lines]
         self.examples += 1
         self.calls += len(calls)
-        self.rules |= run.tested
-        self.reached.update(map(method_of, calls), situations(cluster, calls))
+        self.add_program(run)
+        self.reached.update(situations(cluster, calls))
         # These calls reach every situation that the cluster allows without another root.
         starts = (events.OnlineClusterResource(resource.name) for resource in cluster.resources)
         keys = [root.key for r in cluster.resources for root in r.registry_checkpoints] or [""]
         writes = (events.RegCreateKeyEx(node, key) for node in cluster.nodes for key in keys)
         self.possible.update(situations(cluster, [*starts, *writes]))
         self.has_checkpoint |= any(resource.registry_checkpoints for resource in cluster.resources)
+
+    def add_program(self, run: CheckedRun) -> None:
+        """Record the rules and the operations of a program that passed, fixed or random."""
+        self.rules |= run.tested
+        self.reached.update(method_of(line.event) for line in run.lines)
+
+    def _reason(self, rule: RuleID) -> str:
+        is_shared = rule is RuleID.INSTANCES and "shared roots" in self.possible
+        return self.advice() if is_shared else self.needs.get(rule, self.advice())
 
     def advice(self) -> str:
         """Return what the run lacked for a test of capture or restore."""
@@ -112,6 +123,8 @@ class Coverage:
             "These kinds of input are excluded": self.excluded,
             "Run more examples or steps": [*present, *sorted(self.possible)],
         }
+        for line in tested_lines(self.rules, {rule: self._reason(rule) for rule in SUBJECTS}):
+            first += f"\n  {line[0].upper()}{line[1:]}."
         first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
         if not self.lists_subkeys:
             first += f"\n  {NOT_CHECKED.capitalize()}."

@@ -125,7 +125,9 @@ class Artifacts:
 def start_lines(case: Case, default: Cluster, left_out: Sequence[str]) -> list[str]:
     """Return the printed steps that set up a case. The machine's default cluster needs none."""
     lines = []
-    if case.cluster != default:
+    if case.is_empty:
+        lines.append(call_text("reset", {"cluster": case.cluster, "registry": {}}))
+    elif case.cluster != default:
         lines.append(call_text("reset", {"cluster": case.cluster}))
     if case.large_tree:
         lines.append(call_text("reset_with_large_tree", case.large_tree))

@@ -22,6 +22,7 @@ from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.stateful.coverage import (
+    Coverage,
     Examples,
     add_statistics,
     current_examples,
@@ -29,6 +30,7 @@ from clusckpt.stateful.coverage import (
     started_examples,
 )
 from clusckpt.stateful.failures import Artifacts, Failure, start_lines
+from clusckpt.stateful.features import feature_operations, has_own_steps, rule_needs
 from clusckpt.stateful.fixed_programs import BEFORE_CATALOGUE
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.operations import Operations
@@ -46,6 +48,7 @@ from clusckpt.testkit.conformance.generators.awkward_data import (
     catalogue_programs,
     unwritable_kinds,
 )
+from clusckpt.testkit.conformance.generators.configuration_programs import configuration_programs
 from clusckpt.testkit.conformance.generators.histories import HistoryProgram, history_programs
 from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
@@ -69,7 +72,13 @@ from clusckpt.testkit.hypothesis_internals import (
     postpone_initializers,
     withheld_output,
 )
-from clusckpt.testkit.systems.methods import OPERATIONS, arguments_of, method_of, operations_of
+from clusckpt.testkit.systems.methods import (
+    OPERATIONS,
+    arguments_of,
+    method_of,
+    operations_of,
+    undeclared_note,
+)
 from clusckpt.testkit.systems.objects import CheckpointSystem, ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import error_output, output_lines
@@ -78,6 +87,7 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.register import RuleID
 
 _NO_VALUE: Final = st.none()
 _SHARE_OF_STEP_COUNT: Final = 0.8
@@ -209,6 +219,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         )
         self._excluded = (*self._capabilities.excluded_inputs, *predicates)
         self.left_out = tuple(dict.fromkeys((*type(self).left_out, *self.left_out)))
+        self._feature_operations = feature_operations(adapter, type(self).left_out)
         if not {"registry", "stored"} & set(self._capabilities.observes):
             message = (
                 'the adapter must observe "registry" or "stored"; otherwise no data is checked'
@@ -285,7 +296,9 @@ class CheckpointMachine(Operations, PrintingMachine):
             can_record = CanRecord.of(self._capabilities.observes, is_adapter=bool(self.command))
             message = failure_message(run.trace, broken, can_record)
             errors = output_lines("stderr", error_output(self._adapter))
-            text = "\n".join((message, *cluster_notes(self.cluster), *errors))
+            text = "\n".join(
+                (message, *cluster_notes(self.cluster), *self._helper_notes(), *errors)
+            )
             error = failure_of(run.judgement, broken.rule, text)
             if self._examples is None:
                 for note in self._artifacts().trace_notes(self._run.trace):
@@ -294,6 +307,12 @@ class CheckpointMachine(Operations, PrintingMachine):
             self._failure = error
         elif self._examples is None:
             hypothesis.reject()
+
+    def _helper_notes(self) -> list[str]:
+        """A rule of the subclass may have called a method that the oracle knows nothing about."""
+        if not isinstance(self._adapter, ObjectSystem) or has_one_rule(type(self)):
+            return []
+        return output_lines("note", [*map(undeclared_note, self._adapter.undeclared_methods)])
 
     def _names_a_reading(self) -> bool:
         owners = (self, *type(self).__mro__)
@@ -344,20 +363,26 @@ class CheckpointMachine(Operations, PrintingMachine):
             *start_lines(self._case, self._simplest, self.left_out),
             *map(event_text, self._calls),
         ]
+        self._note_needs(self._examples.coverage)
+
+    def _note_needs(self, coverage: Coverage) -> None:
+        needs = rule_needs(self._adapter, type(self).left_out, can_reset=self._can_reset())
         missing = missing_for_capture(
             self.left_out,
             needs_wait=self._rules.delays_captures,
             needs_exit="stored" not in self._capabilities.observes,
         )
         if missing:
-            self._examples.coverage.warn("capture", f"the system needs {missing}")
+            needs[RuleID.CAPTURE_ONLINE] = f"the system needs {missing}"
+            coverage.warn("capture", needs[RuleID.CAPTURE_ONLINE])
+        coverage.needs = needs
 
     def _try_fixed(self, examples: Examples, drawn: Case) -> bool:
-        """Run the awkward data or some small histories, if they are due. Return whether any ran."""
+        """Run the fixed programs that are due. Return whether any ran."""
         fixed = examples.fixed
         if fixed.failed is not None:  # Hypothesis is replaying the failure.
-            if fixed.failed.cluster != self._simplest:
-                self._start(Case(fixed.failed.cluster, {}, ()))
+            if fixed.failed.cluster != self._simplest or fixed.failed.is_empty:
+                self._start(fixed.failed)
             self._make_calls([fixed.failed.events])
             return True
         if examples.coverage.has_failed or not self._can_reset():
@@ -368,13 +393,14 @@ class CheckpointMachine(Operations, PrintingMachine):
         if has_run:
             fixed.has_run_catalogue = True
             self._run_catalogue(examples)
+            self._run_configurations()
         if fixed.histories is None:
             fixed.histories = self._history_programs()
             examples.coverage.histories = sum(entry.histories for entry in fixed.histories)
         is_due = fixed.is_due(passed, drawn.cluster) and not self._is_skipped
         while (is_due or is_replay) and fixed.histories and not self._failure:
             program, histories, is_short = fixed.histories.pop(0)
-            self._run_program(program.start.cluster, program, is_unused=not has_run)
+            self._run_program(Case(program.start.cluster, {}, ()), program, is_unused=not has_run)
             is_complete = len(self._run.lines) == len(program.events)
             examples.coverage.histories_run += histories if is_complete else 0
             # A subclass's own rules still get their example.
@@ -382,8 +408,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             self._has_run_histories = has_one_rule(type(self)) and not is_replay
             is_due = is_short
         if has_run:
-            failed = Case(self._case.cluster, {}, tuple(self._calls)) if self._failure else None
-            fixed.record(self._swarm, failed)
+            failure = self._failed(self._failure)
+            fixed.record(self._swarm, failure.case if failure else None)
         return has_run
 
     def _run_catalogue(self, examples: Examples) -> None:
@@ -395,7 +421,20 @@ class CheckpointMachine(Operations, PrintingMachine):
         self._excluded += examples.unwritable
         for program in programs:
             if not self._failure:
-                self._run_program(self._simplest, program, is_unused=False)
+                self._run_program(Case(self._simplest, {}, ()), program, is_unused=False)
+
+    def _run_configurations(self) -> None:
+        """A reset follows these programs, so a subclass's rules never see what they changed."""
+        start = ResetParams(self._simplest, first_registry(self._simplest))
+        operations = self._generated_operations(with_features=True)
+        for program in configuration_programs(start, operations, self._own_value()):
+            if not self._failure:
+                case = Case(self._simplest, {}, (), is_empty=not program.start.registry)
+                self._run_program(case, program, is_unused=False)
+
+    def _generated_operations(self, *, with_features: bool) -> list[str]:
+        operations = [name for name in OPERATIONS if name not in self.left_out]
+        return [*operations, *self._feature_operations] if with_features else operations
 
     def _history_programs(self) -> list[HistoryProgram]:
         """Return the fixed programs, for a cluster with three nodes if one can be drawn."""
@@ -407,10 +446,12 @@ class CheckpointMachine(Operations, PrintingMachine):
             start, operations, self._exclusions(), self._own_value(), any_cluster=is_free
         )
 
-    def _run_program(self, cluster: Cluster, program: Program, *, is_unused: bool) -> None:
-        if not is_unused or cluster != self._simplest:
-            self._start(Case(cluster, {}, ()))
+    def _run_program(self, case: Case, program: Program, *, is_unused: bool) -> None:
+        if not is_unused or case.cluster != self._simplest:
+            self._start(case)
         self._make_calls([[c for c in program.events if method_of(c) not in self.left_out]])
+        if self._examples and not (self._failure or self._run.has_ended):
+            self._examples.coverage.add_program(self._run)
 
     def _exclusions(self) -> tuple[Exclusion, ...]:
         return self._excluded if self.large_trees else (*self._excluded, "large-trees")
@@ -439,6 +480,8 @@ class CheckpointMachine(Operations, PrintingMachine):
         try:
             if case.large_tree:
                 self.reset_with_large_tree(**case.large_tree)
+            elif case.is_empty:
+                self.reset(case.cluster, {})
             else:
                 self.reset(case.cluster)
         except Exception as error:
@@ -461,8 +504,10 @@ class CheckpointMachine(Operations, PrintingMachine):
         is_long |= self._has_large_tree and len(run.lines) >= CALLS_ON_A_LARGE_TREE
         if self._failure or self._is_skipped or self._has_run_histories or is_long:
             return
-        operations = [name for name in OPERATIONS if name not in self.left_out]
-        self._walk = self._walk or Walk(run, operations, self._swarm)
+        if self._walk is None:
+            mixes = self._feature_operations and not has_own_steps(type(self), CheckpointMachine)
+            operations = self._generated_operations(with_features=bool(mixes))
+            self._walk = Walk(run, operations, self._swarm)
         self._make_calls(self._walk.step(choices, value))
         self._printed = map(event_text, self._calls[first:])
 
@@ -476,6 +521,8 @@ class CheckpointMachine(Operations, PrintingMachine):
                 for index, event in enumerate(confined):
                     if self._failure or self._run.has_ended:
                         return
+                    if hasattr(event, "resource") and any(event_faults(event, self._names)):
+                        continue  # The creation of the resource was impossible, or was shrunk away.
                     self._calls.append(event)
                     self._is_in_burst = continues_burst(confined, index)
                     name = method_of(event)

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 import msgspec
 
+from clusckpt.testkit.systems.methods import event_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 
@@ -73,16 +74,36 @@ class Operations:
 
     def add_checkpoint(self, resource: str, root: str) -> None:
         """Add a registry checkpoint."""
-        self.perform(
-            events.ClusterResourceControl(
-                resource, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", root
-            )
-        )
+        self.perform(event_of("add_checkpoint", resource, root))
 
     def remove_checkpoint(self, resource: str, root: str) -> None:
         """Remove a registry checkpoint."""
-        self.perform(
-            events.ClusterResourceControl(
-                resource, "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT", root
-            )
-        )
+        self.perform(event_of("remove_checkpoint", resource, root))
+
+    def create_resource(self, resource: str, group: str) -> None:
+        """Create an offline resource without checkpoints."""
+        self.perform(event_of("create_resource", resource, group))
+
+    def delete_resource(self, resource: str) -> None:
+        """Delete an offline resource."""
+        self.perform(event_of("delete_resource", resource))
+
+    def back_up(self) -> None:
+        """Back up the cluster database."""
+        self.perform(event_of("back_up"))
+
+    def restore_backup(self, node: str) -> None:
+        """Restore the latest backup on a node. The other nodes are down until they join."""
+        self.perform(event_of("restore_backup", node))
+
+    def generate_keys(self, node: str, container: str, keys: str) -> None:
+        """Put new keys in a key container."""
+        self.perform(event_of("generate_keys", node, container, keys))
+
+    def add_crypto_checkpoint(self, resource: str, container: str) -> None:
+        """Add a checkpoint for a key container."""
+        self.perform(event_of("add_crypto_checkpoint", resource, container))
+
+    def remove_crypto_checkpoint(self, resource: str, container: str) -> None:
+        """Remove the checkpoint of a key container."""
+        self.perform(event_of("remove_crypto_checkpoint", resource, container))

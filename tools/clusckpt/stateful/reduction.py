@@ -22,11 +22,15 @@ from clusckpt_spec.formats.values import WrittenValue
 
 
 class Case(msgspec.Struct, frozen=True):
-    """A cluster, the arguments of `reset_with_large_tree` if it has such a tree, and the calls."""
+    """A cluster, the arguments of `reset_with_large_tree` if it has such a tree, and the calls.
+
+    One that `is_empty` starts with empty registries, so that no root has a stored copy.
+    """
 
     cluster: Cluster
     large_tree: dict[str, Any]
     events: tuple[AnyEvent, ...]
+    is_empty: bool = False
 
 
 def reduce_case(
@@ -58,7 +62,7 @@ def reduce_case(
     before = None
     while case != before:
         before = case
-        attempt(large_tree={})
+        attempt(large_tree={}, is_empty=False)
         attempt(cluster=simplest)
         sizes = {name: size for name, size in case.large_tree.items() if isinstance(size, int)}
         needed = [name for name in sizes if not with_size(name, 0)]

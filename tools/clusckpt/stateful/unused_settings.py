@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 from clusckpt.files.messages import listed
-from clusckpt.testkit.systems.methods import OPERATIONS
+from clusckpt.testkit.systems.methods import ALL_OPERATIONS
 
-_CAN_BE_LEFT_OUT: Final = (*OPERATIONS, "QuorumChange")
+_CAN_BE_LEFT_OUT: Final = (*ALL_OPERATIONS, "QuorumChange")
 
 
 def unused_settings(machine: Any, base: Any) -> Iterator[str]:  # noqa: ANN401 - it imports this module

@@ -24,7 +24,7 @@ from traceback import walk_stack
 from typing import Any, Final
 
 import hypothesis
-from hypothesis.stateful import RuleBasedStateMachine, rule
+from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 NO_CALL: Final = "# no call"
 
@@ -58,10 +58,19 @@ def postpone_initializers(machine: object, first: str) -> Callable[[], None]:
 
 def has_one_rule(machine: type) -> bool:
     """Return whether a machine is known to have exactly one `@rule`."""
+    return _marks_one_method(machine, rule())
+
+
+def has_one_invariant(machine: type) -> bool:
+    """Return whether a machine is known to have exactly one `@invariant`."""
+    return _marks_one_method(machine, invariant())
+
+
+def _marks_one_method(machine: type, decorator: Callable[..., object]) -> bool:
     with suppress(Exception):
-        markers = {name for name in vars(rule()(lambda _: None)) if not name.startswith("__")}
-        rules = getmembers(machine, lambda member: all(hasattr(member, name) for name in markers))
-        return len(rules) == 1
+        markers = {name for name in vars(decorator(lambda _: None)) if not name.startswith("__")}
+        marked = getmembers(machine, lambda member: all(hasattr(member, name) for name in markers))
+        return len(marked) == 1
     return False
 
 

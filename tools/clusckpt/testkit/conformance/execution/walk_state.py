@@ -41,6 +41,7 @@ class KnownCluster:
             resource.name: [root.key for root in resource.registry_checkpoints]
             for resource in cluster.resources
         }
+        self._roots_in_backup = self.roots
 
     @property
     def up(self) -> list[str]:
@@ -61,10 +62,21 @@ class KnownCluster:
         if has_succeeded(line):
             self._apply(line.event)
             self._apply_to_blocks(line.event)
+            self._apply_to_database(line.event)
         seen = line.observed or Observation()
         self.owners |= seen.owners
         self.online -= seen.states.keys()
         self.online |= {name for name, state in seen.states.items() if state == "Online"}
+
+    def _apply_to_database(self, event: AnyEvent) -> None:
+        if isinstance(event, events.BackupClusterDatabase):
+            self._roots_in_backup = dict(self.roots)
+        elif isinstance(event, events.RestoreClusterDatabase):
+            self.roots = dict(self._roots_in_backup)
+            self.online.clear()
+            for node in self.up:
+                if node != event.node:
+                    self.follow(TraceLine(0, events.NodeCrash(node)))
 
     def _apply_to_blocks(self, event: AnyEvent) -> None:
         match event:

@@ -11,6 +11,7 @@
    hides a missed capture. Most exits therefore wait, and then crash the owner or fail the resource.
 
 Around its edit or before its exit, a step may open, deny or release a key (see `walk_blocks`).
+Before its situation and its exit, it may change the configuration (see `walk_features`).
 
 Each walk switches a random subset of these off (swarm testing). All randomness comes in as bytes
 of a fixed length, so what is drawn never depends on what the system under test did.
@@ -39,6 +40,7 @@ from clusckpt.testkit.conformance.generators.walk_edits import (
     pick,
     split_edit,
 )
+from clusckpt.testkit.conformance.generators.walk_features import Reconfigurer
 from clusckpt.testkit.conformance.programs.alphabets import draw_key_name
 from clusckpt.testkit.systems.methods import method_of
 from clusckpt_model.names import SEPARATOR, fold, is_under, parse_path
@@ -84,7 +86,7 @@ class Walk:
 
         Args:
             run: the run that receives the calls.
-            operations: the methods that the system has, named as in `objects.OPERATIONS`.
+            operations: the methods that the system has, named as in `methods.ALL_OPERATIONS`.
             swarm: `SWARM_BYTES` random bytes. Zeros leave everything switched on.
         """
         self._run = run
@@ -119,6 +121,9 @@ class Walk:
         # A blocked restore need not happen, which hides other bugs, so half of the walks have none.
         blocks_with = () if one_in(2, swarm[0] * 128 % 256) else operations
         self._blocker = Blocker(cluster, self._tree, blocks_with)
+        # A deletion or a restore discards a wrong copy too, so half of the walks have neither.
+        reconfigures_with = operations if one_in(2, swarm[1] * 128 % 256) else ()
+        self._reconfigurer = Reconfigurer(cluster, reconfigures_with)
         self._pairs = [(name, root) for name, roots in cluster.roots.items() for root in roots]
         self._pairs += [
             (name, self._first_root) for name in cluster.roots if not cluster.roots[name]
@@ -178,7 +183,13 @@ class Walk:
         if not self._serial and not self._root.replace(SEPARATOR, "").isalnum():
             # A restore or a capture may confuse an unusual root with its neighbours.
             yield from self._made(self._editor(self._root, self._choices).write_beside_root())
+        yield from self._reconfigure("situation")
         yield from pick(self._situations, self._choices.situation)(self)
+
+    def _reconfigure(self, moment: str) -> Bursts:
+        seed = f"{self._choices} {moment}"
+        for call in self._reconfigurer.calls(seed, self._resource, self._root):
+            yield [call]
 
     @property
     def _group(self) -> str:
@@ -337,6 +348,7 @@ class Walk:
         yield from self._start()
 
     def _exit(self) -> Bursts:
+        yield from self._reconfigure("exit")
         yield from self._block() if one_in(3, self._choices.node * 96 % 256) else ()
         goes_back = self._stale_node and one_in(2, self._choices.handover * 16 % 256)
         leave = Walk.move if goes_back else pick(self._exits, self._choices.exit)

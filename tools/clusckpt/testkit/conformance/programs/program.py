@@ -28,6 +28,8 @@ TEST_KEYS: Final = (
 )
 """The keys that a program may use, directly below the prefix of the sandbox."""
 
+SPARE_RESOURCE: Final = "R9"
+
 
 class Program(msgspec.Struct, frozen=True):
     """An initial cluster state and a sequence of calls to make on it."""
@@ -62,7 +64,7 @@ class ProgramNames:
     roots: tuple[str, ...]
     keys: tuple[str, ...]
     containers: tuple[str, ...]
-    spare: str = "R9"
+    spare: str = SPARE_RESOURCE
 
 
 def continues_burst(calls: Sequence[AnyEvent], index: int) -> bool:

@@ -36,6 +36,8 @@ TEST_CONTAINERS: Final[tuple[str, ...]] = (
     "1\\\\Nobody",
     "24\\Provider\\Key",
 )
+PLAIN_CONTAINERS: Final = ("1\\\\Box", "24\\Provider\\Key", "1\\\\Both")
+"""The test containers that every reading can checkpoint, once they have keys."""
 
 _OLD_BACKUP: Final = "D:\\Backup\\"
 """The folder in programs that 0.2.0 saved."""

@@ -2,7 +2,7 @@
 
 import re
 import textwrap
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, islice
 
 from msgspec.structs import replace
@@ -15,6 +15,7 @@ from clusckpt.pages.counterexample import fitted
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, PASTE_TITLE
+from clusckpt.testkit.tested_rules import tested_lines
 from clusckpt_spec.formats.conformance import (
     NOT_SELECTED,
     ConformanceReport,
@@ -22,7 +23,6 @@ from clusckpt_spec.formats.conformance import (
     FindingRecord,
 )
 from clusckpt_spec.register import RuleID
-from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 
 _RARELY_TRIED = 5
 """Coverage items with fewer programs than this are listed as rarely tried."""
@@ -67,6 +67,7 @@ def text(
         return tuple(map(escaped, _short_pass(document)))
     lines = (
         _headline(document),
+        *(_seven_rules(document) if document.verdict == "conforms" else ()),
         *_findings(document, width),
         *_faults(document),
         "",
@@ -95,8 +96,7 @@ def _has_default_readings(document: ConformanceReport) -> bool:
 
 def _short_pass(document: ConformanceReport) -> Iterator[str]:
     yield _headline(document)
-    tested = {rule.rule for rule in document.rules if rule.verdict != "not exercised"}
-    yield from (f"  {line}" for line in seven_rules_tested(tested))
+    yield from _seven_rules(document)
     yield from _details(replace(document, without_status=()))
     yield from islice(_extent(document), 1 if document.undecided else 0)
     yield from () if _has_default_readings(document) else _other_readings(document)
@@ -111,22 +111,10 @@ def _short_pass(document: ConformanceReport) -> Iterator[str]:
     yield _summary(document)
 
 
-_SEVEN_RULES = (
-    *("capture", "offline change", "restore", "deletion", "backup", "shared key"),
-    "control codes",
-)
-
-
-def seven_rules_tested(tested: Collection[str]) -> list[str]:
-    """Return a line with those of Microsoft's seven rules that were tested, and one of the rest."""
-    names = {rule.id: f"{_SEVEN_RULES[n]} (rule {n + 1})" for n, rule in enumerate(PAGE_RULES)}
-    done, rest = (
-        ", ".join(names[r] for r in names if (r in tested) is is_in) for is_in in (True, False)
-    )
-    return [
-        f"Microsoft's rules tested: {done or 'none'}",
-        *([f"not tested: {rest}"] if rest else []),
-    ]
+def _seven_rules(document: ConformanceReport) -> list[str]:
+    tested = {rule.rule for rule in document.rules if rule.verdict != "not exercised"}
+    reasons = {rule.rule: rule.reason for rule in document.rules}
+    return [f"  {line}" for line in tested_lines(tested, reasons)]
 
 
 def caveats(document: ConformanceReport) -> tuple[str, ...]:
