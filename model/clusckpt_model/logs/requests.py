@@ -325,6 +325,7 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
     Otherwise a search could delay a start for hours, until its restore explains a lost write.
     `1 online A`, `300 set N1 5`, `301 read N1 1` violates for that reason. The guard does not apply
     if a later line has given the group new work, or if the group has no node to run on.
+    After a restore of the database, a resource may stay offline.
     """
     action = Action(subject=group)
     is_superseded = group.busy_with.is_not(moment.first)
@@ -342,6 +343,7 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
         *(member.unpolled_change.is_set for member in group.members),
     )
     is_failure = isinstance(moment.line.event, events.FailClusterResource)
+    is_restore = isinstance(moment.line.event, events.RestoreClusterDatabase)
     for member in (resource for resource in group.members if not resource.is_logging):
         state = member.state
         rests: list[Option] = [[state.is_(ONLINE), member.must_stop.is_unset], state.is_(DELETED)]
@@ -351,6 +353,7 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
         )
         rests += (
             [is_failure, state.is_(FAILED)],
+            [is_restore, state.is_(OFFLINE)],
             member.start_not_yet_logged.is_set,
             group.owner.is_not(*member.hosts),
         )
@@ -361,6 +364,7 @@ def settled(log: Log, moment: Moment, group: Group) -> Action:
             rests.append([other.is_logging, state.is_(ONLINE, STOPPING), other.state.is_(*RUNNING)])
         action.needs("settled", is_superseded, *is_away, group.target.is_set, *rests)
         action.sets(member.held, when=[state.is_(FAILED), ~is_superseded])
+        action.sets(member.held, when=[is_restore, state.is_(OFFLINE), ~is_superseded])
     return action
 
 

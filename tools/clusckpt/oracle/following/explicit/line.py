@@ -227,6 +227,7 @@ def has_finished(candidate: Candidate, event: AnyEvent) -> bool:
 
     No resource is starting or stopping, unless it waits for a dependency that has failed. No group
     is left on the node that has just crashed, and one that changed its owner has started there.
+    After a restore of the database, no start is due: the cluster forms with every resource offline.
     """
     state = candidate.state
     crashed = fold(event.node) if isinstance(event, events.NodeCrash) else None
@@ -235,7 +236,7 @@ def has_finished(candidate: Candidate, event: AnyEvent) -> bool:
             case ResourceState.ONLINE_PENDING:
                 providers = transitive_dependencies(state, [name])
                 is_due = not any(state.resources[other].state in STOPPED for other in providers)
-            case ResourceState.OFFLINE:
+            case ResourceState.OFFLINE if not isinstance(event, events.RestoreClusterDatabase):
                 is_due = should_auto_start(state, name) and candidate.touches(
                     Part.OWNER, resource.group
                 )

@@ -112,6 +112,8 @@ class LineTiming:
         kept_offline_before, kept_offline: before and after the line, the resources that a request
             took offline, although the model may start them again for a dependent's persistent
             state. The value is false if a failover may have done so.
+        restores_database: whether this line restores the database. That takes every resource
+            offline, and each may restart within the line or be kept offline.
         slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
             any time, and there may be restarts and moves that nothing shows.
         slow_movers: the groups for which `admits_slow_move` has been true.
@@ -126,6 +128,7 @@ class LineTiming:
     slow: frozenset[Folded] = frozenset()
     is_spontaneous: bool = False
     slow_movers: frozenset[Folded] = frozenset()
+    restores_database: bool = False
 
     def excuses(self, product: Product) -> bool:
         """Return whether this line logs every restore that has failed in it."""
@@ -498,7 +501,13 @@ class _StepChooser:
         if shown == state_label(resource.state):
             return _Urgency.FORBIDDEN
         is_failed = resource.state is ResourceState.FAILED
-        if is_failed or (resource.state is ResourceState.OFFLINE and name in self._kept_offline):
+        is_forming = self._pace.restores_database and self._moment is not PointInLine.BEFORE_EVENT
+        if is_forming and resource.state is ResourceState.OFFLINE:
+            # A sample takes no optional step, so it restarts whatever is not seen offline.
+            may_stay = not self._component.is_sample or self._seen_state(name, state) == _OFFLINE
+            if may_stay and shown not in _STARTED:
+                return _Urgency.OPTIONAL
+        elif is_failed or (resource.state is ResourceState.OFFLINE and name in self._kept_offline):
             if is_failed and self._shown_owner(group) not in {None, owner}:
                 return _Urgency.FORBIDDEN  # it fails over first
             if shown not in _STARTED and owner == self._start.groups[group].owner:

@@ -15,7 +15,7 @@ from clusckpt.oracle.following.rejection import Rejection
 from clusckpt.oracle.preparation.accepted_run import exact_header
 from clusckpt.oracle.preparation.capture_delay import IMPLIED_DELAY
 from clusckpt.oracle.preparation.prepared_trace import NO_EXCEPTIONS, Exceptions
-from clusckpt_model.names import fold
+from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -26,11 +26,13 @@ class OrdinaryProgress(FactoredProgress):
     """The progress of an `OrdinaryFollower`.
 
     `index` counts the trace's own lines. `shown` is the work that later lines show as unfinished.
+    `created` has the resources that lines have created.
     """
 
     pace: LineTiming = field(default_factory=LineTiming)
     index: int = 0
     shown: Unfinished = field(default_factory=Unfinished)
+    created: frozenset[Folded] = frozenset()
 
 
 class OrdinaryFollower(ProductFollower):
@@ -84,6 +86,7 @@ class OrdinaryFollower(ProductFollower):
         if self._unfinished:
             now.shown = self._unfinished.get(now.index, now.shown)
             now.index += 1
+        pace.restores_database = False
         pace.before = pace.after
         pace.after = now.shown
         if now.calls:
@@ -123,6 +126,12 @@ class OrdinaryFollower(ProductFollower):
             if dependents := self._outline.dependents.get(name := fold(event.resource)):
                 is_alone = isinstance(event, events.Died)
                 kept_offline |= dict.fromkeys((name,) if is_alone else (name, *dependents), True)
+        elif isinstance(event, events.RestoreClusterDatabase):
+            self._now.pace.restores_database = True
+            names = (fold(resource.name) for resource in self._header.cluster.resources)
+            kept_offline |= dict.fromkeys((*names, *self._now.created), True)
+        elif isinstance(event, events.CreateClusterResource):
+            self._now.created |= {fold(event.resource)}
         elif not kept_offline:
             return
         elif isinstance(event, events.OnlineClusterResource):
