@@ -103,6 +103,7 @@ class OrdinaryFollower(ProductFollower):
             self._now.pace.kept_offline_before = self._now.pace.kept_offline
             if not line.event.traits.is_write and not call_failed(line):
                 self._update_kept_offline(line.event)
+                self._follow_database(line.event)
         super()._follow(line)
 
     def _apply(self, line: TraceLine) -> tuple[FactoredStates, Rejection | None]:
@@ -120,18 +121,21 @@ class OrdinaryFollower(ProductFollower):
     def _outline(self) -> Outline:
         return Outline(self._header.cluster, self._rules)
 
+    def _follow_database(self, event: events.Event) -> None:
+        """After a restore of the database, keep offline whatever does not restart at once."""
+        if isinstance(event, events.RestoreClusterDatabase):
+            self._now.pace.restores_database = True
+            names = (fold(resource.name) for resource in self._header.cluster.resources)
+            self._now.pace.kept_offline = dict.fromkeys((*names, *self._now.created), True)
+        elif isinstance(event, events.CreateClusterResource):
+            self._now.created |= {fold(event.resource)}
+
     def _update_kept_offline(self, event: events.Event) -> None:
         kept_offline = self._now.pace.kept_offline = dict(self._now.pace.kept_offline)
         if isinstance(event, events.OfflineClusterResource | events.Died):
             if dependents := self._outline.dependents.get(name := fold(event.resource)):
                 is_alone = isinstance(event, events.Died)
                 kept_offline |= dict.fromkeys((name,) if is_alone else (name, *dependents), True)
-        elif isinstance(event, events.RestoreClusterDatabase):
-            self._now.pace.restores_database = True
-            names = (fold(resource.name) for resource in self._header.cluster.resources)
-            kept_offline |= dict.fromkeys((*names, *self._now.created), True)
-        elif isinstance(event, events.CreateClusterResource):
-            self._now.created |= {fold(event.resource)}
         elif not kept_offline:
             return
         elif isinstance(event, events.OnlineClusterResource):
