@@ -28,9 +28,10 @@ def by_quick_suite(factory, _number):
     return clusckpt.conform(factory, suite="quick", allow=["crashes"]).verdict, ""
 
 
-def by_machine(factory, number):
-    """Return the verdict of 100 examples on drawn clusters."""
-    members = {"create_system": staticmethod(factory), "cluster": clusters(dependencies=False)}
+def by_machine(factory, number, cluster=None):
+    """Return the verdict of 100 examples, on drawn clusters unless one is given."""
+    cluster = cluster or clusters(dependencies=False)
+    members = {"create_system": staticmethod(factory), "cluster": cluster}
     machine = seed(number)(type("Machine", (CheckpointMachine,), members))
     search = settings(
         database=None,
@@ -48,7 +49,19 @@ def by_machine(factory, number):
     return "conforms", ""
 
 
-ROUTES = {"conform": by_conform, "machine": by_machine, "quick": by_quick_suite}
+ROUTES = {
+    "conform": by_conform,
+    "machine": by_machine,
+    "default-machine": partial(by_machine, cluster=CheckpointMachine.cluster),
+    "quick": by_quick_suite,
+}
+
+
+def factories(module, keyword, entries):
+    """Return a factory by name for each entry, which is a class or an argument of `Replicator`."""
+    if all(isinstance(entry, type) for entry in entries):
+        return {entry.__name__: entry for entry in entries}
+    return {name: partial(module.Replicator, **{keyword: name}) for name in entries}
 
 
 def measured(route, label, factory, number):
@@ -72,13 +85,13 @@ def main(arguments=None):
     parser.add_argument("--seed", type=int, default=0)
     options = parser.parse_args(arguments)
     module, status = import_module(f"tests.support.stateful.{options.module}"), 0
-    bugs = {name: {"bug": name} for name in module.BUGS}
-    valid = {"correct": {}} | {name: {"variant": name} for name in module.VARIANTS}
+    bugs = factories(module, "bug", module.BUGS)
+    valid = {"correct": module.Replicator} | factories(module, "variant", module.VARIANTS)
     for route in options.route or ROUTES:
         found, false = (
             [
-                measured(route, name, partial(module.Replicator, **fields), options.seed)
-                for name, fields in group.items()
+                measured(route, name, factory, options.seed)
+                for name, factory in group.items()
                 if name in (options.only or group)
             ]
             for group in (bugs, valid)

@@ -417,3 +417,44 @@ BUGS = (
     ListShowsOnlyStoredCopies,
     RestoreMergesLists,
 )
+
+
+# Valid variants
+
+
+class StaysOfflineAfterRestore(FullReplicator):
+    """Nothing starts after a restore of the database until it is asked to."""
+
+    def _read_backup(self):
+        database = super()._read_backup()
+        for entry in database.values():
+            entry.wanted_online = False
+        return database
+
+
+class MonitorsContainers(FullReplicator):
+    """Captures containers at `wait` too, and lists its checkpoints as a set, in upper case."""
+
+    def wait(self):
+        for resource, entry in self.database.items():
+            for kind, name in entry.listed:
+                if self.states[resource] == "Online":
+                    self._save(resource, kind, name)
+
+    def checkpoints(self, resource):
+        return {name for _, name in self.database[resource].listed}
+
+
+class ShowsOnlyData(FullReplicator):
+    """Reports no states, owners or lists, and cannot crash or join a node."""
+
+    checkpoint_features = ("deletion", "backups", "containers")
+    state = owner = crash = join = None
+
+    def delete_resource(self, resource):
+        assert self.states[resource] == "Offline"
+        super().delete_resource(resource)
+
+
+VARIANTS = (StaysOfflineAfterRestore, MonitorsContainers, ShowsOnlyData)
+Replicator = FullReplicator
