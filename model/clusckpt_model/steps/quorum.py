@@ -122,7 +122,8 @@ def restore_backup(
     """Handle RestoreClusterDatabase. Unless it is forced, every other node must be down.
 
     The Cluster service restarts on the node and forms the cluster. The other nodes receive the
-    database when they join.
+    database when they join. Windows keeps the persistent states in the database. No document
+    requires that of a product, whose resources may all stay offline until they are asked to start.
     """
     node = fold(event.node)
     rule = RuleID.RESTORE_DATABASE
@@ -143,8 +144,18 @@ def restore_backup(
     for other in others:
         transition = crash(transition, other)
     transition = transition.to(transition.state, move=Move("restore_database", (node,)))
-    transition = _load_backup(transition, backup)
-    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
+    loaded = [backup, _without_persistent_states(backup)] if rules.of_product else [backup]
+    return frozenset(
+        outcome(Status.ERROR_SUCCESS, _load_backup(transition, database), rule)
+        for database in loaded
+    )
+
+
+def _without_persistent_states(backup: Backup) -> Backup:
+    resources = backup.resources
+    for name, resource in backup.resources.items():
+        resources = resources.insert(name, replace(resource, persistent_online=False))
+    return replace(backup, resources=resources)
 
 
 @clause(RuleID.RESTORE_DATABASE, RuleID.IN_BACKUP)

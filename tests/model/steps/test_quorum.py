@@ -1,5 +1,7 @@
 """Tests for a full or lost quorum, and for lost and recreated stored copies."""
 
+from dataclasses import replace
+
 import pytest
 
 from clusckpt_model.names import fold
@@ -181,3 +183,13 @@ def test_recovery_tool_requires_active_owner_and_quorum_space(cluster: Driver) -
     cluster.do(NodeCrash("N1"))
 
     assert cluster.statuses(event) == FAILS
+
+
+@pytest.mark.parametrize(("of_product", "allowed"), [(False, {True}), (True, {True, False})])
+def test_only_a_product_may_forget_the_persistent_states_in_a_restore(of_product, allowed):
+    cluster = Driver(replace(MSCS_PAGE_RULES, of_product=of_product))
+    cluster.do(OnlineClusterResource("A"))
+    cluster.do(BackupClusterDatabase("B"))
+    outcomes = cluster.outcomes(RestoreClusterDatabase("B", "N1", force=True))
+
+    assert {outcome.state.resources["A"].persistent_online for outcome in outcomes} == allowed
