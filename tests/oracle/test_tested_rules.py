@@ -25,6 +25,7 @@ from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.register import RuleID
 from tests.support.plain_cluster import cluster_class
 from tests.support.selection import repeated
+from tests.support.stateful import full_replicator
 
 KEY, NODES = "Software\\App", ("N1", "N2")
 BUGS = {bug.name: bug for bug in GALLERY}
@@ -122,6 +123,62 @@ def test_claims_hold_for_a_class_whose_captures_are_delayed(rule, quirks, calls)
     right, *wrong = (ObjectSystem(cluster_class(quirk)) for quirk in ("", *quirks))
 
     compare(rule, calls, right, wrong, WINDOWS_OBSERVED_RULES)
+
+
+CREATE, RESTORE = event_of("create_resource", "R", "G"), event_of("restore_backup", "N1")
+BOX = sandbox.PLAIN_CONTAINERS[0]
+
+
+@pytest.mark.parametrize(
+    ("rule", "bug", "calls"),
+    [
+        (
+            RuleID.DELETED_WITH_RESOURCE,
+            full_replicator.RecreatedNameInheritsCopies,
+            [DELETE, CREATE, event_of("set_value", "N1", KEY, "New", 1), ONLINE],
+        ),
+        (RuleID.IN_BACKUP, full_replicator.BackupOmitsCopies, [BACKUP, write(), RESTORE, ONLINE]),
+        (
+            RuleID.CRYPTO_CONTAINERS,
+            full_replicator.ExistingContainerIsKept,
+            [
+                event_of("generate_keys", "N2", BOX, "other"),
+                event_of("generate_keys", "N1", BOX, "stored"),
+                event_of("add_crypto_checkpoint", "R", BOX),
+                MOVE,
+                ONLINE,
+            ],
+        ),
+    ],
+)
+def test_a_rule_of_a_feature_is_claimed_only_if_its_bug_fails(rule, bug, calls):
+    outcomes = set()
+    for program in variations(calls):
+        if rule is RuleID.CRYPTO_CONTAINERS and calls[0] not in program.events:
+            continue  # This bug does restore a container that the node lacks.
+        right, wrong = (
+            run(ObjectSystem(kind), program, WINDOWS_OBSERVED_RULES, hidden=["checkpoints"])
+            for kind in (full_replicator.FullReplicator, bug)
+        )
+        outcomes.add((rule in right.tested, bool(wrong.violation)))
+
+    assert (True, False) not in outcomes
+    assert {(True, True), (False, False)} <= outcomes
+
+
+@pytest.mark.parametrize(
+    ("calls", "is_tested"),
+    [
+        ((DELETE, CREATE), True),
+        ((REMOVE, DELETE, CREATE), False),
+        ((event_of("create_resource", "New", "G"),), False),
+    ],
+)
+def test_an_empty_list_tests_deletion_only_if_the_name_had_a_checkpoint(calls, is_tested):
+    program = Program(next(variations([])).start, calls)
+    done = run(ObjectSystem(full_replicator.FullReplicator), program, WINDOWS_OBSERVED_RULES)
+
+    assert (RuleID.DELETED_WITH_RESOURCE in done.tested) is is_tested
 
 
 def test_a_recorded_trace_gets_the_claims_of_its_run():
