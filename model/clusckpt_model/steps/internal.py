@@ -153,14 +153,18 @@ def _out_of_date(state: ClusterState, name: Folded) -> frozenset[CheckpointName]
     """Return the checkpoints whose stored copy is missing or differs from the owner's contents.
 
     A checkpoint that was not restored is skipped: a capture would destroy its good stored copy.
+    For a container, this capture stands for the optional save at offline. Like that save, it is
+    skipped only after a failed restore, and not under a reading whose starts restore nothing.
     """
     resource = state.resources[name]
+    containers = {entry.name for entry in resource.checkpoints.values() if not entry.root}
+    replaceable = resource.restored | (containers - resource.failed)
     return frozenset(
         entry.name
         for entry in resource.checkpoints.values()
         if (local := monitored_copy(state, name, entry)) is not None
         if (copy := state.copies.get((name, entry.name))) is None
-        or (entry.name in resource.restored and copy != local)
+        or (entry.name in replaceable and copy != local)
     )
 
 
