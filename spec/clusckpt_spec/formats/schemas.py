@@ -68,7 +68,16 @@ def cluster_schema() -> Schema:
     'https://clusckpt.invalid/schemas/cluster-1.json'
     """
     description = "A cluster with the checkpoints of its resources, as JSON or YAML."
-    return _document(Cluster, "cluster-1", CLUSTER_FORMAT, description)
+    schema = _document(Cluster, "cluster-1", CLUSTER_FORMAT, description)
+    # Only a design file has these short forms. The cluster in any other format does not.
+    for structure, field in (
+        ("Cluster", "groups"),
+        ("Resource", "registry_checkpoints"),
+        ("Resource", "required_keys"),
+    ):
+        entries = schema["$defs"][structure]["properties"][field]
+        entries["items"] = {"anyOf": [entries["items"], {"type": "string"}]}
+    return schema
 
 
 def trace_schema() -> Schema:

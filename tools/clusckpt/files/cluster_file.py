@@ -1,7 +1,6 @@
 """Read and write `clusckpt-cluster/1` files: a cluster design in JSON or YAML."""
 
-from collections.abc import Sequence
-from copy import deepcopy
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -9,14 +8,14 @@ from msgspec.structs import replace
 
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.conversion import to_struct
-from clusckpt.files.design_examples import WithExamples
+from clusckpt.files.design_examples import COMPLETE_DESIGN, WithExamples
+from clusckpt.files.design_shorthand import KEY_LISTS, expanded
 from clusckpt.files.documents import load_document
-from clusckpt.files.locations import Fault, Location, Source, value_at
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.locations import Fault, Location, Source
 from clusckpt.files.messages import format_value, quoted
 from clusckpt.files.written_keys import are_plain, read_key
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource
-
-_KEY_LISTS = ("registry_checkpoints", "required_keys")
 
 
 def load_cluster(path: str | Path) -> Cluster:
@@ -50,11 +49,7 @@ def parse_cluster(content: object, source: Source) -> Cluster:
     ('N1',)
     """
     source = WithExamples(source)
-    check_format(content, CLUSTER_FORMAT, source)
-    try:
-        cluster = msgspec.convert(content, Cluster)
-    except msgspec.ValidationError:
-        cluster = to_struct(_with_views_as_text(content), Cluster, source)
+    cluster = _decoded(content, source)
     resources = tuple(
         _with_keys_read(resource, ("resources", index), source)
         for index, resource in enumerate(cluster.resources)
@@ -65,24 +60,21 @@ def parse_cluster(content: object, source: Source) -> Cluster:
     return cluster
 
 
-def _with_views_as_text(content: object) -> object:
-    """Return a copy in which `view: 32`, which YAML reads as a number, is text."""
-    content = deepcopy(content)
-    for resource in _items(content, "resources"):
-        for entry in (entry for field in _KEY_LISTS for entry in _items(resource, field)):
-            if isinstance(entry, dict) and type(entry.get("view")) is int:
-                entry["view"] = str(entry["view"])
-    return content
-
-
-def _items(parent: object, field: str) -> Sequence[object]:
-    items = value_at(parent, (field,))
-    return items if isinstance(items, list | tuple) else ()
+def _decoded(content: object, source: Source) -> Cluster:
+    """Check the fields and their types. An error shows a whole design, as more may be wrong."""
+    try:
+        check_format(content, CLUSTER_FORMAT, source)
+        with suppress(msgspec.ValidationError):  # A large export has nothing to expand.
+            return msgspec.convert(content, Cluster)
+        return to_struct(expanded(content, source), Cluster, source)
+    except UnusableInput as error:
+        error.add_note(COMPLETE_DESIGN)
+        raise
 
 
 def _with_keys_read(resource: Resource, parent: Location, source: Source) -> Resource:
     """Replace each written key of a resource with the key that it names."""
-    for field in _KEY_LISTS:
+    for field in KEY_LISTS:
         written: tuple[RegistryCheckpoint, ...] = getattr(resource, field)
         if are_plain(written):
             continue

@@ -37,6 +37,15 @@ EXAMPLES: Final = {
 }
 """A correct YAML line for each field, by its path without list indexes."""
 
+COMPLETE_DESIGN: Final = r"""A complete design in YAML:
+  format: clusckpt-cluster/1
+  nodes: [N1, N2]
+  groups: [{name: G1, owner: N1}, {name: G2, owner: N2}]
+  resources:
+    - {name: Web, group: G1, possible_owners: [N1, N2], registry_checkpoints: [Software\Web]}
+    - {name: Db, group: G2, possible_owners: [N1, N2], registry_checkpoints: [Software\Db]}"""
+"""Ends an error about the fields of a design, as a note, because `str(error)` is one line."""
+
 _SYNONYMS: Final = {
     "registry_checkpoints": "checkpoints? | (registry_?)?keys? | registry",
     "possible_owners": "(owner_?)?nodes? | owners? | hosts",

@@ -50,12 +50,13 @@ class UnusableInput(Exception):
 
     @property
     def lines(self) -> tuple[str, ...]:
-        """The message as the command line prints it: the problem, then one line per detail."""
+        """The message as the command line prints it: the problem, its details and any notes."""
         if self.summary:
             return (self.message,)
         parts = {"expected": self.allowed, "hint": self.advice}
         details = (f"  {label}: {text}" for label, text in parts.items() if text)
-        return (f"{self.place}: {self.came}", *details)
+        notes = (line for note in getattr(self, "__notes__", ()) for line in note.split("\n"))
+        return (f"{self.place}: {self.came}", *details, *notes)
 
     @property
     def labelled(self) -> str:

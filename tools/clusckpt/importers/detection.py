@@ -19,6 +19,7 @@ from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.code_pages import Transcoder, is_utf8
 from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
+from clusckpt.importers.missing_format import explained_facts, explained_refusal
 from clusckpt.importers.native_formats import CLUSTER
 from clusckpt.importers.pasted_text import is_structured
 from clusckpt.importers.powershell.console_lines import ERROR
@@ -89,6 +90,14 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
 
 
 def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Facts:
+    try:
+        facts = _read_any_format(contents, readers)
+    except NoUsableData as refusal:
+        raise explained_refusal(refusal, contents) from refusal.__cause__
+    return explained_facts(facts, contents)
+
+
+def _read_any_format(contents: FileContents, readers: tuple[Reader, ...]) -> Facts:
     reader = _detect_from_head(contents.path, contents.raw[:HEAD_BYTES], readers)
     if reader is None and SCRIPT in readers and (program := _read_other_language(contents)):
         return program
