@@ -68,7 +68,27 @@ def summary(result):
     return result.stdout.str().partition("= clusckpt =")[2]
 
 
+SECOND_WATCH = TEST.replace(
+    "    exercise", "    checkpoint_oracle.watch(LosesSubkeys)\n    exercise"
+)
+WITH_PARAMS = "@pytest.fixture(params=[1, 2])\ndef checkpoint_cluster():\n    return 1 / 0\n"
+NEEDS_PARAMS = WITH_PARAMS.replace("checkpoint_cluster", "size") + fixture("1 / 0", "size")
+GIVEN = """
+from hypothesis import HealthCheck, Phase, example, given, settings, strategies
+
+@mine
+@settings(phases=[Phase.explicit], suppress_health_check=list(HealthCheck), deadline=None)
+@given(is_last=strategies.booleans())
+@example(is_last=False)
+@example(is_last=True)
+def test_it(checkpoint_oracle, is_last):
+    exercise(checkpoint_oracle) if is_last else checkpoint_oracle.watch(LosesSubkeys)
+"""
 OWN_KEY = {
+    "second watch": fixture("SmallCluster()") + f"@mine\n{SECOND_WATCH}",
+    "second example": fixture("SmallCluster()") + GIVEN,
+    "fixture with params": f"{WITH_PARAMS}@mine\n{SECOND_WATCH}",
+    "fixture that needs params": f"{NEEDS_PARAMS}@mine\n{SECOND_WATCH}",
     "test": f"@mine\n{TEST}",
     "class": f"@mine\nclass TestIt:\n{METHOD}",
     "module": f"pytestmark = mine\n{TEST}",
@@ -106,8 +126,9 @@ def test_a_lost_subkey_of_the_configured_key_fails_the_test(pytester, source):
         (fixture("['N1']") + TEST, ["fixture does not apply", "list", OUTSIDE]),
         (fixture("SmallCluster().header") + f"@mine\n{TEST}", ["marker does not apply", OUTSIDE]),
         (f"@pytest.mark.checkpoint_cluster(MINE)\n{TEST}", ["marker ignores", OUTSIDE]),
+        (WITH_PARAMS + TEST, ["params", "default cluster", "arguments"]),
     ],
-    ids=["default", "argument", "unused fixture", "no cluster", "header", "no keyword"],
+    ids=["default", "argument", "unused fixture", "no cluster", "header", "no keyword", "params"],
 )
 def test_a_test_of_another_key_passes_with_a_note(pytester, source, facts):
     result = run(pytester, source)
@@ -182,7 +203,7 @@ def test_an_unknown_name_is_a_key_error_that_lists_the_known_ones(
         getattr(watched, method)(*arguments)
 
     assert isinstance(caught.value, UnusableInput)
-    assert_facts(str(caught.value), method, *facts)
+    assert_facts(str(caught.value), method, *facts, "marker")
 
 
 def test_the_own_exception_of_a_class_keeps_its_type_and_gets_the_names(oracle):

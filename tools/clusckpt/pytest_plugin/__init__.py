@@ -114,10 +114,9 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.fixture
 def checkpoint_cluster(request: pytest.FixtureRequest) -> SmallCluster:
     """A small test cluster. To customize it, call it or use the checkpoint_cluster marker."""
-    from clusckpt.pytest_plugin.configuration import with_markers
-    from clusckpt.testkit.systems.small_cluster import SmallCluster
+    from clusckpt.pytest_plugin.configuration import built_in_cluster
 
-    return with_markers(SmallCluster(), request.node)
+    return built_in_cluster(request.node)
 
 
 @pytest.fixture
@@ -144,7 +143,13 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     """Check the verdict again after a test passes, in case it caught the oracle's exception."""
     __tracebackhide__ = True
     if item in _ORACLES:
-        from clusckpt.pytest_plugin.summary import ASSUMPTION_PROPERTY, NOTE_PROPERTY, add_note
+        from clusckpt.files.secondary_output import secondary_output
+        from clusckpt.pytest_plugin.summary import (
+            ASSUMPTION_PROPERTY,
+            NOTE_PROPERTY,
+            add_note,
+            add_survival_note,
+        )
 
         _ORACLES[item].check()
         # Here an internal error fails the test, so a conditional pass never looks plain.
@@ -155,6 +160,11 @@ def pytest_runtest_call(item: pytest.Item) -> None:
         item.user_properties += [(NOTE_PROPERTY, note) for note in _ORACLES[item].notes]
         for note in _ORACLES[item].configuration_notes:
             add_note(item, note)
+        # A note must never fail a test, even if working it out does.
+        with secondary_output("find the writes that had to survive") as attempt:
+            add_survival_note(item, _ORACLES[item].survival_note)
+        if attempt.failed:
+            add_note(item, attempt.error)
         _ORACLES[item].warn(fail=_is_on(item.config, "clusckpt_fail_undecided"))
 
 

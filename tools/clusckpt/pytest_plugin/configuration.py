@@ -6,18 +6,27 @@ from os import PathLike
 from typing import TYPE_CHECKING, Final
 from weakref import WeakSet
 
+import pytest
+
 from clusckpt.pytest_plugin.summary import add_note
 from clusckpt.testkit.systems.small_cluster import FIXTURE_NAME, SmallCluster
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Header
 
 if TYPE_CHECKING:
-    import pytest
-
     from clusckpt.pytest_plugin.oracle import AnyCluster
 
 _WITH_APPLIED_MARKERS: Final[WeakSet[pytest.Item]] = WeakSet()
-"""The tests for which `with_markers` has run."""
+"""The tests for which our own fixture has run."""
+
+_NO_PARAMETER: Final = "The requested fixture has no parameter defined"
+"""pytest's failure for a fixture with `params`, or one that needs such a fixture."""
+
+
+def built_in_cluster(item: pytest.Item) -> SmallCluster:
+    """Return the value of our own `checkpoint_cluster` fixture."""
+    _WITH_APPLIED_MARKERS.add(item)
+    return with_markers(SmallCluster(), item)
 
 
 def with_markers(cluster: SmallCluster, item: pytest.Item) -> SmallCluster:
@@ -27,14 +36,23 @@ def with_markers(cluster: SmallCluster, item: pytest.Item) -> SmallCluster:
         changes |= marker.kwargs
         if marker.args:
             add_note(item, f"the {FIXTURE_NAME} marker ignores arguments without a keyword")
-    _WITH_APPLIED_MARKERS.add(item)
     return cluster(**changes)
 
 
 def configured_cluster(request: pytest.FixtureRequest) -> AnyCluster:
     """Request the `checkpoint_cluster` fixture, which a project may have overridden."""
     item = request.node
-    cluster = request.getfixturevalue(FIXTURE_NAME)
+    try:
+        cluster = request.getfixturevalue(FIXTURE_NAME)
+    except pytest.fail.Exception as error:
+        if _NO_PARAMETER not in str(error):
+            raise
+        add_note(
+            item,
+            f"the {FIXTURE_NAME} fixture does not apply, because it has params; watch used the "
+            "default cluster with the markers; to use the fixture, add it to the test's arguments",
+        )
+        return with_markers(SmallCluster(), item)
     if not isinstance(cluster, SmallCluster | Header | Cluster | str | PathLike):
         # The project uses the name for something else, which has always been allowed.
         kind = type(cluster).__name__

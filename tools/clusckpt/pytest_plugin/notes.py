@@ -53,7 +53,7 @@ def watch_notes(system: object, header: Header) -> Iterator[str]:
 
 def _writes_to_a_checkpoint(trace: Trace) -> bool:
     """Return whether a write can have changed a key container, or a root or something below it."""
-    roots = [*_roots(trace)]
+    roots = [*checkpoint_roots(trace)]
     for line in trace.lines:
         event = line.event
         if isinstance(event, events.CryptGenKey):
@@ -67,7 +67,7 @@ def _writes_to_a_checkpoint(trace: Trace) -> bool:
     return False
 
 
-def _roots(trace: Trace) -> Iterator[FoldedPath]:
+def checkpoint_roots(trace: Trace) -> Iterator[FoldedPath]:
     """Yield the roots in the header, and in both views every key that a control code names."""
     cluster = trace.header.cluster
     for resource in cluster.resources:

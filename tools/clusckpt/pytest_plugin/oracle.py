@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 from os import PathLike, fspath
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final, TypeVar, cast
 
 from clusckpt.checking.decision import with_assumptions
 from clusckpt.files.cluster_file import load_cluster
@@ -30,12 +30,15 @@ from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
+from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 
 if TYPE_CHECKING:
     from clusckpt.pytest_plugin.watched import Watch
-    from clusckpt.testkit.systems.objects import Factory
+    from clusckpt.testkit.systems.objects import CheckpointSystem
+
+_System = TypeVar("_System", bound="CheckpointSystem")
 
 Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
 """The verdict on one trace, and the rules that the trace exercised."""
@@ -117,6 +120,8 @@ class CheckpointOracle:
         )
         self._default_cluster = default_cluster
         self._earlier_traces: list[Trace] = []
+        self._watched_traces: list[int] = []  # indexes into `_traces`
+        self._has_expected_violation = False
         self._unused_settings: list[str] = []
         self._earlier_assumptions: tuple[AssumptionRecord, ...] = ()
         self._live: LiveCheck | None = None
@@ -155,9 +160,9 @@ class CheckpointOracle:
 
     def watch(
         self,
-        system: "Factory",
+        system: Callable[[Cluster, dict[str, WrittenTree]], _System],
         cluster: AnyCluster | None = None,
-    ) -> Any:  # noqa: ANN401 - an object of the user's class
+    ) -> _System:
         """Begin a trace, and return an object of a class. Each of its calls is then checked.
 
         Args:
@@ -172,7 +177,8 @@ class CheckpointOracle:
         self._watch = Watch(system, header, self.saw)
         self._watched.append(self._watch)
         self._unused_settings += watch_notes(system, start)
-        return self._watch.target
+        self._watched_traces.append(len(self._earlier_traces))
+        return cast("_System", self._watch.target)
 
     @property
     def notes(self) -> list[str]:
@@ -187,6 +193,18 @@ class CheckpointOracle:
     def configuration_notes(self) -> list[str]:
         """The settings that had no effect, and whether every write missed the checkpoints."""
         return [*self._unused_settings, *trace_notes(self._traces)]
+
+    @property
+    def survival_note(self) -> str:
+        """Why no write to a watched object had to survive a start. It is empty if one had to."""
+        if not self._watched_traces or self._has_expected_violation:
+            return ""
+        from clusckpt.pytest_plugin import survival  # noqa: PLC0415 - slow to import
+
+        traces = self._traces
+        watched = (traces[index] for index in self._watched_traces)
+        reason = survival.why_no_write_had_to_survive(watched, self._readings)
+        return reason.value if reason else ""
 
     @property
     def _traces(self) -> list[Trace]:
@@ -294,6 +312,7 @@ class CheckpointOracle:
             if expected not in {error.rule, *(violation.rules if violation else ())}:
                 raise
             self._expected = error.rule
+            self._has_expected_violation = True
             return
         message = f"expected a violation of {expected}, but found none in {len(self._lines)} events"
         raise AssertionError(message)

@@ -1,7 +1,7 @@
 """The plugin's terminal summary, built from verdicts stored as user properties of test reports."""
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final
 
 from clusckpt.files.messages import counted
@@ -21,6 +21,10 @@ ASSUMPTION_PROPERTY: Final = "clusckpt_assumption"
 NOTE_PROPERTY: Final = "clusckpt_note"
 """The name of the user property that holds one note on what a pass does not cover."""
 
+SURVIVAL_PROPERTY: Final = "clusckpt_no_write_had_to_survive"
+"""The name of the user property that holds why no write had to survive, and the test's ID."""
+
+_MAX_NAMED_TESTS: Final = 3
 _STRICT_ADVICE: Final = "to fail a test that needs an assumption, use --clusckpt-strict"
 
 
@@ -36,6 +40,25 @@ def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
 def add_note(item: "pytest.Item", text: str) -> None:
     """Put a note on one test into the summary. Unlike a warning, it cannot fail the test."""
     item.user_properties.append((NOTE_PROPERTY, f"{item.nodeid}: {text}"))
+
+
+def add_survival_note(item: "pytest.Item", reason: str) -> None:
+    """Record the reason, if any, why no write of a test had to survive. It has no colon."""
+    if reason:
+        item.user_properties.append((SURVIVAL_PROPERTY, f"{reason}: {item.nodeid}"))
+
+
+def _survival_lines(properties: Iterable[tuple[str, object]]) -> Iterator[str]:
+    """Yield one line for each reason, however many tests have it."""
+    by_reason: dict[str, list[str]] = {}
+    for note in sorted({str(value) for name, value in properties if name == SURVIVAL_PROPERTY}):
+        reason, _, test = note.partition(": ")
+        by_reason.setdefault(reason, []).append(test)
+    for reason, tests in by_reason.items():
+        names = ", ".join(tests[:_MAX_NAMED_TESTS])
+        if len(tests) > _MAX_NAMED_TESTS:
+            names += f" and {len(tests) - _MAX_NAMED_TESTS} more"
+        yield f"{names}: no write had to survive a start: {reason}"
 
 
 def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
@@ -71,6 +94,7 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
         f"{counted(len(texts), 'trace')} checked: {counts}",
         f"{counted(len(rules), 'rule')} exercised{names}",
         *notes,
+        *_survival_lines(properties),
         *assumed,
         *([_STRICT_ADVICE] if assumed else []),
         *machines,

@@ -46,5 +46,6 @@ def _unknown_name(
         known: KnownNames = getattr(names, field)
         if isinstance(name, str):
             for _, fault in known.unknown([((field,), name)]):
-                return UnknownName(f"{method}()", None, fault.came, fault.allowed, fault.advice)
+                advice = f"{fault.advice} (the checkpoint_cluster marker sets the names of a test)"
+                return UnknownName(f"{method}()", None, fault.came, fault.allowed, advice)
     return None

@@ -1,0 +1,298 @@
+"""Find out whether a write of a watched test had to survive a later start, and if not, why.
+
+A write is followed from its node into a stored copy and back, but only through the captures and
+restores that the reading requires. The result is a note in the summary, and never a verdict.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from enum import Enum
+from typing import NamedTuple
+
+from clusckpt.pytest_plugin.notes import checkpoint_roots
+from clusckpt.pytest_plugin.placement import Placement
+from clusckpt.testkit.systems.methods import method_of
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.registry import key_path
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Trace, TraceLine
+from clusckpt_spec.readings import Reading
+
+
+class Reason(Enum):
+    """Why a write did not have to survive, with the remedy. A test gets the first that applies."""
+
+    OPTIONAL = "the reading never requires a capture; to test one, select another reading"
+    UNCAPTURED = (
+        "the resource stopped before the write had to be captured; to test that it survives, "
+        "call wait() before crash() or another stop"
+    )
+    DISCARDED = (
+        "its checkpoint, root or stored copy was removed or replaced, or a restore was blocked; "
+        "to test that it survives, call move() before that, or wait() before back_up()"
+    )
+    NO_START = (
+        "no start followed the write; to test that it survives, "
+        "call move() to another node, or offline() and online()"
+    )
+    OFFLINE = (
+        "the resource was offline or on another node; to test an online change, "
+        "call online() first, and write on its node"
+    )
+    NO_CHANGE = "the write changed nothing; to test that it survives, write a new value"
+
+
+def why_no_write_had_to_survive(
+    traces: Iterable[Trace], readings: Sequence[Reading]
+) -> Reason | None:
+    """Return the reason, or None if a write had to survive or none was under a checkpoint."""
+    reasons: set[Reason] = set()
+    for trace in traces:
+        results = [_Writes(trace, reading).reasons() for reading in readings]
+        # One reading that allows the loss is enough for a pass.
+        if all(result is None for result in results):
+            return None
+        reasons.update(*filter(None, results))
+    return next((reason for reason in Reason if reason in reasons), None)
+
+
+class _Write(NamedTuple):
+    line: int
+    key: FoldedPath
+    had_checkpoint: bool
+
+
+class _Checkpoint(NamedTuple):
+    resource: Folded
+    root: FoldedPath
+
+
+_Copies = dict[_Checkpoint, set[_Write] | None]
+"""The writes that each stored copy must have, or None while there is no copy."""
+
+_Running = set[tuple[Folded, Folded]]
+_Tree = Mapping[str, Mapping[str, object] | None]
+
+
+class _Writes:
+    """The writes of one trace that each node and each stored copy must have."""
+
+    def __init__(self, trace: Trace, reading: Reading) -> None:
+        self._trace = trace
+        self._reading = reading
+        self._all_roots = {*checkpoint_roots(trace)}
+        self._placement = Placement(trace.header.cluster)
+        self._running: _Running = set()
+        self._trees: dict[Folded, _Tree] = {fold(node): {} for node in trace.header.cluster.nodes}
+        self._trees |= {fold(node): tree for node, tree in trace.header.registry.items()}
+        self._on_node = defaultdict[Folded, set[_Write]](set)
+        self._copies: _Copies = dict(self._first_copies())
+        self._backups: dict[Folded, _Copies] = {}
+        self._dirty: set[_Checkpoint] = set()
+        self._unmonitored: set[_Checkpoint] = set()  # The root was deleted while online (A45).
+        self._opened = defaultdict[Folded, set[FoldedPath]](set)
+        self._denied = defaultdict[Folded, set[FoldedPath]](set)
+        self._reasons: dict[_Write, Reason] = {}
+        self._survivors: set[_Write] = set()
+
+    def _first_copies(self) -> Iterator[tuple[_Checkpoint, set[_Write] | None]]:
+        cluster = self._trace.header.cluster
+        for resource in cluster.resources:
+            name = fold(resource.name)
+            keys = [*map(key_path, self._trees[self._placement.owner(name)])]
+            for entry in resource.registry_checkpoints:
+                root = key_path(entry.key, entry.view, cluster.platform)
+                exists = any(lies_under(root, key) for key in keys)
+                yield _Checkpoint(name, root), set() if exists else None
+
+    def reasons(self) -> set[Reason] | None:
+        """Return the reasons of all writes, or None if one had to survive."""
+        for line in self._trace.lines:
+            self._follow(line)
+            if any(write.had_checkpoint for write in self._survivors):
+                return None
+        # A write that only creates the key for `add_checkpoint` must not hide the later ones.
+        if reasons := {why for write, why in self._reasons.items() if write.had_checkpoint}:
+            return reasons
+        return None if self._survivors else {*self._reasons.values()}
+
+    def _follow(self, line: TraceLine) -> None:
+        event = line.event
+        trees = self._trees
+        seen = line.observed.registry if line.observed else {}
+        self._trees = {fold(node): tree for node, tree in seen.items()}
+        if isinstance(event, events.RegistryWrite):
+            node = fold(event.node)
+            is_same = _is_unchanged(trees.get(node), self._trees.get(node))
+            self._write(line.number, event, is_same=is_same)
+            return
+        self._placement.follow(line)
+        running = self._placement.running()
+        stopped = self._running - running
+        if isinstance(event, events.FailClusterResource):  # It may have restarted at once.
+            stopped |= {pair for pair in self._running if pair[0] == fold(event.resource)}
+        if isinstance(event, events.RestoreClusterDatabase):  # The Cluster service restarts.
+            stopped |= self._running
+        self._stop(stopped, event)
+        self._follow_database(event)
+        self._follow_blocks(event)
+        if isinstance(event, events.CaptureDelayPasses) and not self._reading.may_skip_capture:
+            for checkpoint in self._dirty - self._unmonitored:
+                self._capture(checkpoint, self._placement.owner(checkpoint.resource))
+        started = running - self._running
+        self._running = running
+        for node in {node for _, node in started}:
+            self._restore(self._checkpoints(started, node), node)
+
+    def _checkpoints(self, running: _Running, node: Folded) -> list[_Checkpoint]:
+        return [entry for entry in self._copies if (entry.resource, node) in running]
+
+    def _write(self, line: int, event: events.RegistryWrite, *, is_same: bool) -> None:
+        node = fold(event.node)
+        key = key_path(event.key)
+        write = _Write(line, key, any(lies_under(root, key) for _, root in self._copies))
+        if isinstance(event, events.RegDeleteTree):
+            self._delete_roots(write, node)
+            write = write._replace(key=key[:-1])  # It changes the parent key.
+        if not any(lies_under(root, write.key) for root in self._all_roots):
+            return
+        if is_same:
+            self._reasons[write] = Reason.NO_CHANGE
+            return
+        self._on_node[node].add(write)
+        self._reasons[write] = Reason.OFFLINE if write.had_checkpoint else Reason.DISCARDED
+        for checkpoint in self._checkpoints(self._running, node):
+            if lies_under(checkpoint.root, write.key):
+                self._reasons[write] = Reason.NO_START
+                self._dirty.add(checkpoint)
+                copy = self._copies[checkpoint] or set()
+                self._copies[checkpoint] = copy
+                if self._reading.captures_immediately and checkpoint not in self._unmonitored:
+                    copy.add(write)
+
+    def _delete_roots(self, deletion: _Write, node: Folded) -> None:
+        """A deleted root keeps its last copy, so neither it nor a pending change is captured."""
+        for checkpoint in self._copies:
+            if lies_under(deletion.key, checkpoint.root):
+                self._reasons[deletion] = Reason.DISCARDED
+                self._on_node[node] -= _under(checkpoint.root, self._on_node[node])
+                is_online = (checkpoint.resource, node) in self._running
+                if is_online and not self._reading.monitors_recreated_root:
+                    self._unmonitored.add(checkpoint)
+
+    def _capture(self, checkpoint: _Checkpoint, node: Folded) -> None:
+        self._dirty.discard(checkpoint)
+        if writes := _under(checkpoint.root, self._on_node[node]):
+            self._copies[checkpoint] = writes
+            self._reasons |= dict.fromkeys(writes, Reason.NO_START)
+
+    def _stop(self, stopped: _Running, event: events.Event) -> None:
+        abrupt = events.NodeCrash | events.FailClusterResource | events.RestoreClusterDatabase
+        saves = self._reading.saves_at_offline and not isinstance(event, abrupt)
+        reason = Reason.OPTIONAL if self._reading.may_skip_capture else Reason.UNCAPTURED
+        if isinstance(event, events.RestoreClusterDatabase):
+            reason = Reason.DISCARDED
+        for node in {node for _, node in stopped}:
+            for checkpoint in self._checkpoints(stopped, node):
+                writes = _under(checkpoint.root, self._on_node[node])
+                if checkpoint in self._unmonitored:
+                    self._lose(writes, Reason.DISCARDED)
+                elif saves:
+                    self._capture(checkpoint, node)
+                else:
+                    self._lose(writes.difference(self._copies[checkpoint] or ()), reason)
+                self._dirty.discard(checkpoint)
+                self._unmonitored.discard(checkpoint)
+        self._running -= stopped
+
+    def _restore(self, checkpoints: Iterable[_Checkpoint], node: Folded) -> None:
+        """Restore copies in an unknown order. Where roots overlap, each must have the write."""
+        before = self._on_node[node]
+        blocked = self._opened[node] | self._denied[node]
+        if not self._reading.failed_restore_is_survived:
+            blocked.clear()  # The resource is online, so its restores have succeeded.
+        copies = [(entry.root, self._copies[entry]) for entry in checkpoints]
+        restored = {write for _, copy in copies for write in copy or ()}
+        lost: set[_Write] = set()
+        for root, copy in copies:
+            if copy is not None:
+                may_fail = any(lies_under(root, key) for key in blocked)
+                lost |= _under(root, before | restored) - (copy & before if may_fail else copy)
+        self._on_node[node] = (before | restored) - lost
+        self._survivors |= restored - lost
+        self._lose(lost, Reason.DISCARDED)
+        # Any resource that is online here may capture the tree without them.
+        for checkpoint in self._checkpoints(self._running, node):
+            if copy := self._copies[checkpoint]:
+                copy -= lost
+
+    def _lose(self, writes: Iterable[_Write], reason: Reason) -> None:
+        """Give a reason to the writes that lacked only a start."""
+        for write in writes:
+            if self._reasons[write] is Reason.NO_START:
+                self._reasons[write] = reason
+
+    def _follow_database(self, event: events.Event) -> None:
+        match event:
+            case events.ClusterResourceControl(resource=name, input=str(key)):
+                if method_of(event) == "add_checkpoint":
+                    self._add(_Checkpoint(fold(name), key_path(key)))
+                elif method_of(event) == "remove_checkpoint":
+                    self._remove([_Checkpoint(fold(name), key_path(key))])
+            case events.DeleteClusterResource(resource=name):
+                self._remove([entry for entry in self._copies if entry.resource == fold(name)])
+            case events.BackupClusterDatabase(path=path):
+                self._backups[fold(path)] = _copied(self._copies)
+            case events.RestoreClusterDatabase(path=path) if fold(path) in self._backups:
+                self._remove([*self._copies])
+                self._copies = _copied(self._backups[fold(path)])
+                for copy in self._copies.values():
+                    self._reasons |= dict.fromkeys(copy or (), Reason.NO_START)
+
+    def _add(self, checkpoint: _Checkpoint) -> None:
+        self._copies[checkpoint] = set()
+        if self._reading.captures_at_add:
+            self._capture(checkpoint, self._placement.owner(checkpoint.resource))
+
+    def _remove(self, checkpoints: Iterable[_Checkpoint]) -> None:
+        for checkpoint in checkpoints:
+            self._copies.pop(checkpoint, None)
+            self._dirty.discard(checkpoint)
+            self._unmonitored.discard(checkpoint)
+            self._lose(_under(checkpoint.root, self._reasons), Reason.DISCARDED)
+
+    def _follow_blocks(self, event: events.Event) -> None:
+        match event:
+            case events.RegOpenKeyEx(node=node, key=key):
+                self._opened[fold(node)].add(key_path(key))
+            case events.RegCloseKey(node=node, key=key):
+                self._opened[fold(node)].discard(key_path(key))
+            case events.NodeCrash(node=node):
+                self._opened[fold(node)].clear()
+            case events.RegSetKeySecurity(node=node, key=key, writable=False):
+                self._denied[fold(node)].add(key_path(key))
+            case events.RegSetKeySecurity(node=node, key=key):
+                self._denied[fold(node)].discard(key_path(key))
+
+
+def _under(root: FoldedPath, writes: Iterable[_Write]) -> set[_Write]:
+    return {write for write in writes if lies_under(root, write.key)}
+
+
+def _copied(copies: _Copies) -> _Copies:
+    return {entry: None if copy is None else {*copy} for entry, copy in copies.items()}
+
+
+def _is_unchanged(before: _Tree | None, after: _Tree | None) -> bool:
+    """Return whether a node was read both before and after a write, and had the same data."""
+    return before is not None and after is not None and _contents(before) == _contents(after)
+
+
+def _contents(tree: _Tree) -> set[object]:
+    found: set[object] = set()
+    for key, values in tree.items():
+        if values is not None:
+            path = key_path(key)
+            found.update(path[:length] for length in range(len(path) + 1))
+            found.update((path, fold(n), data) for n, data in values.items() if data is not None)
+    return found
