@@ -143,7 +143,9 @@ def plain(value: object, source: Source) -> object:
     [{'name': 'G', 'owner': 'N1'}]
     """
     try:
-        return msgspec.to_builtins(value, builtin_types=(bytes,), str_keys=True)
+        return msgspec.to_builtins(
+            value, builtin_types=(bytes, bytearray, memoryview), str_keys=True
+        )
     except (TypeError, ValueError, RecursionError) as error:
         allowed = "strings, numbers, lists and mappings"
         fault = Fault(

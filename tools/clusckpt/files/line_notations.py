@@ -10,7 +10,7 @@ from clusckpt.files.locations import Fault, FileLine, Location
 from clusckpt.files.messages import invalid
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats.trace import Moment, Observation
-from clusckpt_spec.formats.values import MIN_SIGNED_DWORD, RegistryType
+from clusckpt_spec.formats.values import MIN_SIGNED_DWORD, RawValue, RegistryType, WrittenValue
 
 _DATE_AND_TIME: Final = re.compile(r"[0-9]{4}[-0-9W]+[Tt ][0-9]{2}")
 
@@ -109,6 +109,9 @@ HEADER_VALUES: Final = (("registry", _ANY, _ANY, _ANY),)
 
 _Path = tuple[str | None, ...]
 
+PythonValue = WrittenValue | bytes | bytearray | list[str] | tuple[str, ...]
+"""A registry value as a test may pass it."""
+
 
 def with_plain_values(
     content: Any,  # noqa: ANN401
@@ -119,8 +122,8 @@ def with_plain_values(
 ) -> Any:  # noqa: ANN401
     r"""Return parsed JSON with the registry values at some paths in their plain notation.
 
-    A list becomes a REG_MULTI_SZ. In a log, a negative number becomes unsigned, because that is how
-    .NET reads a large DWORD.
+    A list becomes a REG_MULTI_SZ, and bytes a REG_BINARY. In a log, a negative number becomes
+    unsigned, because that is how .NET reads a large DWORD.
 
     Raises:
         UnusableInput: An item of such a list is not a string, or contains the separator.
@@ -131,6 +134,20 @@ def with_plain_values(
     for path in paths:
         content = _converted(content, path, (), source, MIN_SIGNED_DWORD if is_log else 0)
     return content
+
+
+def plain_value(value: PythonValue, place: str) -> WrittenValue:
+    """Return bytes or a list of strings as a raw value, and any other value unchanged.
+
+    Raises:
+        UnusableInput: An item of a list is not a string, or contains the separator.
+
+    >>> plain_value(b"A", "set_value")
+    RawValue(type='REG_BINARY', hex='41')
+    """
+    if isinstance(value, bytes | bytearray | memoryview | list | tuple):
+        return RawValue(**with_plain_values(value, ((),), FileLine(place)))
+    return value
 
 
 def _converted(
@@ -145,6 +162,8 @@ def _converted(
         text = "".join(f"{item}\0" for item in content) + "\0"
         data = text.encode("utf-16-le", "surrogatepass")
         return {"type": RegistryType.REG_MULTI_SZ.name, "hex": data.hex()}
+    if not path and isinstance(content, bytes | bytearray | memoryview):
+        return {"type": RegistryType.REG_BINARY.name, "hex": content.hex()}
     if not path and isinstance(content, int) and least <= content < 0:
         return content + 2**32
     if not path or not isinstance(content, dict):

@@ -1,11 +1,11 @@
 """The state machine: Hypothesis draws the steps of a walk, and the oracle checks each result."""
 
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from signal import SIGTERM
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import hypothesis
 import msgspec
@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 from hypothesis.errors import UnsatisfiedAssumption
 from hypothesis.stateful import initialize, invariant, precondition, rule
 
+from clusckpt.files.hive_prefixes import event_without_hive, without_hive
 from clusckpt.files.interrupts import interruptible
 from clusckpt.files.messages import cut
 from clusckpt.files.trace_checks import ClusterNames, event_faults
@@ -175,13 +176,19 @@ class CheckpointMachine(Operations, PrintingMachine):
             self._close(error)
             raise
 
-    def create_system(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> CheckpointSystem:
-        """Return a new object to test: all resources offline, and each node with its registry.
+    if TYPE_CHECKING:  # A subclass may define a method, or assign a class.
+        create_system: Callable[..., CheckpointSystem]
+    else:
 
-        Each root's stored copy starts as the tree on the owner of its group.
-        """
-        message = f"{type(self).__name__} needs a create_system method or a command"
-        raise NotImplementedError(message)
+        def create_system(
+            self, cluster: Cluster, registry: dict[str, WrittenTree]
+        ) -> CheckpointSystem:
+            """Return a new object to test: all resources offline, and each node with its registry.
+
+            Each root's stored copy starts as the tree on the owner of its group.
+            """
+            message = f"{type(self).__name__} needs a create_system method or a command"
+            raise NotImplementedError(message)
 
     def reset(
         self, cluster: Cluster | Mapping[str, Any], registry: dict[str, WrittenTree] | None = None
@@ -254,7 +261,7 @@ class CheckpointMachine(Operations, PrintingMachine):
     ) -> None:
         """Start again with the same cluster. On `nodes`, a key also has a tree of these sizes."""
         registry = first_registry(self.cluster)
-        key = Sandbox.under(self.key_prefix).key(key)
+        key = Sandbox.under(self.key_prefix).key(without_hive(key))
         for node in nodes:
             for path, added in large_tree(key, subkeys, values, depth, data_bytes).items():
                 registry[node][path] = registry[node].get(path, {}) | added
@@ -274,6 +281,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         """
         __tracebackhide__ = True
         call: AnyEvent = msgspec.convert(event, AnyEvent) if isinstance(event, Mapping) else event
+        call = event_without_hive(call)
         for _, fault in event_faults(call, self._names):
             raise ValueError(fault.came)
         run = self._run

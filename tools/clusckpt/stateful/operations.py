@@ -1,9 +1,12 @@
 """The calls that a machine offers to your own rules, and prints in a failure."""
 
 from collections.abc import Mapping
+from typing import Any
 
 import msgspec
 
+from clusckpt.files.hive_prefixes import without_hive
+from clusckpt.files.line_notations import plain_value
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.values import RawValue, WrittenValue
@@ -17,12 +20,16 @@ class Operations:
         raise NotImplementedError
 
     def set_value(
-        self, node: str, key: str, name: str, value: WrittenValue | Mapping[str, str]
+        self,
+        node: str,
+        key: str,
+        name: str,
+        value: WrittenValue | Mapping[str, str] | Any,  # noqa: ANN401 - an override may take less
     ) -> None:
-        """Set a registry value. A mapping has the fields of a `RawValue`."""
+        """Set a registry value. Bytes, a list of strings and a mapping become a `RawValue`."""
         if isinstance(value, Mapping):
             value = msgspec.convert(value, RawValue)
-        self.perform(events.RegSetValueEx(node, key, name, value))
+        self.perform(events.RegSetValueEx(node, key, name, plain_value(value, "set_value")))
 
     def delete_value(self, node: str, key: str, name: str) -> None:
         """Delete a registry value."""
@@ -74,11 +81,11 @@ class Operations:
 
     def add_checkpoint(self, resource: str, root: str) -> None:
         """Add a registry checkpoint."""
-        self.perform(event_of("add_checkpoint", resource, root))
+        self.perform(event_of("add_checkpoint", resource, without_hive(root)))
 
     def remove_checkpoint(self, resource: str, root: str) -> None:
         """Remove a registry checkpoint."""
-        self.perform(event_of("remove_checkpoint", resource, root))
+        self.perform(event_of("remove_checkpoint", resource, without_hive(root)))
 
     def create_resource(self, resource: str, group: str) -> None:
         """Create an offline resource without checkpoints."""

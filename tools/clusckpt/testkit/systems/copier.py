@@ -6,16 +6,18 @@ from collections.abc import Collection, Iterable, Mapping
 from contextlib import redirect_stdout
 from typing import Any
 
+from clusckpt.files.line_notations import PythonValue, plain_value
 from clusckpt.testkit.exclusions import (
     Exclusion,
     as_list,
 )
+from clusckpt.testkit.systems.mistakes import SET_BY_INIT, reject_wrong_method
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.rpc import serve
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.registry import Value
 from clusckpt_model.registry.serialization import value_of, written_value
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 
@@ -36,15 +38,21 @@ class Copier(ABC):
 
     excluded_inputs: Collection[Exclusion] = ()
 
+    __resources: dict[str, Resource] = SET_BY_INIT
+    __up: list[str] = SET_BY_INIT
+    __owners: dict[str, str] = SET_BY_INIT
+    __roots: dict[str, dict[Folded, str]] = SET_BY_INIT
+    __running: list[str] = SET_BY_INIT
+
     def __init__(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> None:
         """Write the initial registries, and capture each root on the owner of its group."""
         # These names are mangled, so that a subclass can use any name of its own.
         self.__resources = {resource.name: resource for resource in cluster.resources}
         self.__up = [*cluster.nodes]
         self.__owners = {g.name: g.owner or self.__hosts(g.name)[0] for g in cluster.groups}
-        self.__roots: dict[str, dict[Folded, str]] = {name: {} for name in self.__resources}
+        self.__roots = {name: {} for name in self.__resources}
         self.__copies: dict[tuple[str, Folded], Any] = {}
-        self.__running: list[str] = []  # providers first
+        self.__running = []  # providers first
         self.__stranded: list[str] = []
         if type(self).create_key is Copier.create_key and not hasattr(self, "delete_value"):
             self.excluded_inputs = (*as_list(self.excluded_inputs), "empty-keys")
@@ -54,6 +62,11 @@ class Copier(ABC):
             for resource in cluster.resources:
                 for root in resource.registry_checkpoints:
                     self.add_checkpoint(resource.name, root.key)
+        except TypeError:
+            reject_wrong_method(self, "set_value", "node", "key", "name", "value")
+            reject_wrong_method(self, "read_key", "node", "key")
+            reject_wrong_method(self, "capture", "node", "root")
+            raise
         except AttributeError as error:
             if error.obj is self:
                 error.add_note(
@@ -84,9 +97,9 @@ class Copier(ABC):
         self.delete_value(node, key, "Temporary")  # type: ignore[attr-defined]
 
     @staticmethod
-    def to_bytes(value: WrittenValue) -> tuple[int, bytes]:
+    def to_bytes(value: PythonValue) -> tuple[int, bytes]:
         """Return the type number and the data of a value, as `RegSetValueEx` takes them."""
-        converted = value_of("", value)
+        converted = value_of("", plain_value(value, "to_bytes"))
         return int(converted.type), converted.content
 
     @staticmethod
@@ -110,7 +123,11 @@ class Copier(ABC):
             self.online(provider)
         for name, root in self.__roots[resource].items():
             if (resource, name) in self.__copies:
-                self.restore(node, root, self.__copies[resource, name])
+                try:
+                    self.restore(node, root, self.__copies[resource, name])
+                except TypeError:
+                    reject_wrong_method(self, "restore", "node", "root", "copy")
+                    raise
         self.__running.append(resource)
 
     def offline(self, resource: str) -> None:

@@ -2,8 +2,10 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import Any
 
 from clusckpt.testkit.systems.copier import Copier
+from clusckpt.testkit.systems.mistakes import SET_BY_INIT
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import WrittenKey, WrittenTree, WrittenValue
@@ -30,6 +32,8 @@ class MemoryCopier(Copier):
     ...         self.write_tree(node, copy)
     """
 
+    __hives: dict[str, _Key] = SET_BY_INIT
+
     def __init__(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> None:
         """Write the initial registries, and capture each root."""
         self.__hives = {node: _Key() for node in cluster.nodes}
@@ -51,8 +55,11 @@ class MemoryCopier(Copier):
         """Create a key and its parents."""
         self.__create(node, key)
 
-    def set_value(self, node: str, key: str, name: str, value: WrittenValue) -> None:
-        """Set a value, creating the key and its parents."""
+    def set_value(self, node: str, key: str, name: str, value: WrittenValue | Any) -> None:  # noqa: ANN401
+        """Set a value, creating the key and its parents.
+
+        `Any` lets a test pass bytes or a list, and a subclass take only a `WrittenValue`.
+        """
         self.__create(node, key).values[fold(name)] = name, value
 
     def delete_value(self, node: str, key: str, name: str) -> None:

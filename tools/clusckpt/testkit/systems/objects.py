@@ -7,7 +7,9 @@ from inspect import ismethod, signature
 from traceback import format_exception
 from typing import Any, Final, NamedTuple, NoReturn, Protocol
 
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import container_fault
+from clusckpt.files.line_notations import plain_value
 from clusckpt.files.messages import MAX_ADAPTER_CHARACTERS, cut
 from clusckpt.files.syntax import SURROGATE
 from clusckpt.testkit.exclusions import (
@@ -23,6 +25,7 @@ from clusckpt.testkit.systems.methods import (
     declared_features,
     method_of,
 )
+from clusckpt.testkit.systems.mistakes import reject_wrong_factory
 from clusckpt.testkit.systems.preconditions import Preconditions
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.names import fold
@@ -46,7 +49,7 @@ from clusckpt_spec.formats.adapter import (
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation, ObservedKey
-from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
 
 
 class CheckpointSystem(Protocol):
@@ -103,7 +106,10 @@ def _encodable(name: str) -> str:
 
 
 def encodable_value(value: WrittenValue) -> WrittenValue:
-    """Return a string that has a lone surrogate as raw data, which means the same."""
+    """Return bytes, a list of strings or a string with a lone surrogate as equivalent raw data."""
+    if type(value) not in {str, int, RawValue}:
+        with suppress(UnusableInput):  # The check of the trace line reports it, with its place.
+            return plain_value(value, "value")
     is_plain = not isinstance(value, str) or value.isascii()
     return value if is_plain else written_value(value_of("", value))
 
@@ -218,7 +224,11 @@ class ObjectSystem:
             _refuse("reset", "a Python class is not given key containers at its creation")
         self.close()
         registry = initial_registry(start.cluster.nodes, start.registry)
-        self.target = self._factory(start.cluster, registry)
+        try:
+            self.target = self._factory(start.cluster, registry)
+        except TypeError:
+            reject_wrong_factory(self._factory)
+            raise
         self.kind = type(self.target)
         self._preconditions = Preconditions(start.cluster, self.target)
         self._listed = {}

@@ -7,6 +7,7 @@ from typing import Any, get_type_hints
 
 from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.line_notations import HEADER_VALUES, with_plain_values
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.oracle.api import checked_header
@@ -78,7 +79,11 @@ class SmallCluster:
         for name, kind in _field_types().items():
             source = FileLine(FIXTURE_NAME, None, (name,))
             try:
-                to_struct(plain(getattr(self, name), source), kind, source)
+                given = {name: plain(getattr(self, name), source)}
+                given = with_plain_values(
+                    given, HEADER_VALUES, FileLine(FIXTURE_NAME), is_log=False
+                )
+                to_struct(given[name], kind, source)
             except UnusableInput as error:
                 advice = f"for example, use {name}={EXAMPLES[name]}"
                 raise UnusableInput(FIXTURE_NAME, None, error.came, error.allowed, advice) from None

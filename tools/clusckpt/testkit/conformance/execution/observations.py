@@ -6,6 +6,7 @@ from typing import Any
 
 import msgspec
 
+from clusckpt.files.hive_prefixes import HIVE
 from clusckpt.oracle.common import TooManyCandidates
 from clusckpt.oracle.following import apply_line
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
@@ -131,7 +132,9 @@ def _named_keys(program: Program) -> Iterator[tuple[str, View, tuple[str, ...]]]
         if isinstance(event, events.RegistryWrite):
             yield event.key, event.view, (event.name,) if hasattr(event, "name") else ()
     for _, given, view in _added_roots(program):
-        yield given, view, ()
+        # An observation loses its hive, so the answer would count for the key without it.
+        if not HIVE.match(given):
+            yield given, view, ()
 
 
 def _added_roots(program: Program) -> Iterator[tuple[str, str, View]]:
