@@ -95,6 +95,15 @@ def test_a_list_that_omits_the_only_checkpoint_fails(oracle, checkpoint_cluster)
         system.add_crypto_checkpoint("SQL", BOX)
 
 
+def test_the_deletion_of_a_failed_resource_cannot_pass_as_refused(oracle):
+    system = oracle.watch(FullReplicator)
+    system.online("SQL")
+    system.fail("SQL")
+    system.delete_resource("SQL")
+
+    assert oracle.trace.lines[-1].returned == 0
+
+
 def test_watch_keeps_backups_with_different_paths_apart(oracle):
     system = oracle.watch(ReferenceCluster)
     system.online("SQL")
