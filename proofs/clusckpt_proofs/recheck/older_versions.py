@@ -31,6 +31,7 @@ RELEASED = {
     "0.8.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
     "0.9.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
     "0.10.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
+    "0.11.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
 }
 """For each release, the `names_digest` of the obligations that it certified under each reading."""
 
