@@ -44,7 +44,7 @@ def cvc5_answer(text: str, milliseconds: int) -> SolverResult:
     >>> cvc5_answer("(set-logic ALL)(declare-fun a () Bool)(assert a)(check-sat)", 1000)
     'sat'
     """
-    solver = cvc5.Solver()
+    solver = cvc5.Solver(cvc5.TermManager())
     solver.setOption("tlimit-per", str(milliseconds))
     solver.setOption("fresh-binders", "true")
     # When E-matching runs out of instances, enumerate more. This is complete for stratified sorts.

@@ -2,7 +2,13 @@
 
 import pytest
 
-from clusckpt_proofs.recheck.solvers import SOLVERS, declares, unsafe_reason, with_assertions
+from clusckpt_proofs.recheck.solvers import (
+    SOLVERS,
+    declares,
+    unsafe_reason,
+    versions,
+    with_assertions,
+)
 
 pytestmark = pytest.mark.interface
 
@@ -66,3 +72,16 @@ def test_declaration_lookup_matches_whole_names() -> None:
 def test_unknown_symbol_gives_neither_sat_nor_unsat(name: str) -> None:
     """Input that a solver cannot parse has no verdict."""
     assert SOLVERS[name](GOOD.replace("(not a)", "(not b)"), 20_000).startswith("parse error: ")
+
+
+@pytest.mark.parametrize("name", SOLVERS)
+@pytest.mark.parametrize(("fact", "answer"), [("(up n)", "sat"), ("(not (up n))", "unsat")])
+def test_each_solver_decides_a_quantified_formula(name, fact, answer):
+    """The gate runs this on the lowest and the newest release of each solver."""
+    text = (
+        "(set-logic ALL)(declare-sort Node 0)(declare-fun up (Node) Bool)(declare-fun n () Node)"
+        f"(assert (or (up n) (forall ((m Node)) (up m))))(assert {fact})(check-sat)"
+    )
+
+    assert SOLVERS[name](text, 60_000) == answer
+    assert versions()[name]
