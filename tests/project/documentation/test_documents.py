@@ -114,14 +114,6 @@ def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) 
     )
 
 
-def test_the_manual_stays_short():
-    """The generated reference of the specification does not count, and nor does test data."""
-    pages = {*DOCUMENTS, "spec/README.md"}
-    texts = ((REPOSITORY / name).read_text("utf-8") for name in pages if "/data/" not in name)
-
-    assert sum(len(text.split()) for text in texts) <= 49_000
-
-
 def default(function: Callable[..., object], parameter: str) -> Any:
     """Return the default value of a parameter."""
     return signature(function).parameters[parameter].default

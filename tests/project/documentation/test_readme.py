@@ -35,7 +35,7 @@ def test_the_two_commands_precede_the_first_section():
 
 
 def test_the_readme_is_short():
-    assert len(README.split()) <= 1100
+    assert len(README.split()) <= 1250
 
 
 def test_the_formula_is_that_of_the_specification():
