@@ -1,12 +1,16 @@
 """Repository conventions: top-level files, module length, lint exceptions and the lock file."""
 
 import re
+import subprocess
 import tomllib
-from fnmatch import fnmatch
+from functools import cache
 from pathlib import Path
 from typing import Any
 
+import pytest
 from packaging.requirements import Requirement
+
+from tests.support.programs import program
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 PACKAGES = (
@@ -44,9 +48,25 @@ def project() -> dict[str, Any]:
     return tomllib.loads((REPOSITORY / "pyproject.toml").read_text(encoding="utf-8"))
 
 
-def python_modules() -> list[Path]:
-    """Every Python module of the four packages and of the tests."""
-    return sorted(path for root in (*PACKAGES, REPOSITORY / "tests") for path in root.rglob("*.py"))
+@cache
+def tracked_files() -> list[Path]:
+    """The files that git tracks. Others, such as a virtual environment, are not the project's."""
+    if not (REPOSITORY / ".git").exists():
+        pytest.skip("not a git clone, so the tracked files are unknown")
+    command = [program("git"), "ls-files", "-z"]
+    names = subprocess.check_output(command, cwd=REPOSITORY, encoding="utf-8")  # noqa: S603 - a fixed command
+    paths = (REPOSITORY / name for name in names.split("\0"))
+    return [path for path in paths if path.is_file()]
+
+
+def files_in(*folders: Path) -> list[Path]:
+    """The tracked files in some folders, at any depth."""
+    return [path for path in tracked_files() if any(map(path.is_relative_to, folders))]
+
+
+def python_modules(*folders: Path) -> list[Path]:
+    """The tracked Python modules in some folders."""
+    return [path for path in files_in(*folders) if path.suffix == ".py"]
 
 
 def unexplained(configuration: str) -> list[str]:
@@ -63,24 +83,15 @@ def unexplained(configuration: str) -> list[str]:
 
 
 def test_top_level_has_exactly_the_allowed_entries() -> None:
-    ignored = [
-        line.strip("/")
-        for line in (REPOSITORY / ".gitignore").read_text(encoding="utf-8").splitlines()
-        if line and not line.startswith("#")
-    ]
-    names = {
-        path.name
-        for path in REPOSITORY.iterdir()
-        if path.name != ".git" and not any(fnmatch(path.name, pattern) for pattern in ignored)
-    }
+    names = {path.relative_to(REPOSITORY).parts[0] for path in tracked_files()}
 
     assert names == TOP_LEVEL
 
 
 def test_test_folders_mirror_the_source():
     tests = REPOSITORY / "tests"
-    tools = {path.parent.name for path in (REPOSITORY / "tools/clusckpt").glob("*/__init__.py")}
-    folders = {path.relative_to(tests).parts[0] for path in tests.rglob("*.py")}
+    tools = {path.parent.name for path in tracked_files() if path.match("clusckpt/*/__init__.py")}
+    folders = {path.relative_to(tests).parts[0] for path in python_modules(tests)}
 
     assert folders - tools == {
         *("spec", "model", "proofs", "project", "routes", "support", "data"),
@@ -91,7 +102,11 @@ def test_test_folders_mirror_the_source():
 def test_helpers_are_in_support_and_no_module_imports_a_test():
     """`tests/__init__.py` would also resolve a helper without `support`, as a second module."""
     tests = REPOSITORY / "tests"
-    modules = [path for path in tests.glob("*/**/*.py") if not path.is_relative_to(tests / "data")]
+    modules = [
+        path
+        for path in python_modules(tests)
+        if path.parent != tests and not path.is_relative_to(tests / "data")
+    ]
     other_import = re.compile(r"^ *(?:from|import) tests\b(?!\.support\b)", re.MULTILINE)
 
     assert [
@@ -105,7 +120,7 @@ def test_helpers_are_in_support_and_no_module_imports_a_test():
 def test_modules_are_short() -> None:
     lengths = {
         str(path.relative_to(REPOSITORY)): len(path.read_text(encoding="utf-8").splitlines())
-        for path in python_modules()
+        for path in python_modules(*PACKAGES, REPOSITORY / "tests")
     }
 
     assert {path: lines for path, lines in lengths.items() if lines > MAX_MODULE} == {}
@@ -129,9 +144,8 @@ def test_ignored_rules_have_reasons() -> None:
 def test_packages_reference_nothing_outside_the_repository() -> None:
     pointing = [
         str(path.relative_to(REPOSITORY))
-        for package in PACKAGES
-        for path in sorted(package.rglob("*"))
-        if path.is_file() and b"../shared" in path.read_bytes()
+        for path in files_in(*PACKAGES)
+        if b"../shared" in path.read_bytes()
     ]
 
     assert pointing == []
