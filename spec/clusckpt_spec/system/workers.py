@@ -1,6 +1,7 @@
 """Run tasks in a pool of worker processes, and terminate them on interruption."""
 
 import multiprocessing
+import os
 import signal
 import sys
 from collections.abc import Callable, Generator, Iterator, Sequence
@@ -8,6 +9,7 @@ from concurrent.futures import ProcessPoolExecutor, as_completed
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import contextmanager, suppress
 from multiprocessing import resource_tracker
+from threading import Thread
 from typing import TypeVar
 
 Task = TypeVar("Task")
@@ -77,12 +79,24 @@ def ignore_interrupts() -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
 
+def _prepare_worker() -> None:
+    ignore_interrupts()
+    Thread(target=_exit_with_parent, daemon=True).start()
+
+
+def _exit_with_parent() -> None:
+    """End this worker when its parent ends. After SIGTERM or SIGKILL, the parent cannot do that."""
+    if parent := multiprocessing.parent_process():
+        parent.join()
+        os._exit(1)
+
+
 @contextmanager
 def _pool(jobs: int) -> Iterator[ProcessPoolExecutor]:
     # A fork would copy the locks of this process's threads; spawn is safe on every platform.
     others = set(multiprocessing.active_children())
     context = multiprocessing.get_context("spawn")
-    pool = ProcessPoolExecutor(jobs, context, initializer=ignore_interrupts)
+    pool = ProcessPoolExecutor(jobs, context, initializer=_prepare_worker)
     try:
         yield pool
     except BaseException:

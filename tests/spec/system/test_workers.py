@@ -2,6 +2,8 @@
 
 import multiprocessing
 import os
+import subprocess
+import sys
 
 import pytest
 
@@ -39,6 +41,26 @@ def test_stopping_early_terminates_the_workers() -> None:
 
     assert during - before
     assert set(multiprocessing.active_children()) == before
+
+
+BUSY_PARENT = """
+import time
+from clusckpt_spec.system.workers import in_parallel
+
+for _ in in_parallel(time.sleep, [0, 600], 2):
+    print("one worker is idle, and one has a long task", flush=True)
+"""
+
+
+@pytest.mark.parametrize("end", [subprocess.Popen.terminate, subprocess.Popen.kill])
+def test_workers_end_with_their_parent(end):
+    """The workers inherit the parent's output, so it closes only when they have all ended."""
+    command = [sys.executable, "-c", BUSY_PARENT]
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as parent:  # noqa: S603 - a fixed command
+        assert b"idle" in parent.stdout.readline()
+        end(parent)
+
+        assert parent.communicate(timeout=120) == (b"", None)
 
 
 @pytest.mark.parametrize(("platform", "processes"), [("linux", 128), ("win32", 61)])
