@@ -20,6 +20,7 @@ from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
+from clusckpt_spec.system.solver import using_main_context
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.workers import in_parallel
 
@@ -45,6 +46,7 @@ ProgressCallback = Callable[[int, int], None]
 """Called with the number of newly discharged obligations and the total number."""
 
 
+@using_main_context()
 def obligations(
     readings: Sequence[Reading] = PROVED_READINGS, only: RuleID | None = None
 ) -> list[Obligation]:
@@ -162,5 +164,6 @@ def _cached_obligations(readings: tuple[str, ...], only: RuleID | None) -> list[
     return obligations([READINGS[name] for name in readings], only)
 
 
+@using_main_context()
 def _verdicts(batch: Sequence[Obligation]) -> list[Verdict]:
     return list(discharge_all(batch))

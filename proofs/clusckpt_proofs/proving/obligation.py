@@ -9,6 +9,7 @@ import z3
 
 from clusckpt_proofs.recheck.records import Run
 from clusckpt_spec.register.record import RuleID
+from clusckpt_spec.system.solver import using_main_context
 from clusckpt_spec.system.terms import Term
 
 Refutation = Callable[[], list[Term]]
@@ -93,6 +94,7 @@ class Obligation:
     discharge: Callable[[], Answer]
     refutation: Refutation | None = None
 
+    @using_main_context()
     def answer(self) -> Answer:
         """Discharge the obligation. It fails if the specification cannot be built or executed."""
         try:

@@ -27,12 +27,14 @@ from clusckpt_proofs.queries.without import (
 )
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
+from clusckpt_spec.system.solver import using_main_context
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.step_property import StepProperty
 from clusckpt_spec.system.symbols import declare, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 
 
+@using_main_context()
 def check_invariant(  # noqa: PLR0913 - the options of the command
     query: Query | StepProperty | Property,
     reading: str | Reading = WINDOWS_OBSERVED,
@@ -46,6 +48,8 @@ def check_invariant(  # noqa: PLR0913 - the options of the command
     resources: str | Iterable[str] = (),
 ) -> QueryResult:
     """Check a property, with the shipped invariants as lemmas.
+
+    Calls from several threads take turns. Use processes to check properties in parallel.
 
     Args:
         query: a function with `@invariant`, `@reachable` or `@step_property`, or a plain function

@@ -18,11 +18,13 @@ from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.importing import FOLDER, MODULE_NAME, importing_beside
 from clusckpt_proofs.queries.mistakes import located, reject
 from clusckpt_proofs.queries.query import Query, as_query
+from clusckpt_spec.system.solver import using_main_context
 from clusckpt_spec.system.step_property import DECLARED, StepProperty
 
 _STATE_NAMES: Final = ("s", "state", "before")
 
 
+@using_main_context()
 def load_queries(path: str | Path) -> list[Query]:
     """Execute a Python file and return its queries, with distinct names.
 

@@ -20,6 +20,7 @@ from clusckpt_proofs.queries.building import (
 )
 from clusckpt_proofs.queries.mistakes import error_at, located, reject
 from clusckpt_proofs.queries.names import names_in
+from clusckpt_spec.system.solver import using_main_context
 from clusckpt_spec.system.step_property import DECLARED, StepProperty
 from clusckpt_spec.system.symbols import Symbols
 from clusckpt_spec.system.terms import Term, memoized
@@ -69,6 +70,7 @@ class Query:
         code = cast("FunctionType", source_of(self.function)).__code__
         raise error_at(code.co_filename, code.co_firstlineno, problem, advice)
 
+    @using_main_context()
     def evaluate(self, state: Symbols) -> tuple[Term, Evaluation]:
         """Return `formula`, and what the function did to build it."""
         code = cast("FunctionType", source_of(self.function)).__code__
@@ -127,6 +129,7 @@ def step_property(function: Property | None = None, /, **variables: str) -> Any:
     return _declare(function, variables, is_step=True)
 
 
+@using_main_context()
 def _declare(
     function: Property | None,
     variables: Mapping[str, str],

@@ -3,8 +3,10 @@
 import math
 import signal
 import time
+from collections.abc import Iterator
 from concurrent.futures import Future, wait
-from threading import Thread
+from contextlib import contextmanager
+from threading import RLock, Thread
 from typing import Final
 
 import z3
@@ -14,6 +16,8 @@ POLL_INTERVAL_S: Final = 0.1
 
 GRACE_PERIOD_S: Final = 1.0
 """How long Z3 may take to obey its own timeout, before the check is interrupted."""
+
+_MAIN_CONTEXT_LOCK: Final = RLock()
 
 
 def allow_release_from_any_thread(context: z3.Context) -> z3.Context:
@@ -29,6 +33,17 @@ def allow_release_from_any_thread(context: z3.Context) -> z3.Context:
 def new_context() -> z3.Context:
     """Return a fresh context, whose terms any thread may release."""
     return allow_release_from_any_thread(z3.Context())
+
+
+@contextmanager
+def using_main_context() -> Iterator[None]:
+    """Make threads take turns, in a block or in a decorated function.
+
+    The terms of the specification are all in Z3's main context. If two threads use one context at
+    the same time, the process can crash.
+    """
+    with _MAIN_CONTEXT_LOCK:
+        yield
 
 
 def check_interruptibly(
