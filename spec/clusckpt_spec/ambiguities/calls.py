@@ -270,11 +270,17 @@ CRYPTO_AMBIGUITIES: tuple[Ambiguity, ...] = (
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice(
-                "not-monitored", "No: the container is captured only when the checkpoint is added."
+                "not-monitored",
+                "No: the container is captured when the checkpoint is added and, if the reading "
+                "saves checkpoints at an orderly offline (A2), again then.",
             ),
             Choice("monitored", "Yes, like a registry tree."),
         ),
-        stance="Key containers are not monitored.",
+        stance=(
+            "Key containers are not monitored. A trace is checked against its reading's choice for "
+            "A2. In a conformance test, an implementation may store the keys that were generated "
+            "while online, or keep the earlier copy."
+        ),
     ),
 )
 """The ambiguities about crypto checkpoints, in order of their numbers."""

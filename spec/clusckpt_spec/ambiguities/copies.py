@@ -55,7 +55,9 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("not-saved", "Going offline captures nothing."),
-            Choice("saved", "An orderly offline captures every root a final time."),
+            Choice(
+                "saved", "An orderly offline captures every root and key container a final time."
+            ),
         ),
         stance="An orderly offline saves the checkpoints. A crash or termination does not.",
     ),

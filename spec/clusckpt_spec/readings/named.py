@@ -66,7 +66,7 @@ _DECIDED_BY_PAGE: Decisions = {
         "not-saved",
         (
             '"Checkpointing" mentions no save at offline, and with immediate capture it would '
-            "have no effect."
+            "have no effect on a registry tree."
         ),
     ),
     AmbiguityID.A3: (

@@ -46,8 +46,10 @@ WEAKER: Final[Mapping[str, str]] = {
     ),
     "copy_is_some_past_tree": "A copy is the owner's whole tree at one past moment.",
     "captured_setting_survives": (
-        "With the same exceptions, a setting survives if it was captured or saved at offline, no "
-        "restore fails, and no resource collides with it while its own resource starts."
+        "A setting survives if it was captured or saved at offline, no restore fails, and its root "
+        "was not deleted between the last start and that capture. The theorem's exceptions apply, "
+        "and two are wider: a collision or a differing nested root counts at any time while the "
+        "resource starts."
     ),
 }
 """Each claim that is proved in place of a formula, in words."""

@@ -41,7 +41,10 @@ def failed_add_changes_nothing(reading: Reading) -> bool:
     p="key",
 )
 def containers_restored_before_online(s: ContainerState, r: Term, p: Term) -> Claim:
-    """While a resource is online, every stored container has been restored on its host."""
+    """While a resource is online, each stored container has been restored, or its restore failed.
+
+    If the reading survives a failed restore (A25), the host may have other keys, or no container.
+    """
     return Claim({"online": online(s, r), "stored": s.crypto_stored(r, p)}, s.crypto_restored(r, p))
 
 

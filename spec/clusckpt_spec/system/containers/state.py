@@ -2,8 +2,7 @@
 
 In this system a key is a key container, identified by provider type, provider and name, and its
 data is the cryptographic keys in it. The `lists` system models equality of container names.
-Possible owners, backups and lost copies work as they do for roots in `checkpoints`, and are not
-modelled again.
+It has no possible owners, backups or lost copies, so nothing is proved about those for containers.
 """
 
 from dataclasses import dataclass
@@ -63,7 +62,8 @@ class ContainerState(Symbols):
     crypto_restored: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "crypto_restored(r, p): the copy of p has reached the host since r began to come online",
+        "crypto_restored(r, p): since r began to come online, the copy of p has reached the host, "
+        "or its restore failed and r went on (A25), or p was added while r was online",
     )
     crypto_saved: Symbol = symbol(
         Role.PROPER,
