@@ -3,8 +3,10 @@
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import lru_cache, partial
+from itertools import product
 from typing import TypeVar
 
+from clusckpt_proofs.examples.container_checks import container_checks
 from clusckpt_proofs.examples.counterexamples import counterexample_obligations
 from clusckpt_proofs.examples.premises import needed_obligations
 from clusckpt_proofs.examples.rule_checks import rule_checks
@@ -75,9 +77,11 @@ def generate_obligations(
 
 
 def page_checks(specification: Specification, reading: Reading) -> Iterator[Obligation]:
-    """Yield the runs of `rule_checks`, as a generator for the `checkpoints` system."""
+    """Yield the runs of `rule_checks` or `container_checks`, as a generator for their system."""
     if specification is CHECKPOINTS:
         yield from rule_checks(reading)
+    elif specification is CONTAINERS:
+        yield from container_checks(reading)
 
 
 def _of_rule(generated: Iterable[Obligation], only: RuleID | None) -> list[Obligation]:
@@ -106,9 +110,9 @@ def prove(
 def check_rule_formulas(
     readings: Sequence[Reading] = PROVED_READINGS, only: RuleID | None = None
 ) -> Iterator[Verdict]:
-    """Execute the runs that must violate the page or its theorem. They have no certificates."""
-    for reading in readings:
-        checks = generate_obligations(page_checks, CHECKPOINTS, reading)
+    """Execute the runs that test the page and the main theorems. They have no certificates."""
+    for reading, specification in product(readings, (CHECKPOINTS, CONTAINERS)):
+        checks = generate_obligations(page_checks, specification, reading)
         yield from (check.verdict() for check in _of_rule(checks, only))
 
 

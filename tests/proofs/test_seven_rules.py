@@ -8,7 +8,6 @@ import pytest
 from z3 import And, Exists, If
 
 import clusckpt
-from clusckpt_proofs.engine import check_rule_formulas
 from clusckpt_proofs.examples.broken_clusters import (
     ADDED,
     BROKEN_CLUSTERS,
@@ -30,7 +29,7 @@ from clusckpt_proofs.examples.broken_clusters import (
     sets,
     start,
 )
-from clusckpt_proofs.examples.rule_checks import Execution
+from clusckpt_proofs.examples.rule_checks import Execution, rule_checks
 from clusckpt_proofs.proving.obligation import Result
 from clusckpt_proofs.queries import check_invariant, load_queries
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
@@ -159,7 +158,7 @@ def test_a_formula_mentions_only_observable_state(rule):
 
 def test_every_broken_cluster_and_deviation_violates_its_rule():
     """Each of Microsoft's rules has at least two broken clusters, and each of ours has one."""
-    verdicts = [*check_rule_formulas([*READINGS.values()])]
+    verdicts = [check.verdict() for reading in READINGS.values() for check in rule_checks(reading)]
     per_rule = Counter(broken.number for broken in (*BROKEN_CLUSTERS, *WITHOUT_ONE_PREMISE))
 
     assert [verdict.name for verdict in verdicts if verdict.result is not Result.HOLDS] == []
@@ -240,8 +239,8 @@ def test_data_of_a_dropped_nested_root_does_not_come_online(drop):
 
 def test_a_failed_restore_refutes_rule_three_under_windows_observed():
     """The counterexample has the failed restore."""
-    verdicts = check_rule_formulas([WINDOWS_OBSERVED], PUBLISHED[2].rules[0])
-    (verdict,) = (one for one in verdicts if one.name.endswith(PUBLISHED[2].formula.name))
+    checks = rule_checks(WINDOWS_OBSERVED)
+    (verdict,) = (one.verdict() for one in checks if one.name.endswith(PUBLISHED[2].formula.name))
 
     assert any("fail_restore" in step for step in verdict.story)
 

@@ -1,5 +1,7 @@
 """`setting_survives` follows from the page alone, and a verdict needs every part of its proof."""
 
+from functools import cache
+
 import pytest
 import z3
 
@@ -40,9 +42,10 @@ INSTALLED = (("write", (N1, KEY, NEW)), ("add_checkpoint", (R1, KEY)))
 IN_ORDER = (("begin_offline", (R1,)), ("save", (R1, KEY)), ("complete_offline", (R1,)))
 
 
+@cache
 def every_name(reading):
     """The names of all obligations of a reading."""
-    return {one.name for one in (*obligations([reading]), *rule_checks(reading))}
+    return frozenset(one.name for one in (*obligations([reading]), *rule_checks(reading)))
 
 
 def verdicts(reading, holding):

@@ -11,6 +11,7 @@ from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
+from clusckpt_spec.system.symbols import Scope
 from clusckpt_spec.system.system import Specification
 
 PATH, OTHER_CASE, ALIAS = range(3)
@@ -139,13 +140,25 @@ _DELETE_AND_CREATE: Schedule = (
     ("stop_node", (N2,)),
     ("delete_resource", (R1,)),
 )
+_SHARED_CONTAINER: Schedule = (
+    ("start_node", (N2,)),
+    ("create_resource", (R1,)),
+    ("generate_keys", (N2, OTHER_CONTAINER, NEW)),
+    ("add_crypto_checkpoint", (R1, OTHER_CONTAINER)),
+    ("generate_keys", (N1, OTHER_CONTAINER, OLD)),
+    ("replicate_container", (R1, OTHER_CONTAINER, N1)),
+    ("move_resource", (R1, N1)),
+    ("accept_online", (R1,)),
+    ("restore_container", (R1, OTHER_CONTAINER)),
+    ("run_online", (R1,)),
+)
 
 
 def list_witness_run(reading: Reading) -> Schedule:
     """Return a run that executes every action of the `lists` system under a reading."""
     every_view = reading.deletes_in_every_view
     steps = (*_ROOTS, *(_DELETE_IN_EVERY_VIEW if every_view else ()), *_CONTAINERS)
-    return _without_missing_actions(LISTS, steps, reading)
+    return without_missing_actions(LISTS, steps, reading)
 
 
 def container_witness_run(reading: Reading) -> Schedule:
@@ -161,8 +174,9 @@ def container_witness_run(reading: Reading) -> Schedule:
         *(_FAILED_ONLINE if fatal else ()),
         *_FAILURES,
         *_DELETE_AND_CREATE,
+        *_SHARED_CONTAINER,
     )
-    return _without_missing_actions(CONTAINERS, steps, reading)
+    return without_missing_actions(CONTAINERS, steps, reading)
 
 
 def list_program(reading: Reading) -> tuple[Program, Concrete]:
@@ -181,16 +195,17 @@ def list_program(reading: Reading) -> tuple[Program, Concrete]:
     return _start(Program(LISTS, reading, SCOPE, rigid, history=True), {"present": (True, True)})
 
 
-def container_program(reading: Reading) -> tuple[Program, Concrete]:
+def container_program(reading: Reading, scope: Scope = SCOPE) -> tuple[Program, Concrete]:
     """Return the compiled `containers` system and its start state, which has no containers."""
     rigid = {"exportable": (False, True, True, True)}
-    program = Program(CONTAINERS, reading, SCOPE, rigid, history=True)
+    program = Program(CONTAINERS, reading, scope, rigid, history=True)
     return _start(program, {"active": (True, True), "keys": program.uniform("keys", OLD)})
 
 
-def _without_missing_actions(
+def without_missing_actions(
     specification: Specification, schedule: Schedule, reading: Reading
 ) -> Schedule:
+    """Return a schedule without the steps of actions that the reading does not have."""
     existing = {action.name for action in specification.actions_under(reading)}
     return tuple(instance for instance in schedule if instance[0] in existing)
 

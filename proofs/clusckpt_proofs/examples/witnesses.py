@@ -172,7 +172,7 @@ def _step_theorem_witness(witness_run: WitnessRun, theorem: StepTheorem) -> Call
 
     def discharge() -> Answer:
         program = witness_run.program
-        premises = z3.And(*theorem.claim(program.state, program.next_state).premises.values())
+        premises = theorem.claim(program.state, program.next_state).witnessed
         met = program.step_predicate(premises, *(name for name, _ in theorem.variables))
         sizes = [range(witness_run.program.size(sort)) for _, sort in theorem.variables]
         excluded = {action.name for action in theorem.except_for}

@@ -255,7 +255,7 @@ def _meets_theorem_premises(execution: Execution, shown: Applies) -> bool:
     if not _applies_to(claim, action):
         return False
     given |= zip((name for name, _ in claim.variables), chosen, strict=True)
-    premises = z3.And(*claim.claim(program.state, program.next_state).premises.values())
+    premises = claim.claim(program.state, program.next_state).witnessed
     met = program.step_predicate(premises, *given)
     return met(*execution.states[shown.step - 1 : shown.step + 1], *given.values())
 

@@ -126,15 +126,17 @@ def clause_of_terms(terms: Mapping[str, Term], state_type: type[Symbols]) -> str
     )
 
 
-def clause_of_guarantee(guarantee: Guarantee, variables: Mapping[str, str]) -> str:
+def clause_of_guarantee(
+    guarantee: Guarantee, variables: Mapping[str, str], state_type: type[Symbols] = State
+) -> str:
     """Format a guarantee: where it starts, what it concludes, and what ends it."""
 
     def part(heading: str, term: Term) -> list[str]:
-        texts = lines(_formula_of(term, State), WIDTH - _GUARANTEE_MARGIN)
+        texts = lines(_formula_of(term, state_type), WIDTH - _GUARANTEE_MARGIN)
         return _headed(heading, texts, _GUARANTEE_MARGIN)
 
     named = format_variables((name, sort.capitalize()) for name, sort in variables.items())
-    ends = {"newer edit": guarantee.superseded, **guarantee.exceptions}
+    ends = guarantee.ends
     parts = [
         [
             *_headed("for all", [named], _GUARANTEE_MARGIN),

@@ -40,9 +40,11 @@ from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID
 from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
 from clusckpt_spec.sources import Source, cited, sources, sources_with_ids
 from clusckpt_spec.system import seven_rules, survival
-from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.clause import Action, StepTheorem
+from clusckpt_spec.system.containers.guarantees import STATEMENTS, guarantee_of
+from clusckpt_spec.system.containers.state import ContainerState
 from clusckpt_spec.system.departures import COUNTEREXAMPLES, departure
-from clusckpt_spec.system.events import Event
+from clusckpt_spec.system.events import EVENTS, Event
 from clusckpt_spec.system.rule_theorems import PAGE, PUBLISHED
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.step_property import Guarantee
@@ -165,7 +167,7 @@ def files() -> Mapping[str, str]:
             "state.md.j2",
             **content,
             usual_history=clause_of_usual_history(),
-            events=list(map(_row, declarations(Event))),
+            events=list(map(_row, EVENTS)),
         ),
         "reference/actions.md": _render("actions.md.j2", **content),
         "reference/claims.md": _render("claims.md.j2", **content),
@@ -257,6 +259,20 @@ def _guarantee(statement: Callable[..., Guarantee], reading: Reading) -> str:
     return clause_of_guarantee(statement(s, t, *survival.elements(s)), survival.VARIABLES)
 
 
+def _container_theorem(theorem: StepTheorem) -> Mapping[str, Any]:
+    """Return a theorem's statement under `windows-observed`, and the readings of each exception."""
+    guarantees = {}
+    readings: dict[str, list[str]] = {}
+    for name, reading in READINGS.items():
+        s, t = (declare(ContainerState, unbounded(), reading, mark) for mark in ("", PRIME))
+        guarantees[name] = guarantee_of(theorem, s, t)
+        for exception in guarantees[name].exceptions:
+            readings.setdefault(exception, []).append(name)
+    shown = guarantees[WINDOWS_OBSERVED.name]
+    text = clause_of_guarantee(shown, dict(theorem.variables), ContainerState)
+    return {"text": text, "exceptions": readings}
+
+
 def _departures() -> Iterator[tuple[int, list[str], str, tuple[str, ...]]]:
     """Yield the number of a formula, readings, their counterexample and the weaker claims."""
     for (number, entry), cause in product(enumerate(PAGE, 1), COUNTEREXAMPLES):
@@ -280,6 +296,7 @@ def _model() -> Mapping[str, Any]:
             for name in SHOWN
         ],
         "weaker_theorem": _guarantee(survival.delayed_guarantee, WINDOWS_OBSERVED),
+        "containers": {theorem.name: _container_theorem(theorem) for theorem in STATEMENTS},
         "differing": [
             item
             for item in AMBIGUITIES

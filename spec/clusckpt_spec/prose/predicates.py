@@ -61,6 +61,7 @@ HELPERS: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = Mappin
             containers.running,
             containers.resting,
             containers.can_be_stored,
+            containers.has_keys,
         ),
     }
 )

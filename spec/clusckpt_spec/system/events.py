@@ -12,6 +12,12 @@ import z3
 from z3 import And, BoolVal
 
 from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.containers.events import (
+    ContainerEvent,
+    container_definitions,
+    container_event,
+)
+from clusckpt_spec.system.containers.state import ContainerState
 from clusckpt_spec.system.state import NEVER, State, exists
 from clusckpt_spec.system.symbols import Role, Symbol, Symbols, declarations, declare, symbol
 from clusckpt_spec.system.terms import Term, mentioned
@@ -59,7 +65,10 @@ class Event(Symbols):
     )
 
 
-_NAMES: Final = frozenset(entry.name for entry in declarations(Event))
+EVENTS: Final = (*declarations(Event), *declarations(ContainerEvent))
+"""The event symbols of all systems."""
+
+_NAMES: Final = frozenset(entry.name for entry in EVENTS)
 
 
 def event(s: Symbols) -> Event:
@@ -69,15 +78,20 @@ def event(s: Symbols) -> Event:
 
 def in_step_of(action: Action, s: Symbols, formula: Term) -> Term:
     """Return a formula with its event symbols defined for a step of an action from `s`."""
-    if not isinstance(s, State) or mentioned(formula).isdisjoint(_NAMES):
+    if not isinstance(s, State | ContainerState) or mentioned(formula).isdisjoint(_NAMES):
         return formula
-    defined = _definitions(action.name, s, *action.arguments(s.sorts))
-    symbols = event(s)
+    given = action.arguments(s.sorts)
+    symbols: Symbols
+    if isinstance(s, State):
+        symbols = event(s)
+        defined = {"written": s.absent, **_definitions(action.name, s, *given)}
+    else:
+        symbols = container_event(s)
+        defined = container_definitions(action.name, s, *given)
     pairs = []
-    for entry in declarations(Event):
+    for entry in declarations(type(symbols)):
         places = [z3.Var(index, s.sorts.named(sort)) for index, sort in enumerate(entry.domain)]
-        default = NEVER if entry.range == "bool" else s.absent()
-        value = defined[entry.name](*places) if entry.name in defined else default
+        value = defined[entry.name](*places) if entry.name in defined else NEVER
         pairs.append((getattr(symbols, entry.name), value))
     return z3.substitute_funs(formula, *pairs)
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from inspect import cleandoc
 from typing import Final, overload
 
-from z3 import BoolVal, ForAll
+from z3 import BoolVal, ForAll, Not, Or
 
 from clusckpt_spec.system.symbols import Symbols, bound
 from clusckpt_spec.system.terms import Term
@@ -61,6 +61,18 @@ class Guarantee:
     captured: Term = field(default_factory=lambda: BoolVal(val=False))
     since_online: Mapping[str, Term] = field(default_factory=dict)
     comes_online: Term = field(default_factory=lambda: BoolVal(val=False))
+    superseded_by: str = "newer edit"
+    """What `superseded` is called in the documents."""
+
+    @property
+    def ends(self) -> Mapping[str, Term]:
+        """The steps that end the guarantee at any time, by name."""
+        return {self.superseded_by: self.superseded, **self.exceptions}
+
+    @property
+    def goes_on(self) -> Term:
+        """The step is none of `ends`."""
+        return Not(Or(*self.ends.values()))
 
     @property
     def all_exceptions(self) -> Mapping[str, Term]:

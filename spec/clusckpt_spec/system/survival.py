@@ -85,7 +85,7 @@ def induction(s: State, t: State) -> Term:
     """Return the induction step of `setting_survives`, with its variables free."""
     r, p, k, d = elements(s)
     guarantee = setting_survives(s, t, r, p, k, d)
-    applies = And(Or(guarantee.start, kept(s, r, p, k, d)), _goes_on(guarantee))
+    applies = And(Or(guarantee.start, kept(s, r, p, k, d)), guarantee.goes_on)
     return Implies(applies, And(kept(t, r, p, k, d), guarantee.conclusion))
 
 
@@ -119,10 +119,6 @@ def collision_needs_a_key_collision(s: State, t: State) -> Term:
 
 def _is_stored(s: State, r: Term, p: Term, k: Term, d: Term) -> Term:
     return And(s.checkpoint(r, p), s.under(p, k), s.stored(r, p), s.copy(r, p, k) == d)
-
-
-def _goes_on(guarantee: Guarantee) -> Term:
-    return Not(Or(guarantee.superseded, *guarantee.exceptions.values()))
 
 
 def delayed_guarantee(s: State, t: State, r: Term, p: Term, k: Term, d: Term) -> Guarantee:
@@ -204,4 +200,4 @@ def captured_setting_survives(s: State, t: State, r: Term, p: Term, k: Term, d: 
         Implies(And(waits, Not(guarantee.captured)), uncaptured(t)),
         Implies(Or(captured(t), uncaptured(t)), guarantee.conclusion),
     )
-    return Claim({}, And(stays_intact, Implies(_goes_on(guarantee), phases)))
+    return Claim({}, And(stays_intact, Implies(guarantee.goes_on, phases)))

@@ -202,6 +202,7 @@ _NAMES = {
     ("resource", "node"): ("r", "n"),
     ("resource", "key"): ("r", "p"),
     ("resource", "resource"): ("r", "x"),
+    ("resource", "key", "node"): ("r", "p", "n"),
     ("resource", "key", "key"): ("r", "p", "k"),
     ("node", "key", "resource"): ("n", "k", "x"),
     ("resource", "key", "key", "resource"): ("r", "p", "k", "x"),

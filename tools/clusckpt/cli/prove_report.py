@@ -112,12 +112,16 @@ def print_rule_verdicts(
     verdicts: Sequence[Verdict],
 ) -> None:
     """Print the verdict on each rule. Readings with the same verdicts share one list."""
-    from clusckpt_proofs.rule_verdicts import RuleVerdict, rule_verdicts
+    from clusckpt_proofs.rule_verdicts import RuleVerdict, container_verdicts, rule_verdicts
 
     holding = {verdict.name for verdict in verdicts if verdict.result == "holds"}
     lists: dict[tuple[RuleVerdict, ...], list[str]] = {}
     for reading in readings:
-        if found := tuple(rule_verdicts(reading, only, holding)):
+        found = (
+            *rule_verdicts(reading, only, holding),
+            *container_verdicts(reading, only, holding),
+        )
+        if found:
             lists.setdefault(found, []).append(reading.name)
     for found, names in lists.items():
         console.print(f"Under {' and '.join(names)}, for any cluster size:")

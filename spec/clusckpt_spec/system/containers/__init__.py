@@ -2,6 +2,7 @@
 
 Read `state` first, then `copies`. Like a root, a container has a list entry and a stored copy, and
 is restored before online. Unlike a root, it is not a tree and is not monitored for changes.
+`guarantees` has the two main theorems.
 """
 
 from clusckpt_spec.system.containers.specification import CONTAINERS

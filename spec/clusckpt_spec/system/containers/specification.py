@@ -13,6 +13,7 @@ from clusckpt_spec.system.containers.copies import (
     replicate_container,
     restore_container,
 )
+from clusckpt_spec.system.containers.guarantees import STATEMENTS
 from clusckpt_spec.system.containers.invariants import CONTAINER_INVARIANTS
 from clusckpt_spec.system.containers.lifecycle import (
     accept_offline,
@@ -78,5 +79,5 @@ CONTAINERS = Specification(
         create_resource,
     ),
     invariants=CONTAINER_INVARIANTS,
-    step_theorems=CONTAINER_STEP_THEOREMS,
+    step_theorems=(*CONTAINER_STEP_THEOREMS, *STATEMENTS),
 )

@@ -102,6 +102,11 @@ def can_be_stored(s: ContainerState, n: Term, k: Term) -> Term:
     return And(s.has_container(n, k), s.exportable(s.keys(n, k)))
 
 
+def has_keys(s: ContainerState, n: Term, k: Term, d: Term) -> Term:
+    """Container `k` exists on node `n` and has the keys `d`."""
+    return And(s.has_container(n, k), s.keys(n, k) == d)
+
+
 def in_phase(s: ContainerState, resource: Term, phase: Term) -> ContainerState:
     """Return the state with a new phase for a resource and its in-progress work cleared."""
     return s.updated(

@@ -59,4 +59,4 @@ def saves_last_until_offline(s: ContainerState, t: ContainerState, r: Term, p: T
 
 
 CONTAINER_STEP_THEOREMS = (copies_are_taken_of_the_host, saves_last_until_offline)
-"""All step theorems of the `containers` system."""
+"""The step theorems of the `containers` system, besides those in `guarantees`."""

@@ -1,0 +1,148 @@
+"""The two theorems about key containers hold, need their exceptions, and exclude real bugs."""
+
+from dataclasses import replace
+
+import pytest
+from msgspec import structs
+from z3 import BoolVal
+
+from clusckpt_proofs import Result, obligations
+from clusckpt_proofs.examples import small_witness_runs
+from clusckpt_proofs.examples.container_checks import container_checks
+from clusckpt_proofs.examples.witnesses import witness_obligations
+from clusckpt_proofs.proving.batches import discharge_all
+from clusckpt_proofs.proving.unbounded import check_unsat, step_theorem_obligations
+from clusckpt_proofs.recheck.execution import execution_fault
+from clusckpt_proofs.rule_verdicts import container_verdicts
+from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, READINGS, WINDOWS_OBSERVED
+from clusckpt_spec.system.containers import CONTAINERS, guarantees
+from clusckpt_spec.system.containers.guarantees import (
+    STATEMENTS,
+    instances_overwrite_keys,
+    keys_survive,
+)
+from clusckpt_spec.system.containers.state import pending
+from tests.support.commands import run
+
+SURVIVAL = keys_survive.name
+RULE_6 = instances_overwrite_keys.name
+
+
+def named(generated, end):
+    (obligation,) = (entry for entry in generated if entry.name.endswith(end))
+    return obligation
+
+
+def not_holding(generated):
+    return [entry.name for entry in discharge_all(generated) if entry.result is not Result.HOLDS]
+
+
+def keeping(symbol):
+    """Return a bug: the action leaves one symbol unchanged."""
+    return lambda step, s, *_: replace(
+        step, after=step.after.updated(**{symbol: getattr(s, symbol)})
+    )
+
+
+def without_waiting(step, s, resource):
+    return replace(step, guard=pending(s, resource))
+
+
+def copying_the_new_host(step, s, _resource, node):
+    return replace(step, after=step.after.updated(crypto_copy=lambda _, p: s.keys(node, p)))
+
+
+def dropping_the_checkpoints(step, *_):
+    def never(*_):
+        return BoolVal(val=False)
+
+    return replace(step, after=step.after.updated(crypto_stored=never, crypto_checkpoint=never))
+
+
+@pytest.mark.parametrize("reading", READINGS.values(), ids=lambda reading: reading.name)
+def test_both_theorems_hold_and_need_each_exception(reading):
+    specification = replace(CONTAINERS, step_theorems=tuple(STATEMENTS))
+    proofs = list(step_theorem_obligations(specification, reading))
+
+    assert len(proofs) == 2 * len(CONTAINERS.actions_under(reading))
+    assert not_holding([*proofs, *container_checks(reading)]) == []
+
+
+@pytest.mark.parametrize(
+    ("theorem", "reading", "name", "bug"),
+    [
+        (SURVIVAL, MSCS_PAGE, "add_crypto_checkpoint", keeping("crypto_stored")),
+        (SURVIVAL, MSCS_PAGE, "move_resource", copying_the_new_host),
+        (SURVIVAL, MSCS_PAGE, "stop_node", dropping_the_checkpoints),
+        (SURVIVAL, KB174070, "accept_offline", keeping("crypto_copy")),
+        (SURVIVAL, WINDOWS_OBSERVED, "save_container", keeping("crypto_copy")),
+        (SURVIVAL, WINDOWS_OBSERVED, "restore_container", keeping("has_container")),
+        (SURVIVAL, WINDOWS_OBSERVED, "run_online", without_waiting),
+        (SURVIVAL, LIVE_PAIR, "replicate_container", keeping("keys")),
+        (RULE_6, MSCS_PAGE, "run_online", without_waiting),
+        (RULE_6, WINDOWS_OBSERVED, "restore_container", keeping("keys")),
+        (RULE_6, LIVE_PAIR, "replicate_container", keeping("keys")),
+    ],
+)
+def test_a_broken_action_fails_the_proof(theorem, reading, name, bug):
+    action = next(action for action in CONTAINERS.actions if action.name == name)
+    broken = replace(action, clause=lambda *given: bug(action.clause(*given), *given))
+    proofs = step_theorem_obligations(replace(CONTAINERS, actions=(broken,)), reading)
+
+    assert check_unsat(named(proofs, f"{theorem}/{name}").refutation()).result is Result.FAILS
+
+
+@pytest.mark.parametrize(
+    ("part", "value", "case"),
+    [
+        ("start", False, "in_force"),
+        ("superseded", True, "in_force"),
+        ("conclusion", True, "removal"),
+    ],
+)
+def test_a_vacuous_guarantee_fails_a_run(part, value, case, monkeypatch):
+    def vacuous(*given):
+        return replace(guarantees.survival(*given), **{part: BoolVal(value)})
+
+    monkeypatch.setitem(STATEMENTS, keys_survive, vacuous)
+
+    assert named(container_checks(MSCS_PAGE), f"{SURVIVAL}/{case}").answer().result is Result.FAILS
+
+
+def test_the_witness_of_rule_6_needs_two_instances(monkeypatch):
+    monkeypatch.setattr(small_witness_runs, "_SHARED_CONTAINER", ())
+
+    assert named(witness_obligations(CONTAINERS, MSCS_PAGE), RULE_6).answer().result is Result.FAILS
+
+
+@pytest.mark.parametrize("theorem", [SURVIVAL, RULE_6])
+def test_the_recheck_rejects_a_witness_that_stops_before_online(theorem):
+    witness = named(witness_obligations(CONTAINERS, MSCS_PAGE), theorem).answer().run
+    earlier = structs.replace(witness.shows, step=witness.shows.step - 1)
+
+    assert execution_fault(witness) is None
+    assert execution_fault(structs.replace(witness, shows=earlier)) is not None
+
+
+@pytest.mark.parametrize(
+    ("missing", "expected"),
+    [
+        (f"theorem/{SURVIVAL}/stop_node", ["not proved", "proved"]),
+        (f"theorem/{RULE_6}/run_online", ["proved", "not proved"]),
+        ("step/copies_can_be_exported/stop_node", ["not proved", "not proved"]),
+    ],
+)
+def test_a_verdict_needs_every_obligation_and_invariant(missing, expected):
+    holding = {entry.name for entry in obligations([MSCS_PAGE])}
+    holding.remove(f"mscs-page/containers/{missing}")
+
+    assert [entry.truth for entry in container_verdicts(MSCS_PAGE, None, holding)] == expected
+
+
+def test_prove_prints_the_exceptions_of_the_reading():
+    options = "--only CKPT-CRYPTO-CONTAINERS --reading windows-observed --summary --jobs 1"
+    done = run("prove", *options.split())
+
+    assert done.returncode == 0
+    assert f"collision, removal, failed restore ({SURVIVAL})" in done.stdout
+    assert f"new keys, collision, failed restore ({RULE_6})" in done.stdout
