@@ -13,7 +13,7 @@ from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import tiny_log
 
 DATA = Path(__file__).parents[1] / "data" / "polls"
-LOGS = sorted([*DATA.glob("cases/*"), *DATA.glob("keep/**/*.jsonl")])
+LOGS = sorted([*DATA.glob("cases/*"), *DATA.glob("corrected/*"), *DATA.glob("keep/**/*.jsonl")])
 
 
 def checked(trace, **options):

@@ -28,7 +28,13 @@ from clusckpt_model.logs.cluster import (
     may_report_failure,
     status_of,
 )
-from clusckpt_model.logs.evidence import asks_for_restart, logged_ends, outlives_failure, stop_limit
+from clusckpt_model.logs.evidence import (
+    asks_for_restart,
+    is_retried,
+    logged_ends,
+    outlives_failure,
+    stop_limit,
+)
 from clusckpt_model.logs.lifetimes import (
     EXPECTED,
     REQUESTED,
@@ -58,12 +64,16 @@ _STOPPED_FROM: Final[dict[object, tuple[str, ...]]] = {
     Status.ERROR_RESOURCE_FAILED: (FAILED,),
 }
 
+_JUST_BEFORE_LINE: Final = -0.1
+_JUST_AFTER_LINE: Final = 0.9
+"""Offsets from the rank of a line, whose parts lie from 0 to 0.8. The next line lies at 1."""
+
 
 def outcomes(log: Log, moment: Moment, group: Group) -> Iterator[Action]:
     """Yield the ways in which a request can have its status.
 
     With 0 or 997 it was accepted, and without a status it may also have been refused. An error is a
-    refusal, or else a request that was accepted and then failed, if a poll shows that failure.
+    refusal, or else a request that was accepted and then failed, if a line shows that failure.
     """
     status = status_of(moment.line)
     has_failed = reports_failure(log, moment)
@@ -267,10 +277,12 @@ def failed(log: Log, moment: Moment, resource: Resource, *, may_recover: bool) -
 
 
 def reports_failure(log: Log, moment: Moment) -> bool:
-    """Return whether a request has returned an error, and a poll explains that by a failure."""
+    """Return whether a request has returned an error, and a line explains that by a failure."""
     is_error = may_report_failure(moment.line)
     is_request = type(moment.line.event) in REQUESTS
-    return is_request and is_error and log.allows_failures and is_polled_as_failed(log, moment)
+    if not (is_request and is_error and log.allows_failures):
+        return False
+    return is_polled_as_failed(log, moment) or is_retried(log, moment)
 
 
 def is_polled_as_failed(log: Log, request: Moment) -> bool:
@@ -419,6 +431,8 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
         if looks_finished and any(not precedes(later, request) for request in requests):
             break  # What this line shows may be the work of the next request.
         poll = Poll.of(later.line.observed, group)
+        if looks_finished and _may_fail_back(log, moment, later, poll):
+            break
         is_unfinished = _shows_unfinished(log, moment, later, poll, group)
         looks_finished = not is_unfinished and (
             looks_finished or (any(poll) and later is not moment)
@@ -449,6 +463,14 @@ def settled_by(log: Log, moment: Moment, group: Group) -> Moment:
     ):
         return _until(log, moment, failure)
     return end
+
+
+def _may_fail_back(log: Log, crash: Moment, later: Moment, poll: Poll) -> bool:
+    """Return whether a poll shows a stop after a crashed node has joined. No crash causes that."""
+    if not (isinstance(crash.line.event, events.NodeCrash) and poll.shows(STOPPING)):
+        return False
+    join = log.next(crash, events.NodeJoin, crash.node)
+    return join is not None and precedes(join, later)
 
 
 def _first_read(
@@ -483,7 +505,7 @@ def _until(log: Log, moment: Moment, end: Moment, *, is_read: bool = False) -> M
     if end is moment:
         return part
     section, time, rank = end.first if is_read else end.last
-    last = section, time, rank + (-0.1 if is_read else 0.9)
+    last = section, time, rank + (_JUST_BEFORE_LINE if is_read else _JUST_AFTER_LINE)
     late = section, time + (log.skew + FLOAT_TOLERANCE), end.late[2]
     early = moment.early[0], moment.early[1] - log.skew, -1
     return replace(part, clock=end.clock, first=early, early=early, last=last, late=late)

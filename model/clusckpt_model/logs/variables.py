@@ -52,5 +52,35 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 The table `DEADLINES` has the time by which each change must be captured, and each stop must end.
 The guard "deadline" rejects a line that begins after one of them. The other variables hold the data
 of each node, stored copy and snapshot, the writes that never returned, and which nodes are down.
+
+Before any search, `unexplained._GroupHistory` reads the lines of each group once. No guard reads
+its fields. The first four are its results, and the others are what it expects of the next poll.
+
+| Field of a group's history | Values | Set by | Cleared by |
+|---|---|---|---|
+| `news` | for each poll, what it shows that no line explains | each poll | |
+| `crashes` | the nodes that may have crashed unnoticed, and since when | a poll that shows a failover, or an abrupt change without an owner | |
+| `evidence` | for each kind of inferred step, the polls that can show it | the end of the log | |
+| `without_change` | the polls that rule out a failover just before them | the end of the log | |
+| `_polls` | every poll of the group | each poll | |
+| `_owner` | the expected owner, or None for any | the header, an accepted move, or a poll of the owner | a move without a target, or another event that can change owners |
+| `_polled_owner` | a node | the header, or a poll of the owner | |
+| `_crashed` | nodes | a crash | a poll of an owner that is not among them |
+| `_down_at` | the line with a failure that would explain a new owner | a logged failure, or a poll of Failed that shows no member running | an accepted start, or a poll of a restart |
+| `_restarted_after` | a time at which the owner was still up | a poll of a restart after a failure | |
+| `_moves` | the moves that the next poll of the owner may show | a move, unless it returned 5023 | a poll of its target, or one that is too late for it |
+| `_successful_move` | a line | a move that returned 0 | a failure, a crash, a poll of Failed, or another event that can change owners |
+| `_owner_poll` | the last poll of the owner | such a poll | |
+| `_state_poll` | the last poll of a state | such a poll | |
+| `_polls_without_owner` | polls | such a poll | a poll of the owner |
+| `_failures` | for each member, the line that shows it failed | a logged failure, or a poll of Failed | a line that can restart it, a stop that returned 0, or a poll of another state or owner |
+| `_causes` | for each member, the lines that may have given it work | an event that affects it, or a poll of a failure or a failover | a poll of Online while nothing is pending, or a start that returned 0 |
+| `_requests` | the starts and stops that may be in progress | such a request | a later poll in which nothing is pending |
+| `_may_have_returned` | whether a line can have moved it away and back | an event that names no resource | a poll of the owner |
+| `_labels` | for each member, its last polled state | a poll of a state | |
+| `_seen_online` | members | a poll of Online while nothing is pending | |
+| `_is_stopping` | whether a stop that nobody requested is in progress | the poll that shows it | a poll in which nothing is pending, and each offline member has a cause |
+| `_has_arrived` | whether that stop has led to a new owner | a poll of a new owner | the end of that stop |
+| `_is_moving` | whether a member may be stopping | a poll of OfflinePending or Pending | a poll of any other state |
 """
 # ruff: noqa: E501 - a row of a table cannot be wrapped

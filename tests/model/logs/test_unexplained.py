@@ -7,7 +7,7 @@ import pytest
 from clusckpt.files.trace_file import load_trace
 from clusckpt_model.logs.cluster import Log
 from clusckpt_model.logs.definition import Definition, find_run, shows_copy
-from clusckpt_model.logs.evidence import is_seen_elsewhere
+from clusckpt_model.logs.evidence import is_retried, is_seen_elsewhere
 from clusckpt_model.logs.moments import moments_of
 from clusckpt_model.logs.requests import is_polled_as_failed, shows_recovery
 from clusckpt_model.logs.unexplained import Unexplained
@@ -460,3 +460,32 @@ def test_a_read_of_a_container_shows_that_a_slow_start_is_over(container, is_all
     lines = ["1 online A", read, "3 set N1 5", "9 poll A Online", "10 read N1 1"]
 
     assert conforms(lines) is is_allowed
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_explained"),
+    [
+        ("2 online A 5038, 900 Started A N1", True),
+        ("2 online D 5038, 9 Started A N1", True),
+        ("2 online A 5, 9 Started A N1", False),
+        ("2 online A 5038, 9 Started B N1", False),
+        ("2 online A 5038, 3 Stopped A N1, 9 Started A N1", False),
+        ("2 offline A 5038, 9 Started A N1", False),
+        ("2 move G N2 5038, 3 Stopped A N1, 900 Started A N1", True),
+        ("2 move G N2 5038, 3 Stopped A N1", False),
+        ("2 move G N2 5038, 800 Stopped A N1, 900 Started A N1", False),
+        ("2 move G N2 5038, 3 move G N2, 4 Stopped A N1, 9 Started A N2", False),
+    ],
+)
+def test_which_started_line_explains_status_5038(lines, is_explained):
+    log = Definition.of(tiny_log(*lines.split(", "))).log
+
+    assert is_retried(log, log.other_lines[0]) is is_explained
+
+
+@pytest.mark.parametrize(("value", "is_allowed"), [(5, True), (1, False)])
+def test_a_failback_is_no_part_of_the_failover_before_it(value, is_allowed):
+    failover = ["30 NodeCrash N1", "40 poll A Online", "41 set N2 5", "50 NodeJoin N1"]
+    failback = [poll(60, "OfflinePending", "N2"), poll(70, "Online"), f"80 read N1 {value}"]
+
+    assert conforms([*ONLINE, *failover, *failback]) is is_allowed

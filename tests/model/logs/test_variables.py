@@ -8,6 +8,7 @@ from clusckpt.files.trace_file import load_trace
 from clusckpt_model.logs import variables
 from clusckpt_model.logs.actions import Guard
 from clusckpt_model.logs.definition import Definition
+from clusckpt_model.logs.unexplained import _GroupHistory
 
 OWNERS = ("group", "resource", "checkpoint")
 POLLS = Path(__file__).parents[2] / "data" / "polls" / "cases"
@@ -34,6 +35,15 @@ def read_by_guards(paths):
                 if owner in OWNERS:
                     readers[owner, name if isinstance(name, str) else name[0]].add(guard.name)
     return readers
+
+
+def test_the_table_has_each_field_of_the_history_of_a_group():
+    log = Definition.of(load_trace(LOGS[0])).log
+    history = _GroupHistory(log, next(iter(log.groups.values())))
+
+    listed = re.findall(r"(?m)^\| `(\w+)` \|", variables.__doc__)
+
+    assert {*listed} == vars(history).keys() - {"_log", "_group"}
 
 
 def test_the_table_has_each_variable_and_each_guard_that_reads_it():

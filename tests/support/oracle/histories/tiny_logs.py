@@ -35,7 +35,10 @@ def claimed_verdicts(*paths):
 
 
 def tiny_log(*lines, **header):
-    """Return a trace. A line is a text such as `2 set N1 5`, or a dictionary."""
+    """Return a trace. A line is a text such as `2 set N1 5`, or a dictionary.
+
+    Beyond the manual, `9-20 move G N2` lasts for a time, and `3 poll A Online N1` has the owner.
+    """
     words = {word for line in lines if isinstance(line, str) for word in line.split()}
     root = {"registry_checkpoints": [{"key": KEY}]}
     resources = [{"name": "A", "group": "G", **root}]
@@ -54,7 +57,8 @@ def tiny_log(*lines, **header):
 
 def _entry(time, word, *arguments):
     fields = _FIELDS[word](*arguments) if word in _FIELDS else {"node": arguments[0]}
-    times = {"at": float(time)} | ({} if "unknown" in arguments else {"done": float(time)})
+    begin, _, end = time.partition("-")
+    times = {"at": float(begin)} | ({} if "unknown" in arguments else {"done": float(end or begin)})
     return {"call": word, **times, **fields}
 
 
@@ -71,9 +75,10 @@ def _set(node, value, returned=0):
     return {"call": "RegSetValueEx", **fields}
 
 
-def _poll(name, label):
+def _poll(name, label, owner=None):
     part = "owners" if label.startswith("N") else "groups" if name in "GH" else "states"
-    return {"call": "Observe", "observed": {part: {name: label}}}
+    owners = {"owners": {"G": owner}} if owner else {}
+    return {"call": "Observe", "observed": {part: {name: label}, **owners}}
 
 
 def _request(call, *fields):

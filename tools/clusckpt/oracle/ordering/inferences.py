@@ -2,27 +2,32 @@
 
 from collections.abc import Iterator, Sequence
 
+from msgspec.structs import replace
+
 from clusckpt.oracle.ordering.linearizability import Taken
-from clusckpt_model.logs.cluster import FAILED, ONLINE, STARTING, Group, Poll, Resource, Write
+from clusckpt_model.logs.actions import State
+from clusckpt_model.logs.cluster import FAILED, ONLINE, STARTING, Group, Log, Poll, Resource, Write
 from clusckpt_model.logs.definition import Definition
+from clusckpt_model.logs.evidence import is_retried
 from clusckpt_model.logs.moments import LinePart, Moment
+from clusckpt_model.logs.requests import is_polled_as_failed
 from clusckpt_model.names import fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import InferenceRecord
 
 
 def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRecord]:
-    """Return what a run infers, in its order.
+    """Return what a run infers.
 
     Most failures are a hidden step. But a poll can also show one that moves no data, such as that
     of a disk or of a stop that has saved, and the guards take no step for those.
     """
     log = definition.log
+    found = [*_retried_requests(log)] if log.allows_failures else []
     if not (log.allows_failures and log.has_polls) and not any(
         taken.action.is_inferred for taken in run
     ):
-        return []
-    found: list[InferenceRecord] = []
+        return found
     last_lines: dict[Group, int] = {}
     shown: set[tuple[int, Group]] = set()
     for position, taken in enumerate(run):
@@ -30,9 +35,10 @@ def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRe
         event = moment.line.event if moment else taken.action.event
         if moment is None and taken.action.is_inferred and (group := log.group_of(event)):
             resource = log.resource_of(event)
-            line = _showing_line(definition, run, position)
-            if what := _what_happened(definition, taken, group, resource):
-                found.append(_record(what, group, resource, last_lines.get(group, 1), line))
+            line, state = _showing_line(definition, run, position)
+            if what := _what_happened(definition, taken, group, state):
+                record = _record(what, group, resource, last_lines.get(group, 1), line)
+                found.append(record if resource else replace(record, kind="failover"))
                 shown.add((line, group))
         elif moment and moment.part in {LinePart.EFFECT, LinePart.OBSERVATION}:
             number = moment.line.number
@@ -43,6 +49,20 @@ def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRe
                     found += _polled_failures(definition, moment, group, last_lines.get(group, 1))
                 last_lines[group] = number
     return found
+
+
+def _retried_requests(log: Log) -> Iterator[InferenceRecord]:
+    """Yield the failures that only the status of a request and a `Started` line show."""
+    for request in log.other_lines:
+        event = request.line.event
+        group = log.group_of(event)
+        if group and is_retried(log, request) and not is_polled_as_failed(log, request):
+            number = request.line.number
+            what = (
+                f"{type(event).__name__} returned {request.line.returned}, so a resource of "
+                f"{group.name} is taken to have failed and started again"
+            )
+            yield _record(what, group, None, number, number)
 
 
 def _groups_of(definition: Definition, moment: Moment) -> list[Group]:
@@ -58,8 +78,8 @@ def _groups_of(definition: Definition, moment: Moment) -> list[Group]:
     return [*dict.fromkeys(filter(None, groups))]
 
 
-def _showing_line(definition: Definition, run: Sequence[Taken], position: int) -> int:
-    """Return the number of the line that needs the inferred step at a position."""
+def _showing_line(definition: Definition, run: Sequence[Taken], position: int) -> tuple[int, State]:
+    """Return the number of the line that needs an inferred step, and the state after that line."""
     log = definition.log
     event = run[position].action.event
     resource = log.resource_of(event)
@@ -67,16 +87,18 @@ def _showing_line(definition: Definition, run: Sequence[Taken], position: int) -
     marks = [resource.unpolled_change, resource.unlogged_death_node] if resource else []
     marks += [group.unpolled_change] if group else []
     number = 1
+    state = run[position].after
     for later in range(position + 1, len(run)):
         if moment := run[later].moment:
             number = moment.line.number
-            is_shown = all(mark.value(run[later].after) is None for mark in marks)
+            state = run[later].after
+            is_shown = all(mark.value(state) is None for mark in marks)
             if is_shown and group in (
                 log.group_of(moment.line.event),
                 *_polled(definition, moment),
             ):
                 break
-    return number
+    return number, state
 
 
 def _polled(definition: Definition, moment: Moment) -> Iterator[Group]:
@@ -84,27 +106,29 @@ def _polled(definition: Definition, moment: Moment) -> Iterator[Group]:
     return (group for group in definition.log.groups.values() if any(Poll.of(seen, group)))
 
 
-def _what_happened(
-    definition: Definition, taken: Taken, group: Group, resource: Resource | None
-) -> str:
+def _what_happened(definition: Definition, taken: Taken, group: Group, when_shown: State) -> str:
     """Describe an inferred step, or return "" if it is only a part of another."""
     event = taken.action.event
+    resource = definition.log.resource_of(event)
     nodes = definition.log.start.nodes
     owner = nodes[group.owner.value(taken.before)].name
     if isinstance(event, events.MoveClusterGroup):
-        return f"{group.name} failed over from {owner} to {event.node}"
+        verb = "begun to move" if group.target.value(when_shown) else "failed over"
+        return f"{group.name} is taken to have {verb} from {owner} to {event.node}"
     if resource is None or (
         group.unpolled_change.value(taken.before) and group.target.value(taken.before)
     ):
         return ""
     if isinstance(event, events.OfflineClusterResource):
-        return f"{resource.name} stopped on {owner} without a request"
+        return f"{resource.name} is taken to have begun to stop on {owner} by itself"
     if not resource.is_logging and resource.unlogged_death_node.value(taken.after):
         return ""  # It has died with the application of its group.
     state = resource.state.value(taken.before)
     if state == STARTING or resource.started_by.value(taken.before):
-        return f"a start of {resource.name} failed on {owner}"
-    return f"{resource.name} failed {'' if state == ONLINE else 'to stop '}on {owner}"
+        return f"a start of {resource.name} is taken to have failed on {owner}"
+    return (
+        f"{resource.name} is taken to have failed {'' if state == ONLINE else 'to stop '}on {owner}"
+    )
 
 
 def _polled_failures(
@@ -116,16 +140,15 @@ def _polled_failures(
     members = [member for member, label in poll.states.items() if label == FAILED]
     for member in members:
         if member not in known:
-            yield _record(f"{member.name} failed", group, member, last_line, number)
+            what = f"{member.name} is taken to have failed"
+            yield _record(what, group, member, last_line, number)
     if poll.label == FAILED and not (members or known):
-        yield _record(f"a resource of {group.name} failed", group, None, last_line, number)
+        what = f"a resource of {group.name} is taken to have failed"
+        yield _record(what, group, None, last_line, number)
 
 
 def _record(
     what: str, group: Group, resource: Resource | None, after: int, before: int
 ) -> InferenceRecord:
-    is_failover = resource is None and what.startswith(f"{group.name} failed over")
     names = [resource.name] if resource else sorted((r.name for r in group.members), key=fold)
-    return InferenceRecord(
-        "failover" if is_failover else "failure", tuple(names), after, before, what
-    )
+    return InferenceRecord("failure", tuple(names), after, before, what)

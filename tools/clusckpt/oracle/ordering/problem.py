@@ -293,7 +293,9 @@ class Problem(Definition):
                 action.needs("stop", [_may_hang(resource).is_set, *is_stuck])
                 yield action.includes(ended(resource, OFFLINE))
         for group in log.groups.values():
-            if not group.is_logging and (group.shown_on or self._exceptions.unseen_restarts):
+            # A move that polls show is inferred already. A second could only excuse a lost write.
+            is_needed = group.shown_on and not self.unexplained.evidence("failover", group)
+            if not group.is_logging and (is_needed or self._exceptions.unseen_restarts):
                 yield from failbacks(log, group)
 
     def _logged_before(self, event: events.Event) -> Action:

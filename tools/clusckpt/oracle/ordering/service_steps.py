@@ -90,5 +90,9 @@ def failbacks(log: Log, group: Group) -> Iterator[Action]:
     preferred = log.start.groups[fold(group.name)].preferred
     for rank, node in enumerate(preferred):
         is_better = [node in group.hosts, group.owner.is_not(*preferred[: rank + 1])]
-        action = Action().needs("move", [*is_better, down(node).is_unset, group.target.is_unset])
+        action = Action()
+        if log.allows_failures:  # Like a failover, it is reported, and replayed step by step.
+            move = events.MoveClusterGroup(group.name, log.start.nodes[node].name)
+            action = Action(move, is_inferred=True)
+        action.needs("move", [*is_better, down(node).is_unset, group.target.is_unset])
         yield action.sets(group.target, node)

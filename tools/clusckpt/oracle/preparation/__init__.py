@@ -3,7 +3,8 @@
 Start with `prepare`. A trace whose calls take time, overlap or have an unknown outcome also gets a
 `History`. Any other is rewritten as plain events of the model: `whole_keys` replaces `exact`, and
 `refused_writes` the writes that failed. `capture_delay` and `resource_failures` add the events
-that times and observations imply. `request_errors` gives the error of a request a meaning.
+that times and observations imply. `request_errors` gives the error of a request a meaning, from
+what `request_results` finds in the other lines.
 """
 
 from clusckpt.oracle.preparation.accepted_run import accepted_lines, exact_header

@@ -10,6 +10,7 @@ one choice of them. For example, after `MoveClusterGroup` to N2:
 | 5960 | N2 | carried out |
 | 1722 | any | carried out within the pending time, or refused |
 | 5018 | Failed | as logged, or refused |
+| 5018 or 5038 | Failed on N2 | carried out before that poll |
 | 5023 | any | as logged |
 """
 
@@ -20,9 +21,20 @@ from typing import Final, Literal, NamedTuple
 from msgspec.structs import replace
 
 from clusckpt.files.trace_line import status_number
-from clusckpt_model.logs.cluster import ACCEPTED, OFFLINE, ONLINE, Group, Log, Poll, status_of
-from clusckpt_model.logs.moments import Moment, first_not_before, moments_of, precedes
-from clusckpt_model.logs.requests import REQUESTS, is_polled_as_failed, later_lines
+from clusckpt.oracle.preparation.request_results import (
+    failure_on_target,
+    is_followed_by_change,
+    polled_result,
+)
+from clusckpt_model.logs.cluster import ACCEPTED, Group, Log, may_report_failure, status_of
+from clusckpt_model.logs.moments import (
+    FLOAT_TOLERANCE,
+    Moment,
+    first_not_before,
+    moments_of,
+    precedes,
+)
+from clusckpt_model.logs.requests import REQUESTS, is_polled_as_failed
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.status import Status
@@ -41,24 +53,36 @@ NEVER_REFUSALS: Final = frozenset(
 )
 """The three errors among these say something about the resource, which the model checks."""
 
-TRANSPORT_ERRORS: Final = frozenset({1722, 1726, 1727, 1753})
+TRANSPORT_ERRORS: Final = frozenset({1702, 1717, 1722, 1723, 1726, 1727, 1747, 1753, 1818})
 """The errors of RPC after which a call may have been carried out.
 
-Microsoft's "RPC Return Values" says so of 1726. For the others it is our inference: the client
-library sends a call again, and reports only the last error ([MS-CMRP]).
+Microsoft's "RPC Return Values" says so of 1726. For the others it is our inference: 1818 is a call
+that was cancelled or timed out, and after the rest the client library sends a call again, and
+reports only the last error ([MS-CMRP] 3.2.4.6).
 """
 
 
 class Meaning(NamedTuple):
-    """One meaning of an error. In a timed log, the request can take effect up to `until`."""
+    """One meaning of an error. In a timed log, the request can take effect up to `until`.
 
-    kind: Literal["refused", "as logged", "carried out", "uncertain"]
+    A request that is "left out" is checked like a refused one. The report does not call it refused,
+    because other lines show what may be its effect.
+    """
+
+    kind: Literal["refused", "left out", "as logged", "carried out", "uncertain"]
     until: float | None = None
 
 
 REFUSED: Final = Meaning("refused")
 AS_LOGGED: Final = Meaning("as logged")
 _CARRIED_OUT: Final = Meaning("carried out")
+
+_TEXTS: Final = {
+    "refused": "is taken as refused with status {}",
+    "left out": "returned {}, but may have taken effect; what happened is taken from other lines",
+    "carried out": "is taken as carried out, although it returned {}",
+    "uncertain": "may have taken effect, although it returned {}",
+}
 
 
 def is_request_error(line: TraceLine) -> bool:
@@ -82,7 +106,7 @@ class WithRequestErrors:
     def __iter__(self) -> Iterator[TraceLine]:
         """Yield the lines."""
         for line in self.lines:
-            if is_request_error(line):
+            if line.number in self.meanings or is_request_error(line):
                 self.errors[line.number] = line
                 yield from _rewritten(line, self.meanings.get(line.number, REFUSED))
             else:
@@ -92,12 +116,14 @@ class WithRequestErrors:
 def _rewritten(line: TraceLine, meaning: Meaning) -> Iterator[TraceLine]:
     observation = replace(line, event=events.Observe(), returned=None)
     match meaning.kind:
-        case "refused":
+        case "refused" | "left out":
             yield observation
         case "as logged":
             yield line
         case "carried out" if meaning.until is None:
             yield replace(line, returned=Status.ERROR_IO_PENDING.value)
+        case "carried out" if meaning.until == (line.done or line.at):
+            yield replace(line, returned=None, done=meaning.until)
         case _:
             returned = UNKNOWN if meaning.kind == "uncertain" else None
             yield replace(line, returned=returned, done=meaning.until, observed=None)
@@ -114,35 +140,57 @@ def inferred_from_errors(header: Header, lines: WithRequestErrors) -> Iterator[I
         members = [entry.name for entry in header.cluster.resources if fold(entry.group) == group]
         resources = tuple(members) if group else (getattr(event, "resource", ""),)
         request = f"{type(event).__name__} of {getattr(event, 'group', None) or resources[0]}"
-        if kind == "refused":
-            text = f"{request} was refused with status {line.returned}, and changed nothing"
-            yield InferenceRecord("refused request", resources, number, number, text)
-        elif kind != "as logged":
-            result = "may have taken effect" if kind == "uncertain" else "took effect"
-            text = f"{request} {result}, although it returned {line.returned}"
-            yield InferenceRecord("uncertain request", resources, number, number, text)
+        if kind != "as logged":
+            yield InferenceRecord(
+                "refused request" if kind == "refused" else "uncertain request",
+                resources,
+                number,
+                number,
+                f"{request} {_TEXTS[kind].format(line.returned)}",
+            )
 
 
 def meanings_of(
     header: Header, lines: Sequence[TraceLine], rules: Rulebook
 ) -> dict[int, list[Meaning]]:
     """Return the meanings of each error by line number, with the lines in one possible order."""
-    if not any(map(is_request_error, lines)):
+    if not any(map(_has_error, lines)):
         return {}
     log = Log(header, moments_of(header, lines), rules, None)
     meanings = {}
     for request in log.other_lines:
         group = log.group_of(request.line.event)
-        if group and is_request_error(request.line):
-            own = _outside_meanings(log, request, group)
-            if own[0].kind == "carried out" and own[0].until is not None:
-                pass  # A failure and a failover must not take the place of that move, and its save.
-            elif is_polled_as_failed(log, request):
-                own.insert(0, AS_LOGGED)
-            else:
-                own.append(AS_LOGGED)
+        if group and _has_error(request.line) and (own := _meanings(log, request, group)):
             meanings[request.line.number] = own
     return meanings
+
+
+def _has_error(line: TraceLine) -> bool:
+    return type(line.event) in REQUESTS and may_report_failure(line)
+
+
+def _meanings(log: Log, request: Moment, group: Group) -> list[Meaning]:
+    """Return the meanings of one error, or none if the model checks it as it is."""
+    own = _outside_meanings(log, request, group)
+    is_shown_move = own[0].kind == "carried out" and own[0].until is not None
+    # A failure and a failover must not take the place of that move, and of its save.
+    if is_shown_move and (failure := failure_on_target(log, request, group)):
+        return [Meaning("carried out", _just_before(log, request, failure))]
+    if not is_request_error(request.line):
+        return []
+    if is_shown_move:
+        return own
+    if own == [REFUSED] and log.is_timed and is_followed_by_change(log, request, group):
+        own = [Meaning("left out")]
+    return [AS_LOGGED, *own] if is_polled_as_failed(log, request) else [*own, AS_LOGGED]
+
+
+def _just_before(log: Log, request: Moment, poll: Moment) -> float:
+    """Return the last time at which a request can end, and still precede a poll."""
+    if poll is request:
+        return request.end
+    skew = 0 if poll.clock == request.clock else log.skew
+    return max(request.begin, poll.begin - skew - 2 * FLOAT_TOLERANCE)
 
 
 def _outside_meanings(log: Log, request: Moment, group: Group) -> list[Meaning]:
@@ -151,7 +199,7 @@ def _outside_meanings(log: Log, request: Moment, group: Group) -> list[Meaning]:
     is_move = isinstance(request.line.event, events.MoveClusterGroup)
     if not (is_transport or is_move):
         return [REFUSED]
-    result, without_result = _polled_result(log, request, group)
+    result, without_result = polled_result(log, request, group)
     if not (is_transport or result):
         return [REFUSED]
     if not (log.is_timed and request.line.at is not None):
@@ -180,40 +228,3 @@ def _repeats_move(log: Log, move: Moment, other: Moment) -> bool:
         if (line.event.traits.is_write and node == move.node) or move.node in read_nodes:
             return False
     return True
-
-
-def _polled_result(log: Log, request: Moment, group: Group) -> tuple[Moment | None, bool]:
-    """Return the poll that shows a request carried out, and whether one shows that it was not.
-
-    Only the next poll counts, and those within the pending time.
-    """
-    without_result = False
-    for later in later_lines(log, request, group):
-        is_crash = isinstance(later.line.event, events.NodeCrash)
-        if is_crash or (without_result and not log.is_near(request, later)):
-            break
-        has_result = _shows_result(log, request, group, Poll.of(later.line.observed, group))
-        if has_result:
-            # A start or a stop begins within the pending time, but a move may also be a later one.
-            is_move = isinstance(request.line.event, events.MoveClusterGroup)
-            return later if is_move or log.is_near(request, later) else None, False
-        without_result |= has_result is not None
-    return None, without_result
-
-
-def _shows_result(log: Log, request: Moment, group: Group, poll: Poll) -> bool | None:
-    """Return whether a poll shows what a request asks for, or None if it does not say."""
-    event = request.line.event
-    if resource := log.resource_of(event):
-        label = poll.label_of(resource)
-        unchanged = OFFLINE if isinstance(event, events.OnlineClusterResource) else ONLINE
-        return None if label is None else label != unchanged
-    if poll.owner is None:
-        return None
-    earlier = (log.last(request, node, (group, "owner")) for node in log.nodes)
-    last_poll = max(filter(None, earlier), key=lambda moment: moment.late, default=None)
-    last_move = log.last(request, events.MoveClusterGroup, group)
-    if request.node and last_move is not request and last_move:
-        return poll.owner == request.node
-    old = Poll.of(last_poll.line.observed, group).owner if last_poll else log.first_owner(group)
-    return poll.owner != old and request.node in {"", poll.owner}
