@@ -6,13 +6,27 @@ from pathlib import Path
 
 import pytest
 
+import clusckpt
+from clusckpt.files.trace_file import parse_trace
 from tests.support.oracle.histories.agreement import verdict
 
 FILE = Path(__file__).parents[1] / "data" / "polls" / "scenarios.json.gz"
 SCENARIOS = json.loads(gzip.decompress(FILE.read_bytes()))
-RIGHT = [scenario for scenario in SCENARIOS if scenario["released"] == scenario["wanted"]]
+CORRECTED = {"both-role.move-fails-comes-back.ok", "op-solo.move-5942-start-fails.bad"}
+RIGHT = [s for s in SCENARIOS if s["released"] == s["wanted"] or s["name"] in CORRECTED]
+WRONG = [scenario for scenario in SCENARIOS if scenario not in RIGHT]
 
 
 @pytest.mark.parametrize("scenario", RIGHT, ids=lambda scenario: scenario["name"])
 def test_a_right_verdict_stays(scenario):
     assert verdict(scenario["trace"], strict=True) == scenario["wanted"]
+
+
+@pytest.mark.parametrize("scenario", WRONG, ids=lambda scenario: scenario["name"])
+def test_a_wrong_verdict_says_what_it_rests_on(scenario):
+    log = parse_trace(scenario["trace"], scenario["name"])
+    words = "allowed only if" if scenario["wanted"] == "violates" else "polls cannot show"
+
+    (trace,) = clusckpt.check(log, strict=True, other_readings=False).traces
+
+    assert any(words in text for text in trace.advice)

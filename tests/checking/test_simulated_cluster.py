@@ -123,3 +123,27 @@ def test_the_simulator_imports_nothing_from_clusckpt():
         for node in ast.walk(ast.parse(path.read_text("utf-8"))):
             if isinstance(node, ast.Import | ast.ImportFrom):
                 assert "clusckpt" not in ast.unparse(node), path
+
+
+KNOWN_WRONG_VIOLATIONS = {
+    "no poll after status 997": (994062, "operator who does not wait"),
+    "a move comes back between polls": (4994021, "operator who does not wait"),
+    "a request before the first poll of a failover": (5992014, "operator"),
+    "a capture after Died": (3995015, "vendor"),
+    "a dependency stops before a failover": (3995076, "vendor"),
+    "a blocked restore after an unseen start": (3990057, None),
+    "instances die together": (5990014, None),
+    "instances die together, again": (5990293, None),
+    "a stop outlasts the pending time": (8990118, None),
+}
+"""The seed and the view of correct runs. None is the application's view that `--turn 0` selects."""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", KNOWN_WRONG_VIOLATIONS)
+def test_a_documented_limit_still_exists(kind):
+    """If such a run conforms, remove its kind from docs/reference/limits.md."""
+    seed, view = KNOWN_WRONG_VIOLATIONS[kind]
+    view = view or views_of(seed, 0)[0]
+
+    assert verdict(drawn("correct", seed, view).text(view), strict=True) == "violates"

@@ -15,6 +15,7 @@ from clusckpt.checking.overwrites import overwrite_advice
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.time_outs import time_out_advice
 from clusckpt.checking.unobserved import WriteCoverage
+from clusckpt.checking.unseen_events import unseen_event_advice
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
@@ -137,12 +138,12 @@ class _Additions:
                     "FailClusterResource, or use --assume-failures"
                 )
         if self._done.has_passed and not is_from_system(trace.header):
+            found = self._done.deciding
             with self._part("look for overwritten instances"):
-                found = self._done.deciding
                 advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
-            if has_failure(trace):
+            if found.report.inferred or has_failure(trace):
                 with self._part("look for lost writes"):
-                    advice += loss_advice(trace, self._done.deciding.lines)
+                    advice += loss_advice(trace, found.lines, found.report.inferred)
         advice += tolerance_notes(trace.header, report.reading)
         with self._part("look for a recreated key"):
             if additions.loses_recreated_key(trace, checked):
@@ -152,6 +153,8 @@ class _Additions:
         if report.violation:
             advice += time_out_advice(trace, report.violation)
             advice += state_advice(trace, report.violation)
+            with self._part("say what the log cannot show"):
+                advice += unseen_event_advice(self._done.deciding.trace, report.violations)
             with self._part("try a crash after the last stop"):
                 advice += crash_after_stop(self._done.deciding.search, report)
             with self._part("try a longer time-out"):

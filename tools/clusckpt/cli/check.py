@@ -78,9 +78,10 @@ AssumeFailures = Annotated[
     bool,
     typer.Option(
         "--assume-failures",
-        help="Assume that a resource that is observed as Failed may have failed for a reason of "
-        "its own. This is the default under windows-observed only, and not with --strict "
-        "or for a trace that conform saved.",
+        help="Assume that a resource failed for a reason of its own if a line that starts it does "
+        "not return 0 and observes it as Failed. This is the default under windows-observed only, "
+        "and not with --strict or for a trace that conform saved. A later poll of Failed needs a "
+        'timed log (one with "done"), and no assumption.',
     ),
 ]
 NoAssumeFailures = Annotated[

@@ -1,0 +1,200 @@
+"""Find the writes that a failure has lost in a run which explains a trace.
+
+The run may place an inferred failure or failover before a write, which is then an offline change.
+The log cannot tell that from a write that was not captured, so both count as lost.
+"""
+
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import takewhile
+from operator import attrgetter
+from typing import Final, NamedTuple
+
+from clusckpt.oracle.blame.seen_trees import (
+    CheckpointHistory,
+    Data,
+    SeenTrees,
+    Slot,
+    Slots,
+    data_at,
+    node_slots,
+)
+from clusckpt.oracle.common.calls import call_failed
+from clusckpt.oracle.common.steps import source_of
+from clusckpt.oracle.explanation.written_data import written_slot
+from clusckpt_model.initial import initial_state
+from clusckpt_model.logs.cluster import Write
+from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.check import InferenceRecord
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+FAILURES: Final[tuple[type[events.AnyEvent], ...]] = (
+    events.NodeCrash,
+    events.FailClusterResource,
+    events.Died,
+)
+
+
+class _Inference(NamedTuple):
+    """An inferred failure or failover, between two positions in the run."""
+
+    after: int
+    before: int
+    record: InferenceRecord
+
+
+@dataclass(slots=True)
+class _Change:
+    """A write. It `is_at_risk` once a failure, or the `inference`, may have lost it."""
+
+    number: int
+    position: int
+    old: Data
+    new: Data
+    is_at_risk: bool = False
+    inference: InferenceRecord | None = None
+
+
+class Loss(NamedTuple):
+    """The numbers of the lines whose writes a root has lost, and of the line that shows it."""
+
+    root: str
+    writes: list[int]
+    shown_by: int
+    inference: InferenceRecord | None
+
+
+def find_losses(
+    header: Header, lines: Iterable[TraceLine], inferred: Sequence[InferenceRecord]
+) -> Iterator[Loss]:
+    """Yield each loss that a read shows. `inferred` is what the run of `lines` infers."""
+    trees = SeenTrees(initial_state(header))
+    inferences = _by_resource(lines, inferred)
+    roots = {id(own): _Root(own, inferences[own.resource]) for own in trees.histories}
+    for position, line in enumerate(lines):
+        event = line.event
+        before = dict(trees.nodes)
+        trees.apply(line)
+        if isinstance(event, Write) and not call_failed(line):
+            node = fold(event.node)
+            slot, data = written_slot(header, event)
+            for history in trees.covering(slot[0]):
+                roots[id(history)].follow(position)
+                change = _Change(line.number, position, data_at(before[node], slot), data)
+                roots[id(history)].write(node, slot, change)
+        if line.observed or not event.traits.is_write:
+            for root in roots.values():
+                root.follow(position)
+        if seen := line.observed:
+            for node in sorted({*map(fold, (*seen.registry, *seen.containers))}):
+                slots = node_slots(seen, node)
+                for root in roots.values():
+                    yield from root.read(node, slots, line.number)
+        trees.accept(line)
+
+
+def _by_resource(
+    lines: Iterable[TraceLine], inferred: Sequence[InferenceRecord]
+) -> dict[Folded, list[_Inference]]:
+    """Place the inferences in the run, in the order of the lines that show them."""
+    positions = {line.number: n for n, line in enumerate(lines)} if inferred else {}
+    found = defaultdict(list)
+    for record in sorted(inferred, key=lambda record: positions.get(record.before, -1)):
+        after = positions.get(record.after, -1)
+        before = positions.get(record.before, -1)
+        for name in record.resources if record.after != record.before else ():
+            found[fold(name)].append(_Inference(after, before, record))
+    return found
+
+
+class _Root:
+    """The writes to one checkpoint that no read has shown to be safe."""
+
+    def __init__(self, history: CheckpointHistory, inferences: Sequence[_Inference]) -> None:
+        self._history = history
+        self._inferences = inferences
+        self._version = history.versions[-1]
+        self._changes: dict[Slot, list[_Change]] = defaultdict(list)
+        self._since_start: list[_Change] = []
+        self._left: dict[Folded | None, _Inference] = {}  # by node, the inferred end of a run
+
+    def follow(self, position: int) -> None:
+        """Take the starts, stops and failures since the last call."""
+        versions = self._history.versions
+        new = [*takewhile(lambda version: version is not self._version, reversed(versions))]
+        self._version = versions[-1]
+        for kind, line, _ in reversed(new):
+            if kind == "start":
+                self._since_start = []
+            elif kind == "other start":  # `overwrites` reports that loss.
+                self._changes.clear()
+            elif line and kind in {"stop", "failure"}:
+                self._end(position, line, has_saved=kind == "stop")
+
+    def _end(self, position: int, line: TraceLine, *, has_saved: bool) -> None:
+        is_logged = isinstance(source_of(line).event, (*FAILURES, events.Stopped))
+        if not is_logged and (inference := self._inference(position, position)):
+            self._left[getattr(line, "node", None)] = inference
+        if has_saved:
+            return
+        for change in self._since_start:
+            change.is_at_risk = True
+            inference = self._inference(change.position, position)
+            if inference and not isinstance(source_of(line).event, FAILURES):
+                change.inference = inference.record
+
+    def _inference(self, first: int, last: int) -> _Inference | None:
+        """Return the first inference that may have happened between two positions."""
+        index = bisect_left(self._inferences, first, key=attrgetter("before"))
+        return next((x for x in self._inferences[index : index + 1] if x.after < last), None)
+
+    def write(self, node: Folded, slot: Slot, change: _Change) -> None:
+        """Record a write, unless the lines themselves show that it is an offline change."""
+        left = self._left.get(node)
+        last = self._version
+        if last.kind == "write" and last.line and last.line.number == change.number:
+            change.old = data_at(self._history.versions[-2].tree, slot)  # after the restore
+            self._since_start.append(change)
+        elif not (left and change.position < left.before):
+            return
+        if left and change.position < left.before:
+            change.is_at_risk = True
+            change.inference = left.record
+        self._forget_undone(slot, change)
+        if change.old != change.new:
+            self._changes[slot].append(change)
+
+    def _forget_undone(self, slot: Slot, change: _Change) -> None:
+        """Deleting a key undoes the writes below it, and a write below it undoes its deletion."""
+        path, name = slot
+        if name is None and change.new is None:
+            for other in [other for other in self._changes if lies_under(path, other[0])]:
+                del self._changes[other]
+        elif change.new is not None:
+            for length in range(len(path) + 1):
+                changes = self._changes.get((path[:length], None))
+                if changes and changes[-1].new is None:
+                    changes.clear()
+
+    def read(self, node: Folded, slots: Slots, number: int) -> Iterator[Loss]:
+        """Yield the losses that a read shows, if the resource has last started on its node."""
+        if node != self._history.restored_on:
+            return
+        missing = [path for (path, name), data in slots.items() if name is None and data is None]
+        below = (slot for path in missing for slot in self._changes if lies_under(path, slot[0]))
+        lost: list[_Change] = []
+        for slot, data in (dict.fromkeys(below) | slots).items():
+            changes = self._changes.get(slot)
+            if changes and changes[-1].new != data:
+                undone = (n for n in reversed(range(len(changes))) if changes[n].old == data)
+                first = next(undone, len(changes))
+                lost += (change for change in changes[first:] if change.is_at_risk)
+                del changes[first:]
+        by_cause = defaultdict(list)
+        for change in sorted(lost, key=attrgetter("position")):
+            by_cause[change.inference].append(change.number)
+        for inference, writes in by_cause.items():
+            yield Loss(self._history.entry.given, writes, number, inference)
