@@ -139,7 +139,7 @@ KNOWN_WRONG_VIOLATIONS = {
 """The seed and the view of correct runs. None is the application's view that `--turn 0` selects."""
 
 
-@pytest.mark.slow
+@pytest.mark.repeated  # Further seeds, one of which takes about 20 seconds.
 @pytest.mark.parametrize("kind", KNOWN_WRONG_VIOLATIONS)
 def test_a_documented_limit_still_exists(kind):
     """If such a run conforms, remove its kind from docs/reference/limits.md."""

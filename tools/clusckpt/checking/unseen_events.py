@@ -38,7 +38,7 @@ def unseen_event_advice(trace: PreparedTrace, violations: Sequence[Violation]) -
     for violation in violations if polled else ():
         lines = [moment.line for moment in log.moments if moment.line.number == violation.line]
         groups = {group for line in lines for group in _groups(log, line, violation)}
-        names = ", ".join(sorted(group.name for group in groups & polled))
+        names = ", ".join(sorted(group.name for group in polled & groups))
         if names and all(has_existed(log, line, violation) for line in lines):
             text = (
                 "polls cannot show what happens between them, so an unseen failure, request or "

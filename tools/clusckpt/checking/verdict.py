@@ -131,6 +131,9 @@ class _Additions:
         trace = self._trace
         report = checked.judgement.deciding_report
         advice = []
+        if report.violation:
+            with self._part("say what the log cannot show"):
+                advice += unseen_event_advice(self._done.deciding.trace, report.violations)
         with self._part("try a resource failure"):
             if line := self._rejected_failure():
                 advice.append(
@@ -153,8 +156,6 @@ class _Additions:
         if report.violation:
             advice += time_out_advice(trace, report.violation)
             advice += state_advice(trace, report.violation)
-            with self._part("say what the log cannot show"):
-                advice += unseen_event_advice(self._done.deciding.trace, report.violations)
             with self._part("try a crash after the last stop"):
                 advice += crash_after_stop(self._done.deciding.search, report)
             with self._part("try a longer time-out"):
