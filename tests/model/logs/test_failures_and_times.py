@@ -100,7 +100,7 @@ FAILURES = {
         ["9 Started A N1 5"],
     ),
     "a start returns an error": (
-        ["1 online A 5038"],
+        ["1 online A 5018"],  # For 5038, Started would be enough.
         ["2 poll A Failed", "9 Started A N1"],
         ["2 poll A Offline", "9 Started A N1"],
     ),
@@ -150,7 +150,7 @@ FAILURES = {
         ["30 Started D N1 6"],
     ),
     "a provider without a log fails to start": (
-        ["1 Started D N1", "2 offline A", "3 Stopped D N1", "4 poll A Offline", "5 online D 5038"],
+        ["1 Started D N1", "2 offline A", "3 Stopped D N1", "4 poll A Offline", "5 online D 5018"],
         ["6 poll A Failed", poll(7, A="OnlinePending", D="Offline"), "9 Started D N1"],
         [poll(7, A="OnlinePending", D="Offline"), "9 Started D N1"],
     ),
