@@ -38,6 +38,7 @@ EXCEPTIONS = {
     "tests/data/polls/hints/failed-start-polled-later.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/polls/keep/untimed-failure-loses-write.bad.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/polls/keep/untimed-owner-jumps.bad.jsonl": ("conforms", SHOWN_FAILURE),
+    "tests/data/polls/without-done/polled-failure.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/realistic/unlogged-failure.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/released/0.4.0/trace-failed.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/histories/write-during-move.jsonl": (
