@@ -17,10 +17,16 @@ import clusckpt
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.decision import open_choices as underspecified
 from clusckpt.oracle.decision import own_choices
+from clusckpt.testkit import progress
 from clusckpt.testkit.conformance import Plan, Program
 from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.methods import BACKUP
+from clusckpt.testkit.conformance.generators.search import budget
+from clusckpt.testkit.conformance.programs.sandbox import BACKUP
+from clusckpt.testkit.conformance.suites.result import session_for
+from clusckpt.testkit.conformance.suites.run import run
+from clusckpt.testkit.conformance.suites.session import Session, save_program
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -35,6 +41,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.trace import OwnChoice
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from clusckpt_spec.register import RuleID
 from tests.support.selection import sampled
 
 DATA = Path(__file__).parents[2] / "data" / "choices"
@@ -225,7 +232,7 @@ def test_an_adopted_choice_does_not_excuse_a_write_that_is_lost_after_a_failover
 def test_a_search_that_is_cut_short_is_undecided(monkeypatch):
     monkeypatch.setattr(underspecified, "MAX_TRIALS", 0)
 
-    report = clusckpt.conform(ModelSystem(choosing({"A31": "eager"})), budget=5)
+    report = clusckpt.conform(ModelSystem(choosing({"A31": "eager"})), budget=5, max_shrinks=3)
 
     assert report.verdict == "undecided"
 
@@ -258,3 +265,54 @@ def test_a_rejected_trace_is_tried_once_under_each_choice():
 
     assert first > 0
     assert (again, other > 0) == (0, True)
+
+
+LONG = (ONLINE, *(call for n in range(6) for call in (write(OTHER, n), WAIT)), write(APP, 7), WAIT)
+
+
+@pytest.fixture
+def conform_on(tmp_path, monkeypatch):
+    """Run `conform` on one program, for which the brief search of open choices is too short."""
+    monkeypatch.setattr(own_choices, "BRIEF_UNITS", 1)
+
+    def result(rules, calls, **options):
+        save_program(tmp_path, RuleID.CAPTURE_ONLINE, Program(START, calls))
+        system = ModelSystem(rules)
+        plan = Plan(PRODUCT_READINGS, budget=budget("1"), database=tmp_path, **options)
+        return run(system, system.initialize(), plan)
+
+    return result
+
+
+def never_restoring():
+    return replace(rulebook(WINDOWS_OBSERVED), replacement=lambda local, copy: local or copy)
+
+
+def test_the_full_search_gets_only_the_reduced_program(conform_on):
+    original = own_choices.OwnChoices.reconsider
+    with patch.object(
+        own_choices.OwnChoices, "reconsider", autospec=True, side_effect=original
+    ) as spy:
+        result = conform_on(never_restoring(), (*LONG, code("ADD", SUB), MOVE), shrink=False)
+    full = [len(call.args[2].lines) for call in spy.call_args_list if not call.kwargs["is_brief"]]
+
+    assert result.verdict == "violates"
+    assert max(full) <= 3
+
+
+@pytest.mark.parametrize("max_shrinks", [0, 20])
+def test_a_valid_choice_passes_after_a_brief_search_and_its_program_ends(conform_on, max_shrinks):
+    calls = MOVE, ONLINE, e.NodeCrash("N1")
+
+    result = conform_on(choosing({"A30": "at-move"}), calls, max_shrinks=max_shrinks)
+
+    assert result.verdict == "conforms"
+    assert result.calls["NodeCrash"] > 0
+
+
+def test_a_bug_that_cannot_be_reduced_gets_the_full_search_with_progress(conform_on, capsys):
+    with patch.object(progress, "LOG_INTERVAL", 0):
+        result = conform_on(never_restoring(), (code("ADD", SUB), MOVE, ONLINE), max_shrinks=0)
+
+    assert result.verdict == "violates"
+    assert "an open choice of windows-observed explains call 3" in capsys.readouterr().err

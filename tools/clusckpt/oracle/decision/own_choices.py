@@ -2,13 +2,13 @@
 
 from collections import deque
 from collections.abc import Callable, Iterator
-from contextlib import nullcontext
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.oracle.common.budget import default_budget, work_budget
+from clusckpt.oracle.common.budget import Budget, OutOfWork, default_budget, work_budget
 from clusckpt.oracle.common.policy import tolerant_rulebook
 from clusckpt.oracle.decision.open_choices import (
+    MAX_TRIALS,
     OPEN_CHOICES,
     ChoiceSearch,
     Conflict,
@@ -31,10 +31,12 @@ MAX_EARLIER_TRACES: Final = 500
 _NEVER_NEEDED: Final = (AmbiguityID.A39, AmbiguityID.A42)
 """A tolerant rulebook allows both choices for A39. A42 cannot show once a call has returned."""
 
-_SLOW_SHARE: Final = 0.1
+BRIEF_UNITS: Final = 500_000
+"""The work of all trials of a brief search together, which is about two seconds."""
 
-_MAX_RECENT_TRIALS: Final = 64
-"""The reports of this many trials of other choices are kept."""
+_TRIAL_SHARE: Final = 10
+_SLOW_SHARE: Final = 0.1
+"""The budget of one trial relative to that of `check`, and of one that couples many roots."""
 
 
 class OwnChoices:
@@ -54,20 +56,40 @@ class OwnChoices:
         self._is_large = is_large
         self._base = tolerant_rulebook(reading)
         self._replay = replay
+        self._progress: Callable[[], None] = lambda: None
         self._passed: list[Trace] = []
         self._contradictions: list[Conflict] = []
-        self._recent: deque[tuple[Reading, Trace, Report]] = deque(maxlen=_MAX_RECENT_TRIALS)
+        self._recent: deque[tuple[Reading, Trace, Report]] = deque(maxlen=MAX_TRIALS)
 
     def add_passed(self, trace: Trace) -> None:
         """Record a trace that any later choices must explain too."""
         if len(self._passed) < MAX_EARLIER_TRACES:
             self._passed.append(trace)
 
-    def reconsider(self, rules: Rulebook, trace: Trace, report: Report) -> Rulebook | Report:
+    def reconsider(
+        self,
+        rules: Rulebook,
+        trace: Trace,
+        report: Report,
+        *,
+        is_brief: bool = False,
+        progress: Callable[[], None] = lambda: None,
+    ) -> Rulebook | Report:
         """Return choices that explain a rejected trace and all earlier ones, or else its verdict.
 
-        If only an earlier trace stands in the way, the report's `decisive` says so.
+        If only an earlier trace stands in the way, the report's `decisive` says so. With
+        `is_brief`, the verdict is undecided after `BRIEF_UNITS`. `progress` is called often.
         """
+        self._progress = progress
+        try:
+            return self._search(rules, trace, report, Budget(BRIEF_UNITS) if is_brief else None)
+        except OutOfWork:
+            return undecided_by_choices(report)
+
+    def _search(
+        self, rules: Rulebook, trace: Trace, report: Report, limit: Budget | None
+    ) -> Rulebook | Report:
+        """Only trials count against `limit`. An earlier trace must be checked to its end."""
         header = trace.header
         lines = trace.lines
         contradicted = list[str]()
@@ -80,8 +102,8 @@ class OwnChoices:
             is_slow = other.reading.restores_all_or_nothing and self._is_large(header.cluster)
             if is_slow and (conflict := next(self._earlier_conflicts(rules, other), None)):
                 return conflict
-            with work_budget(default_budget(0, _SLOW_SHARE)) if is_slow else nullcontext():
-                result = self._trial(trace, prepared.under(other))
+            units = default_budget(len(lines), _SLOW_SHARE if is_slow else _TRIAL_SHARE)
+            result = self._trial(trace, prepared.under(other), units, limit)
             if result.violation:
                 found = conflict_of(prepared.under(other), result)
                 if result.explained < report.explained and not known:  # It rejects a valid line.
@@ -103,17 +125,28 @@ class OwnChoices:
             return replace(report, decisive=note)
         return report
 
-    def _trial(self, trace: Trace, prepared: PreparedTrace) -> Report:
+    def _trial(
+        self, trace: Trace, prepared: PreparedTrace, units: int, limit: Budget | None
+    ) -> Report:
         """Check a trace under the choices that it was prepared with, unless that was just done.
 
         Shrinking gives the same trace again and again, because a trace ends at its violation and
         omits the calls that were skipped.
+
+        Raises:
+            OutOfWork: if the `limit` of the whole search is reached.
         """
         reading = prepared.rules.reading
         for earlier_reading, earlier_trace, report in self._recent:
-            if earlier_trace == trace and earlier_reading == reading:
+            if earlier_reading == reading and earlier_trace == trace:
                 return report
-        report = trial(prepared, trace.lines[-1].number)
+        units = min(units, limit.left) if limit else units
+        with work_budget(units, lambda *_: self._progress()) as budget:
+            report = trial(prepared, trace.lines[-1].number)
+        if limit:
+            limit.charge(budget.spent)
+            if report.kind is VerdictKind.UNDECIDED:  # A full search has to try this again.
+                raise OutOfWork
         self._recent.appendleft((reading, trace, report))
         return report
 
@@ -123,6 +156,7 @@ class OwnChoices:
         changed = dict(differences(other, rules))
         kinds = tuple(kind for name, _, kind in OPEN_CHOICES if name in changed)
         for trace in self._passed:
+            self._progress()
             can_show = any(isinstance(line.event, kinds) for line in trace.lines)
             can_show &= not (
                 other.reading.restores_all_or_nothing and self._is_large(trace.header.cluster)

@@ -16,7 +16,9 @@ from clusckpt.testkit.conformance.suites.result import Finding
 from clusckpt.testkit.conformance.suites.session import RecordedFault, SystemLost, broken_rule
 from clusckpt.testkit.progress import progress_lines
 from clusckpt.testkit.systems.system import Fault, FaultKind
+from clusckpt_model.rules import Part
 from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.events import CaptureDelayPasses
 
 MAX_GUESSES: Final = 4
 """How many programs are derived from the failing trace, before calls are removed by bisection."""
@@ -35,12 +37,15 @@ class Shrinker:
         self._is_late = is_late
         self.interrupted = self.lost = False
 
-    def shrunk(self, finding: Finding, run: Callable[[Program], Execution]) -> Finding:
+    def shrunk(
+        self, finding: Finding, run: Callable[[Program], Execution], *, repeats_first: bool = True
+    ) -> Finding:
         """Return a finding with the smallest program found, and whether it is reproducible.
 
         Args:
             finding: the failure as it first occurred.
             run: resets the system and executes a program.
+            repeats_first: whether to run the whole program again before any smaller one.
         """
         if self.interrupted or self.lost:
             return replace(finding, steady=not self.lost)
@@ -65,7 +70,7 @@ class Shrinker:
         steady = True
         is_cut_short = True
         try:
-            steady = reproduces(finding.execution.program)
+            steady = not repeats_first or reproduces(finding.execution.program)
             if steady and self._max_resets:
                 with secondary_output(
                     "shrink a violation", requested=False, reraise=(SystemLost, _LimitReached)
@@ -149,8 +154,13 @@ def _related_programs(finding: Finding) -> Iterator[Program]:
     """
     trace, violation = finding.counterexample
     seen = {len(trace.lines)}
+    # A timer can fire during a long series of writes. A short series has to wait for it.
+    wait = CaptureDelayPasses()
+    is_in_copy = violation.mismatch is not None and violation.mismatch.part is Part.COPY
+    is_by_timer = is_in_copy and trace.lines[-1].event.traits.is_write
+    ending = (wait,) if is_by_timer and wait in finding.execution.program.events else ()
     for header, lines in coarse_subtraces(trace.header, trace.lines, violation, trace.lines):
         if len(lines) not in seen:
             seen.add(len(lines))
             start = ResetParams(header.cluster, header.registry, header.containers)
-            yield Program(start, tuple(line.event for line in lines))
+            yield Program(start, (*(line.event for line in lines), *ending))
