@@ -222,7 +222,8 @@ class PlantedRun:
         call = self.lines[earlier - 1]
         for pattern, is_true in {
             "own old tree, which is the data of": lambda: seen == found,
-            "still has its own old tree": lambda: seen == found,
+            "still has its own old tree": lambda: seen == found and found is not None,
+            "had none of its own": lambda: seen is None and found is None,
             "of its own old tree": lambda: found and seen.items() & found.items(),
             "the tree from before": lambda: seen in self._online_trees(earlier - 1, root),
             "made while . was offline": lambda: self._is_unwatched_write(earlier, seen),

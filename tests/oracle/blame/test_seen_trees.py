@@ -53,6 +53,9 @@ def random_event(rng, roots):
             events.FailClusterResource(resource),
             events.NodeCrash(node),
             events.NodeJoin(node),
+            events.BackupClusterDatabase("D:\\b"),
+            events.RestoreClusterDatabase("D:\\b", node, force=True),
+            rng.choice([events.DeleteClusterResource("B"), events.CreateClusterResource("B", "H")]),
             events.ClusterResourceControl(resource, notation, roots[resource]),
         ]
     )

@@ -8,6 +8,7 @@ This cannot change a verdict. It has two steps:
 2. `causes.with_causes` reads the lines again (`seen_trees`), and compares the whole observed tree
    with the earlier ones (`wrong_trees`). A table in `wording` has the first sentence of a report
    and the possible causes for each kind of tree, and those give the final rule.
+   `database_changes` adds the backups, database restores and deletions that can explain the data.
 """
 
 from clusckpt.oracle.blame.causes import with_causes

@@ -9,12 +9,16 @@ from msgspec import structs
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
+from clusckpt.oracle.blame.database_changes import DatabaseChanges, Suspect
 from clusckpt.oracle.blame.seen_trees import SeenTrees
 from clusckpt.oracle.blame.two_nodes import two_nodes
 from clusckpt.oracle.blame.wording import (
     ALL_STORED_COPIES,
+    COPIES_AROUND_BACKUP,
     GENERAL_CAUSES,
     NOT_STORED,
+    OTHER_CALL,
+    READS_AROUND_WRITES,
     ROWS,
     Detail,
 )
@@ -35,6 +39,7 @@ from clusckpt_model.initial import initial_state
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Part
 from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -57,17 +62,18 @@ def with_causes(trace: PreparedTrace, report: Report) -> Report:
 
 def _with_causes(trace: PreparedTrace, report: Report) -> Iterator[Violation]:
     states = [violation.nearest for violation in report.violations if violation.nearest]
-    trees = SeenTrees(initial_state(trace.header), states)
+    start = initial_state(trace.header)
+    database = DatabaseChanges(SeenTrees(start, states), sorted(start.resources))
     waiting = list(report.violations)
     for position, step in enumerate(report.run or trace.lines):
         is_due = step.number == waiting[0].line and position >= report.accepted
         line = _with_all_data(trace, step) if is_due else step
-        trees.apply(line)
+        database.apply(line)
         if is_due and _shows(line, waiting[0]):
-            yield _with_cause(trace, trees, line, waiting.pop(0))
+            yield _with_cause(trace, database, line, waiting.pop(0))
         if not waiting:
             return
-        trees.accept(line)
+        database.accept(line)
     yield from waiting
 
 
@@ -88,7 +94,7 @@ def _shows(line: TraceLine, violation: Violation) -> bool:
 
 
 def _with_cause(
-    trace: PreparedTrace, trees: SeenTrees, line: TraceLine, violation: Violation
+    trace: PreparedTrace, database: DatabaseChanges, line: TraceLine, violation: Violation
 ) -> Violation:
     """Return a violation with what was seen, and with its possible causes.
 
@@ -100,13 +106,57 @@ def _with_cause(
     nearest = violation.nearest
     if not (wrong and nearest and wrong.part in _DATA_PARTS) or trace.header.missing:
         cause = two_nodes(trace, source_of(line), violation) or _ruled_out(trace, line, violation)
-        return replace(violation, cause=cause)
+        suspects = _behind_entry(database, line, violation)
+        return _with_suspects(replace(violation, cause=cause), line, suspects)
     online = [r.name for r in nearest.resources.values() if r.state is ResourceState.ONLINE]
     owners = {group.name: group.owner for group in nearest.groups.values()}
-    trees.correct(line, dict.fromkeys(online, "Online"), owners)
-    tree = WrongTree(trace, trees, line, violation, wrong, nearest).classify()
+    database.trees.correct(line, dict.fromkeys(online, "Online"), owners)
+    data = WrongTree(trace, database, line, violation, wrong, nearest)
+    tree = data.classify()
     if tree is None:
-        return replace(violation, cause=_ruled_out(trace, line, violation))
+        violation = replace(violation, cause=_ruled_out(trace, line, violation))
+    else:
+        violation = _with_row(violation, tree)
+    return _with_suspects(violation, line, data.database_suspects(tree))
+
+
+def _behind_entry(
+    database: DatabaseChanges, line: TraceLine, violation: Violation
+) -> list[Suspect]:
+    """Return the restore or deletion that can explain a wrong list, or a status that shows one."""
+    wrong = violation.mismatch
+    resources = violation.nearest.resources if violation.nearest else ()
+    is_gone = wrong and wrong.part is Part.STATE and wrong.subject not in resources
+    if wrong and (is_gone or wrong.part is Part.LIST):
+        return database.behind_entry(wrong.subject)
+    is_about_existence = Status.ERROR_RESOURCE_NOT_FOUND.name in violation.comparison
+    shows_entry = is_about_existence or line.event.traits.can_change("lists", "resources")
+    if violation.is_about_status and shows_entry:
+        suspects = database.behind_entry(resource_of(line.event))
+        return [suspect for suspect in suspects if line not in suspect.fields.values()]
+    return []
+
+
+def _with_suspects(violation: Violation, line: TraceLine, suspects: Sequence[Suspect]) -> Violation:
+    """Put changes of the database before the other causes. The rule of the verdict stays."""
+    cause = violation.cause
+    if not (cause and suspects):
+        return violation
+    fields = {"line": line, **cause.fields}
+    for suspect in suspects:
+        fields |= suspect.fields
+    possible = [*(suspect.cause for suspect in suspects), *cause.possible]
+    if not any(violation.rule in entry.rules for entry in possible):
+        other_call = PossibleCause(OTHER_CALL, (violation.rule,))
+        possible.append(GENERAL_CAUSES.get(violation.rule, other_call))
+    decisive = cause.decisive if cause.possible else None
+    if decisive and "backup" in fields and decisive is not READS_AROUND_WRITES:
+        decisive = COPIES_AROUND_BACKUP
+    return replace(violation, cause=Cause(cause.template, fields, tuple(possible), decisive))
+
+
+def _with_row(violation: Violation, tree: ClassifiedTree) -> Violation:
+    """Return a violation with the sentence and the causes for its kind of tree."""
     row = ROWS[tree.kind]
     suspects = [_as_suspected(cause, violation) for cause in _looked_up(row.suspects, tree)]
     if tree.has_lost_type:
@@ -129,7 +179,7 @@ def _looked_up(
     """Yield those causes of a row that are possible for a tree."""
     for entry in entries:
         cause = tree.details.get(entry) if isinstance(entry, Detail) else entry
-        if cause and not (cause.needs_wrong_copy and tree.is_copy_right):
+        if cause and not (cause.needs_wrong_copy and (tree.is_copy_right or tree.was_captured)):
             yield cause
 
 

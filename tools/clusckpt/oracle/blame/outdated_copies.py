@@ -25,7 +25,7 @@ Fields = dict[str, str | TraceLine]
 
 def end_of(versions: Sequence[TreeVersion]) -> TreeVersion | None:
     """Return the stop or the failure that ends the lifetime with which some versions begin."""
-    lifetime = takewhile(lambda version: version.kind != "start", versions)
+    lifetime = takewhile(lambda version: version.kind not in {"start", "backup"}, versions)
     ends = [version for version in lifetime if version.kind in {"stop", "failure"}]
     return ends[-1] if ends else None
 
