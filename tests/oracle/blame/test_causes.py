@@ -48,7 +48,7 @@ def rules_of(violation):
 @pytest.mark.parametrize(
     ("name", "rules", "words"),
     [
-        ("recorded/bad-no-restore", (RESTORE, CAPTURE), "N2 still has its own old tree"),
+        ("recorded/bad-no-restore", (RESTORE, CAPTURE), "N2 lacks the expected tree"),
         ("recorded/bad-no-save", (RESTORE, SAVE), "so one write was lost"),
         ("merge-report.jsonl", (RESTORE, CAPTURE), "the restore merged the copy into"),
         ("leak.jsonl", (RuleID.LOCAL_REGISTRY, None), "a key outside every checkpoint"),
@@ -245,7 +245,6 @@ def test_breaks_rejects_a_rule_that_is_no_suspect(oracle):
 
 
 def test_every_route_gives_the_cause(oracle):
-    words = "N2 still has its own old tree"
     members = {"create_system": RestoresNothing, "artifacts": None}
     state, system = (
         seed(0)(type("M", (CheckpointMachine,), members))(),
@@ -254,9 +253,9 @@ def test_every_route_gives_the_cause(oracle):
     state.online("R1")
     system.online("SQL")
 
-    with pytest.raises(RuleBroken, match=f"At step 2, {words}"):
+    with pytest.raises(RuleBroken, match="At step 2, N2 still has its own old tree"):
         state.move("G1", "N2")
-    with pytest.raises(RuleBroken, match=f"At step 2, {words}"):
+    with pytest.raises(RuleBroken, match="At step 2, N2 lacks the expected tree"):
         system.move(SmallCluster().header.cluster.groups[0].name, "N2")
     (finding,) = clusckpt.conform(RestoresNothing, seed=0).findings
     assert re.search("no restore|restore was skipped|restore merged", finding.cause)
