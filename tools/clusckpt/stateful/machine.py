@@ -94,6 +94,9 @@ _NO_VALUE: Final = st.none()
 _SHARE_OF_STEP_COUNT: Final = 0.8
 """A step makes several calls, so the walk ends this early to stay near `stateful_step_count`."""
 
+_UNITS_FOR_CHOICES: Final = 1_500_000
+"""A few seconds. A mismatch fails the test whatever they show, and a shrunk one needs less."""
+
 _OWN_VALUES: Final = st.runner().flatmap(
     lambda machine: _NO_VALUE if machine.values is registry_values() else machine.values
 )
@@ -300,14 +303,15 @@ class CheckpointMachine(Operations, PrintingMachine):
             )
         if not run.has_ended or self._failure is not None:
             return
-        if broken := run.judgement.deciding_report.violation:
+        found = run.judgement_of_followers
+        if broken := found.deciding_report.violation:
             can_record = CanRecord.of(self._capabilities.observes, is_adapter=bool(self.command))
             message = failure_message(run.trace, broken, can_record)
             errors = output_lines("stderr", error_output(self._adapter))
             text = "\n".join(
                 (message, *cluster_notes(self.cluster), *self._helper_notes(), *errors)
             )
-            error = failure_of(run.judgement, broken.rule, text)
+            error = failure_of(run.with_open_choices(found, _UNITS_FOR_CHOICES), broken.rule, text)
             if self._examples is None:
                 for note in self._artifacts().trace_notes(self._run.trace):
                     error.add_note(note)

@@ -1,6 +1,6 @@
 """The progress of a run, its limit on shrinking, and its report after Ctrl-C."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
@@ -14,7 +14,7 @@ from hypothesis import Phase, Verbosity, settings
 from hypothesis.database import InMemoryExampleDatabase
 
 from clusckpt.files.messages import counted, printable
-from clusckpt.oracle.decision import Unspecified
+from clusckpt.oracle.decision import ChoicesUntried, Unspecified
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.printing import print_uncaptured
@@ -29,6 +29,12 @@ SHRINK_PROGRESS_S: Final = 10.0
 
 _RESETS_PER_EXAMPLE: Final = 2
 """One in `__init__`, and one for a drawn cluster or tree."""
+
+_STRONGER: Final[Mapping[type, tuple[type, ...]]] = {
+    ChoicesUntried: (Unspecified, RuleBroken),
+    Unspecified: (RuleBroken,),
+}
+"""The failures that say more than another one, and may replace it while it is shrunk."""
 
 
 class _LimitReached(Exception):
@@ -93,7 +99,7 @@ class Shrinking:
                 return False
             if self.resets >= self.max_resets:
                 raise _LimitReached
-            causes = [Unspecified, RuleBroken] if failure.cause is Unspecified else [failure.cause]
+            causes = [failure.cause, *_STRONGER.get(type(failure.error), ())]
             if (found := replay(case)) and found.cause in causes:
                 failure = found
             else:

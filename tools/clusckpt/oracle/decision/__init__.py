@@ -14,7 +14,12 @@ from clusckpt.oracle.decision import causes
 from clusckpt.oracle.decision.advice import LOG_MISSING_EVENTS, crash_after_stop, longer_time
 from clusckpt.oracle.decision.judgement import judge_prepared
 from clusckpt.oracle.decision.live import LiveCheck, Reconsider
-from clusckpt.oracle.decision.open_choices import Unspecified, count_checkpoints, failure_of
+from clusckpt.oracle.decision.open_choices import (
+    ChoicesUntried,
+    Unspecified,
+    count_checkpoints,
+    failure_of,
+)
 from clusckpt.oracle.decision.own_choices import OwnChoices
 from clusckpt.oracle.decision.passes import Findings, full_report
 from clusckpt.oracle.decision.result import Decision
@@ -23,6 +28,7 @@ from clusckpt.oracle.decision.whole_trace import BudgetedLines, decide
 __all__ = [
     "LOG_MISSING_EVENTS",
     "BudgetedLines",
+    "ChoicesUntried",
     "Decision",
     "Findings",
     "LiveCheck",

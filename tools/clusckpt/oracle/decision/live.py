@@ -10,6 +10,7 @@ from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.common.policy import Policy
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
+from clusckpt.oracle.decision.open_choices import undecided_by_choices
 from clusckpt.oracle.decision.result import Decision
 from clusckpt.oracle.decision.whole_trace import BudgetedLines, decide, decide_rejected
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
@@ -160,24 +161,40 @@ class LiveCheck:
         return self._decision
 
     @property
-    def judgement(self) -> Judgement:
-        """The verdict on the lines so far."""
+    def judgement_of_followers(self) -> Judgement:
+        """What the followers have found, before any open choice is tried."""
         followers = self.followers | self._ordinary
         reports = {name: report_of(follower.result()) for name, follower in followers.items()}
         reports = {
             name: with_causes(PreparedTrace(self.header, self._steps, self.rulebooks[name]), report)
             for name, report in (reports | self._verdicts).items()
         }
-        found = Judgement(reports, tuple(reports))
+        return Judgement(reports, tuple(reports))
+
+    def with_open_choices(self, rejection: Judgement, units: int) -> Judgement:
+        """Try the open choices on the followers' rejection, with a limited amount of work."""
+        try:
+            with work_budget(units):
+                return self._decide_rejected(rejection)
+        except OutOfWork:
+            report = undecided_by_choices(rejection.deciding_report)
+            return Judgement({report.reading: report}, (report.reading,))
+
+    def _decide_rejected(self, rejection: Judgement) -> Judgement:
+        trace = prepare(self.header, self.lines, self.policy.rulebooks[0])
+        return decide_rejected(trace, self.policy, rejection)
+
+    @property
+    def judgement(self) -> Judgement:
+        """The verdict on the lines so far."""
+        found = self.judgement_of_followers
         policy = self.policy
         # The followers know neither the whole of the ordinary run nor the times of lines.
         if not (self.is_history or policy.strict) and self.header.capture_delay is None:
             if found.kind is JudgementKind.CONFORMS:
                 return found
             if policy.budget is None:  # They have done the whole of the full search.
-                return decide_rejected(
-                    prepare(self.header, self.lines, policy.rulebooks[0]), policy, found
-                )
+                return self._decide_rejected(found)
         decided = self.decision.judgement
         # Running out of work does not undo a violation that was found.
         return found if decided.kind is JudgementKind.UNDECIDED and self.is_rejected else decided

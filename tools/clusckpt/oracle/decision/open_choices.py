@@ -76,8 +76,15 @@ class Unspecified(RuleBroken):
     """The reading does not allow what the system under test did, but no source rules it out."""
 
 
+class ChoicesUntried(RuleBroken):
+    """The reading does not allow what the system did, and not every open choice was tried."""
+
+
 def failure_of(judgement: Judgement, broken: RuleID, text: str) -> RuleBroken:
     """Return the exception that fails a test, given the description of the violation."""
+    if judgement.kind is JudgementKind.UNDECIDED:
+        note = "undecided whether an open choice explains it: that search reached its limit"
+        return ChoicesUntried(broken, f"{text}\n   note     {note}")
     if judgement.kind is not JudgementKind.UNSPECIFIED:
         return RuleBroken(broken, text)
     choices = (
