@@ -84,6 +84,16 @@ def test_a_method_that_does_nothing_fails_under_watch(oracle, names):
 
     with pytest.raises(RuleBroken):
         use_every_feature(system)
+    assert oracle.judgement.kind == "violates"
+
+
+def test_backups_that_do_nothing_cannot_pass_as_unsupported():
+    """Windows refuses both calls since Server 2008 (A43), which is an open choice."""
+    kind = changed(FullReplicator, back_up=lambda _: None, restore_backup=lambda *_: None)
+    report = clusckpt.conform(kind, readings=["windows-observed"], budget=48)
+
+    assert report.verdict == "violates"
+    assert "    system.back_up()" in report.findings[0].regression_test
 
 
 def test_a_list_that_omits_the_only_checkpoint_fails(oracle, checkpoint_cluster):
@@ -260,9 +270,25 @@ def test_the_machine_shrinks_a_failure_and_prints_a_test(bug, calls):
         run_pasted_test(source, bug.__name__, bug)
 
 
+def test_a_mismatch_fails_the_machine_if_the_search_for_choices_is_cut_short(monkeypatch):
+    monkeypatch.setattr(machine, "_UNITS_FOR_CHOICES", 1)
+
+    with pytest.raises(RuleBroken, match="undecided whether an open choice"):
+        machine_summary(create_system=full_replicator.RecreatedNameInheritsCopies)
+
+
+@pytest.mark.parametrize("kind", [ReferenceCluster, full_replicator.StaysOfflineAfterRestore])
+def test_a_class_with_every_feature_passes_the_quick_suite(kind):
+    report = clusckpt.conform(kind, suite="quick", allow=["crashes", "database-restore"])
+
+    assert report.status == 0, str(report)
+    assert "rules tested: capture (rule 1)" in str(report)
+
+
 def test_the_example_class_passes():
     kind = runpy.run_path(str(REPOSITORY / "docs/examples/small_database.py"))["SmallDatabase"]
     features = ["CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-CRYPTO-CONTAINERS"]
     report = clusckpt.conform(kind, budget=45, require=features)
 
     assert report.status == 0, str(report)
+    assert clusckpt.conform(kind, budget=15).status == 0  # before any container is added

@@ -56,7 +56,7 @@ class Adapter:
     def call(self, event):
         _require(self._is_possible(event))
         self.cluster.failed_restores.clear()
-        if method := method_of(event):
+        if (method := method_of(event)) in OPERATIONS:
             getattr(self.cluster, method)(*(getattr(event, name) for name in OPERATIONS[method][1]))
         else:
             self._change_database(event)
@@ -98,7 +98,8 @@ class Adapter:
             case events.RegDeleteTree() | events.RegOpenKeyEx() | events.RegSetKeySecurity():
                 return cluster.read_key(event.node, event.key) is not None
             case events.ClusterResourceControl(code=code, input=key):
-                if not (key and method_of(event)) or event != type(event)(resource.name, code, key):
+                is_for_a_root = key and method_of(event) in OPERATIONS
+                if not is_for_a_root or event != type(event)(resource.name, code, key):
                     return False
                 is_listed = cluster.path(key) in resource.roots
                 if method_of(event) == "remove_checkpoint":

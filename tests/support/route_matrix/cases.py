@@ -5,7 +5,7 @@ from random import Random
 
 from clusckpt.testkit.conformance.programs import sandbox
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.systems.methods import REQUIRED, event_of, method_of
+from clusckpt.testkit.systems.methods import OPERATIONS, REQUIRED, event_of, method_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import (
@@ -76,7 +76,7 @@ class Case:
 
         Without `both_forms`, there is an adapter only if a class cannot show the quirk.
         """
-        needed = {method_of(call) or type(call).__name__ for call in self.calls} - set(REQUIRED)
+        needed = set(map(_feature_for, self.calls)) - set(REQUIRED)
         needed |= set(self.observers)
         for form, optional in (("class", OPTIONAL_METHODS), ("adapter", ADAPTER_FEATURES)):
             if needed <= set(optional):
@@ -88,6 +88,11 @@ class Case:
                     yield form, f"subset {seed}", needed | set(more)
                 if not both_forms:
                     return
+
+
+def _feature_for(call):
+    """The class of this matrix declares no `checkpoint_features`, so its adapter has those."""
+    return method_of(call) if method_of(call) in OPERATIONS else type(call).__name__
 
 
 def _write(value, key=KEY, node="N1", name="Port"):

@@ -112,7 +112,11 @@ def test_printed_pass_is_the_text_report_and_names_the_gaps():
     assert "not tested: capture (rule 1)" in str(document)
     assert "to test more, add wait()" in str(document)
     assert str(loaded) == str(document)
-    assert str(document) == "\n".join(text(document)).replace("--coverage", "lines(coverage=True)")
+    assert str(document) == (
+        "\n".join(text(document))
+        .replace("--coverage", "lines(coverage=True)")
+        .replace("--budget or select it with --rules", "budget")
+    )
     assert "rules not tested: CKPT-CAPTURE-ONLINE" in printed
     assert "dependencies" in printed.partition("features not tested")[2]
     assert len(text(document)) <= 16

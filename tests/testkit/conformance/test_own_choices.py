@@ -19,14 +19,11 @@ from clusckpt.oracle.decision import open_choices as underspecified
 from clusckpt.oracle.decision import own_choices
 from clusckpt.testkit import progress
 from clusckpt.testkit.conformance import Plan, Program
-from clusckpt.testkit.conformance.suites.result import session_for
-from clusckpt.testkit.conformance.suites.session import Session
-from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.conformance.generators.search import budget
-from clusckpt.testkit.conformance.programs.sandbox import BACKUP
 from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.conformance.suites.run import run
 from clusckpt.testkit.conformance.suites.session import Session, save_program
+from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AmbiguityID

@@ -47,7 +47,7 @@ from clusckpt_spec.formats.adapter import (
     ResetParams,
 )
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, BackupClusterDatabase, DeleteClusterResource
 from clusckpt_spec.formats.trace import Observation, ObservedKey
 from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
 
@@ -158,6 +158,7 @@ class ObjectSystem:
         self.features: frozenset[str] = frozenset()
         self._predicates: tuple[Predicate, ...] = ()
         self._preconditions = Preconditions(_PROBE, None)
+        self._initial_resources: set[str] = set()
         self._listed: dict[str, tuple[str, ...]] = {}  # the containers that the last call listed
 
     def has(self, method: str) -> bool:
@@ -232,6 +233,7 @@ class ObjectSystem:
         self.kind = type(self.target)
         self._preconditions = Preconditions(start.cluster, self.target)
         self._listed = {}
+        self._initial_resources = {fold(resource.name) for resource in resources}
         self.declared = declared_features(self.target)
         self.features = self.declared - {"containers"} if _has_containers(start) else self.declared
         if missing := [name for name in REQUIRED if not self.has(name)]:
@@ -248,13 +250,24 @@ class ObjectSystem:
             _refuse(type(event).__name__, _ONLY_PLAIN_CALLS)
         name = method_of(event)
         arguments = arguments_of(event)
+        status = self.status_on_return(event)
         if name == "checkpoints":
             self._listed = {arguments[0]: self.checkpoints(*arguments).containers}
         else:
             self._listed = {}
             getattr(self.target, name)(*arguments)
         self.record(event)
-        return Answer()
+        return Answer(status)
+
+    def status_on_return(self, event: AnyEvent) -> int | None:
+        """Return the status to record if the method for a valid event returns.
+
+        A class has no statuses. But the rules let a cluster refuse every backup (A43), and the
+        deletion of a failed resource. Without a status, a method that does nothing would pass.
+        """
+        if isinstance(event, DeleteClusterResource):
+            return None if self._preconditions.can_be_generated(event) else 0
+        return 0 if isinstance(event, BackupClusterDatabase) else None
 
     def require_valid(self, event: AnyEvent) -> None:
         """Refuse a call that the object lacks, or that would have to fail."""
@@ -272,8 +285,8 @@ class ObjectSystem:
     def observe(self, wanted: ObserveParams) -> Observation:
         """Read the wanted data on the nodes that are up, and the resources that exist now."""
         is_up = self._preconditions.is_up
-        with_state = self.resources if wanted.states else []
-        with_list = self.resources if wanted.checkpoints else []
+        with_state = self._observable(wanted.states)
+        with_list = self._observable(wanted.checkpoints)
         return Observation(
             states={name: _encodable(self.target.state(name)) for name in with_state},
             owners={name: _encodable(self.target.owner(name)) for name in wanted.owners},
@@ -289,6 +302,11 @@ class ObjectSystem:
             },
             checkpoints=self._listed or {name: self.checkpoints(name).roots for name in with_list},
         )
+
+    def _observable(self, wanted: tuple[str, ...]) -> list[str]:
+        """A request names initial resources. Leave out the deleted ones, and add created ones."""
+        unwanted = self._initial_resources.difference(map(fold, wanted))
+        return [name for name in self.resources if wanted and fold(name) not in unwanted]
 
     def checkpoints(self, resource: str) -> Checkpoints:
         """Return what the object lists for a resource, spelled as it was added."""

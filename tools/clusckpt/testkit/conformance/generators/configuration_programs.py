@@ -80,7 +80,7 @@ class _Builder:
         self.call("set_value", node, key, f"v{number}", value)
 
     def _generate_keys(self, node: str, container: str) -> None:
-        self.call("generate_keys", node, container, f"keys {next(self._numbers)}")
+        self.call("generate_keys", node, container, f"k{next(self._numbers)}")
 
     def add_root(self, key: str, resource: str = "") -> None:
         # A class that does not report the owner gets only a key that every node has.

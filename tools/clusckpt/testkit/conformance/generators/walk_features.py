@@ -84,7 +84,7 @@ class Reconfigurer:
 
     def _generate_keys(self, node: str, container: str) -> AnyEvent:
         self._labels += 1
-        return event_of("generate_keys", node, container, f"keys {self._labels}")
+        return event_of("generate_keys", node, container, f"k{self._labels}")
 
     def _add_container(self) -> _Calls:
         container = self._random.choice(PLAIN_CONTAINERS[:2])
