@@ -1,0 +1,14 @@
+"""Stopping a resource stops its dependents, and not the resources that it depends on."""
+
+from pathlib import Path
+
+from tests.support.commands import run, unwrapped
+
+LOG = Path(__file__).parents[1] / "data" / "dependents" / "provider-restarts.jsonl"
+
+
+def test_the_stop_of_a_dependent_does_not_explain_a_restart_of_its_provider():
+    done = run("check", LOG)
+
+    assert done.returncode == 0
+    assert "A failed on N1" in unwrapped(done.stdout)
