@@ -19,6 +19,9 @@ Severity = Literal["now", "one-failure", "two-failures", "owner-change"]
 SEVERITIES: Final[tuple[Severity, ...]] = ("now", "one-failure", "two-failures", "owner-change")
 """The severities, worst first."""
 
+Condition = Literal["applied", "partly applied", "design alone", "all listings"]
+"""What a severity needs that the cluster is not known to have."""
+
 AdviceLevel = Literal["warning", "note"]
 """A warning suggests an improvement. A note points out a risk in a design that may be correct."""
 
@@ -39,7 +42,7 @@ class PairOfRoots(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
 
     If `nodes` is empty, they do not collide unless the possible owners change. `failures` is the
     number of node failures needed before both can be online on one node. `live` describes this in
-    words.
+    words. `proposed` is true if the cluster's output does not show this collision.
     """
 
     roots: tuple[Root, Root]
@@ -47,6 +50,7 @@ class PairOfRoots(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     nodes: tuple[str, ...] = ()
     failures: int | None = None
     live: str = ""
+    proposed: bool = False
 
 
 class Change(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -82,23 +86,28 @@ class Witness(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class NewName(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A checkpoint that the repair renames."""
+    """A checkpoint that the repair renames. With `in_design`, the cluster does not have it."""
 
     resource: str
     kind: Literal["registry", "crypto"]
     before: str
     after: str
     view: View = "native"
+    in_design: bool = False
 
 
 class NewOwners(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A resource whose possible owners the repair restricts. Its group moves to any `owner`."""
+    """A resource whose possible owners the repair restricts. Its group moves to any `owner`.
+
+    With `in_design`, only the design changes.
+    """
 
     resource: str
     group: str
     before: tuple[str, ...]
     after: tuple[str, ...]
     owner: str = ""
+    in_design: bool = False
 
 
 class Command(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -184,9 +193,16 @@ class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     the same roots that currently share no possible owner. `hosted` groups the resources by current
     owner.
 
-    `differences` are those between the design and the cluster's output that concern the finding.
+    `differences` are those between the design and the cluster's output that cause the finding.
     `severity_in_cluster` is set if the finding is less severe without the design's side of them, or
     is then "none" at all. `needs_both` is true if neither side has the collision alone.
+    `resources_in_cluster` is set if only some of the resources collide in the cluster.
+
+    `condition` is set unless the cluster is known to have the `severity`. It has it if the design
+    is "applied" or "partly applied", if it has the resources of the "design alone", or if it has
+    the checkpoints of "all listings" that disagree. `severity_if_applied` is then that of the
+    applied design, if that collides and differs from the cluster. With a `condition` but no
+    `severity_in_cluster`, the output does not show whether the cluster has the collision.
     """
 
     fingerprint: str
@@ -207,13 +223,17 @@ class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     differences: tuple[Difference, ...] = ()
     severity_in_cluster: Severity | Literal["none"] | None = None
     needs_both: bool = False
+    condition: Condition | None = None
+    severity_if_applied: Severity | None = None
+    resources_in_cluster: tuple[str, ...] = ()
 
 
 class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """A configuration that field reports advise against, or a fault found in logs or exports.
 
     Advice is not a collision and is not based on a proof. It describes a reported problem and cites
-    the source. A `note` never fails a review.
+    the source. A `note` never fails a review. `scope` has a sentence for the places that only the
+    cluster has, or only the design.
     """
 
     fingerprint: str
@@ -225,6 +245,7 @@ class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     source: str
     accepted: Acceptance | None = None
     level: AdviceLevel = "warning"
+    scope: tuple[str, ...] = ()
 
 
 class Move(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

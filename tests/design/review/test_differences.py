@@ -222,6 +222,17 @@ def test_a_table_that_no_prompt_ends_is_assumed_to_be_complete(tmp_path, ending,
     assert sum("assumed to be complete: checkpoints" in t for t in document.assumptions) == count
 
 
+def test_each_export_in_a_file_is_a_table_of_its_own(tmp_path):
+    """The second has only names of groups, so it must not limit the network names."""
+    header = '"ClusterObject","OwnerNodes"'
+    resources = '"Fax","N1,N2,N3,N4"', '"Print","N1,N2,N3,N4"'
+    owners = tmp_path / "owners.csv"
+    lines = header, *resources, header, '"GA","N1,N2"', '"GB","N3,N4"', ""
+    owners.write_text("\n".join(lines), encoding="utf-8")
+
+    assert review("all-but-owners.txt", owners).status == 3
+
+
 OWNERS = """Get-ClusterOwnerNode
 
 ClusterObject OwnerNodes

@@ -1,23 +1,31 @@
-"""One change between a design and its complete output is listed, and hides no collision.
+"""Changes between a design and its complete output are listed, and hide nothing of either.
 
 The expected collisions come from a plain comparison of every pair, in each file alone.
 """
 
-import json
 from collections import Counter
 from copy import deepcopy
-from itertools import combinations
+from itertools import combinations, product
 from random import Random
 
 import pytest
 
 import clusckpt
-from clusckpt.design.review import findings
+from clusckpt.design.repairs import RepairStrategy
+from clusckpt.design.review import ReviewOptions, document_of, findings, read_design, review_design
+from clusckpt.design.review.formats.powershell import repair_script
+from tests.support.design.review.design_and_output import (
+    GROUPS,
+    NODES,
+    design_text,
+    output_text,
+    plans_in,
+)
 from tests.support.selection import sampled
 
-NODES = ["N1", "N2", "N3", "N4"]
-GROUPS = {"GA": "N1", "GB": "N2", "GC": "N3"}
 KEYS = ["Software\\A", "Software\\A\\Sub", "Software\\B", "Software\\C"]
+WARNED_KEYS = ["System\\CurrentControlSet\\Services\\Acme", "Cluster\\Acme"]
+SEVERITIES = ["now", "one-failure", "two-failures"]
 KINDS = ["registry checkpoint", "resource", "disk", "possible owners", "group"]
 
 
@@ -71,59 +79,31 @@ def changed_clusters(random, kind):
         yield changed, resources
 
 
-def design_text(resources):
-    members = [
-        {
-            "name": name,
-            "group": entry["group"],
-            "possible_owners": entry["owners"],
-            "registry_checkpoints": [{"key": key} for key in entry["keys"]],
-        }
-        for name, entry in resources.items()
-    ]
-    groups = [{"name": name, "owner": owner} for name, owner in GROUPS.items()]
-    return json.dumps(
-        {"format": "clusckpt-cluster/1", "nodes": NODES, "groups": groups, "resources": members}
-    )
-
-
-def table(command, columns, rows):
-    lines = [columns, ["-" * len(name) for name in columns], *rows] if rows else []
-    text = "".join("".join(f"{cell:20}" for cell in line).rstrip() + "\n" for line in lines)
-    return f"PS C:\\> {command}\n\n{text}\n"
-
-
-def output_text(resources):
-    items = resources.items()
-    members = [(name, "Offline", entry["group"], "Generic Service") for name, entry in items]
-    owners = [(name, f"{{{', '.join(entry['owners'])}}}") for name, entry in items]
-    keys = [(name, key) for name, entry in items for key in entry["keys"]]
-    groups = [(name, owner, "Offline") for name, owner in GROUPS.items()]
-    tables = [
-        table("Get-ClusterNode", ["Name", "State", "Type"], [(n, "Up", "Node") for n in NODES]),
-        table("Get-ClusterGroup", ["Name", "OwnerNode", "State"], groups),
-        table("Get-ClusterResource", ["Name", "State", "OwnerGroup", "ResourceType"], members),
-        table(
-            "Get-ClusterResource | Get-ClusterOwnerNode", ["ClusterObject", "OwnerNodes"], owners
-        ),
-        table("Get-ClusterCheckpoint", ["Resource", "Name"], keys),
-    ]
-    return "".join(tables) + "PS C:\\> \n"
-
-
-def collisions(resources):
-    """Return each pair of resources with overlapping keys whose groups have a node in common."""
+def meetings(resources):
+    """Yield each two checkpoints that overlap, with the failures that bring them to one node."""
     hosts = {group: {*NODES} for group in GROUPS}
     for entry in resources.values():
         hosts[entry["group"]] &= {*entry["owners"]}
-    return {
-        frozenset((a, b))
-        for (a, first), (b, second) in combinations(resources.items(), 2)
-        if hosts[first["group"]] & hosts[second["group"]]
-        for key in first["keys"]
-        for other in second["keys"]
-        if key.startswith(other) or other.startswith(key)
-    }
+    for (a, first), (b, second) in combinations(resources.items(), 2):
+        owners = {GROUPS[first["group"]], GROUPS[second["group"]]}
+        common = hosts[first["group"]] & hosts[second["group"]]
+        for key, other in product(first["keys"], second["keys"]):
+            if common and (key.startswith(other) or other.startswith(key)):
+                yield {(a, key), (b, other)}, min(len(owners - {node}) for node in common)
+
+
+def collisions(resources):
+    return {frozenset(name for name, _ in pair) for pair, _ in meetings(resources)}
+
+
+def checkpoints(finding):
+    return {(root.resource, root.given) for pair in finding.conflicts for root in pair.roots}
+
+
+def severity(resources, finding):
+    """Return the severity that the checkpoints of a finding have in one cluster, if any."""
+    counts = [count for pair, count in meetings(resources) if pair <= checkpoints(finding)]
+    return SEVERITIES[min(counts)] if counts else None
 
 
 @pytest.mark.parametrize("seed", sampled([0, 1], 0))
@@ -148,11 +128,110 @@ def test_one_change_is_listed_and_no_collision_of_either_file_is_lost(
         found = [{frozenset(r.resource for r in pair.roots) for pair in f.conflicts} for f in live]
         assert set().union(*found) >= today | collisions(designed)
         assert (review.status == 1) == bool(live)
-        for finding, pairs in zip(live, found, strict=True):
+        for finding in live:
             if finding.severity_in_cluster == "none":
                 reached["only proposed"] += 1
-            else:
-                assert not today.isdisjoint(pairs)
+            assert (finding.severity_in_cluster == "none") == (severity(actual, finding) is None)
         reached["only in the output"] += bool(today - collisions(designed))
 
     assert min(reached["only proposed"], reached["only in the output"]) >= 3
+
+
+def with_changes(random, resources):
+    """Return a copy with one to three changes, to any resources."""
+    changed = deepcopy(resources)
+    for number in range(random.randint(1, 3)):
+        name = random.choice([*changed])
+        entry = changed[name]
+        match random.choice(["add", "remove", "key", "warned key", "move key", "owners", "group"]):
+            case "add":
+                changed[f"New{number}"] = new_resource(random, random.choice([*GROUPS]))
+            case "remove":
+                del changed[name]
+            case "key":
+                entry["keys"] = sorted({*entry["keys"]} ^ {random.choice(KEYS)})
+            case "warned key":
+                entry["keys"] = sorted({*entry["keys"], random.choice(WARNED_KEYS)})
+            case "move key":
+                other = random.choice([*changed.values()])
+                entry["keys"], other["keys"] = other["keys"], entry["keys"]
+            case "owners":
+                entry["owners"] = some_owners(random, entry["group"])
+            case "group":
+                entry["group"] = random.choice([*GROUPS])
+                entry["owners"] = sorted({*entry["owners"], GROUPS[entry["group"]]})
+    return changed
+
+
+def reviewed(paths, strategy):
+    review = review_design(read_design(paths), ReviewOptions(strategy=strategy))
+    document = document_of(review)
+    assert document.errors == ()
+    return document, plans_in(repair_script(review, document))
+
+
+def warnings(document):
+    return {(advice.id, place) for advice in document.advice for place in advice.places}
+
+
+def assert_true_of_each_cluster(finding, designed, actual):
+    today = severity(actual, finding)
+    applied = severity(actual | designed, finding)
+    alone = severity(designed, finding)
+    conditions = {None: today, "applied": applied, "design alone": alone}
+    expected = (name for name, own in conditions.items() if own == finding.severity)
+    real_pairs = [pair for pair, _ in meetings(actual)]
+
+    assert (finding.severity_in_cluster or finding.severity) == (today or "none")
+    assert finding.condition == next(expected, "partly applied")
+    assert finding.differences or finding.condition is None
+    for pair in finding.conflicts:
+        assert pair.proposed == ({(r.resource, r.given) for r in pair.roots} not in real_pairs)
+    for name in finding.repair.names:
+        assert name.in_design == (
+            name.before not in actual.get(name.resource, {"keys": []})["keys"]
+        )
+    if today is None:
+        assert finding.repair.commands == ()
+        assert all(change.in_design for change in (*finding.repair.names, *finding.repair.owners))
+
+
+def with_repair(designed, repair):
+    changed = deepcopy(designed)
+    for name in repair.names:
+        keys = changed[name.resource]["keys"]
+        keys[keys.index(name.before)] = name.after
+    for owners in repair.owners:
+        changed[owners.resource]["owners"] = owners.after
+    return changed
+
+
+@pytest.mark.parametrize("seed", sampled([0, 1, 2], 0))
+def test_up_to_three_changes_keep_the_script_warnings_and_severities_of_each_file(tmp_path, seed):
+    random, reached = Random(seed), Counter()  # noqa: S311 - repeatable
+    paths = [tmp_path / "design.json", tmp_path / "output.txt"]
+    for strategy in [*RepairStrategy] * 20:
+        resources = new_cluster(random, "any")
+        designed, actual = random.sample([resources, with_changes(random, resources)], 2)
+        paths[0].write_text(design_text(designed), encoding="utf-8")
+        paths[1].write_text(output_text(actual), encoding="utf-8")
+        both, steps = reviewed(random.sample(paths, 2), strategy)
+        design, _ = reviewed(paths[:1], strategy)
+        output, real_steps = reviewed(paths[1:], strategy)
+        live = [finding for finding in both.findings if finding.conflicts]
+
+        assert steps == real_steps
+        assert warnings(both) >= warnings(design) | warnings(output)
+        for own in (f for f in (*design.findings, *output.findings) if f.conflicts):
+            (finding,) = (f for f in live if checkpoints(f) >= checkpoints(own))
+            assert SEVERITIES.index(finding.severity) <= SEVERITIES.index(own.severity)
+        for finding in live:
+            assert_true_of_each_cluster(finding, designed, actual)
+            if len(live) == 1 and not (finding.repair.refusal or finding.repair.commands):
+                assert collisions(with_repair(actual | designed, finding.repair)) == set()
+            reached["partly real"] += bool(finding.resources_in_cluster)
+            reached["only proposed"] += finding.severity_in_cluster == "none"
+        reached["steps"] += bool(steps)
+        reached["warnings differ"] += warnings(design) != warnings(output)
+
+    assert min(reached.values()) >= 1, reached

@@ -29,8 +29,12 @@ def review_of(design: Cluster, strategy: RepairStrategy) -> ReviewDocument:
 
 
 def script_for(design: Cluster, strategy: RepairStrategy = RepairStrategy.NAMES) -> str:
-    """Return the repair script, with its Windows-only administrator check and type replaced."""
-    text = powershell(review_of(design, strategy), design)
+    """Return the repair script of a design, for the mock cluster."""
+    return for_mock(powershell(review_of(design, strategy), design))
+
+
+def for_mock(text: str) -> str:
+    """Return a repair script with its Windows-only administrator check and type replaced."""
     assert text.count("(Test-Administrator)") == 1
     return text.replace("(Test-Administrator)", "$true").replace(
         "[Microsoft.Win32.RegistryKey]", "$StandInKey"

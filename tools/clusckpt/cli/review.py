@@ -319,7 +319,7 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
     from clusckpt.design.review.formats.graphs import dot, graphml
     from clusckpt.design.review.formats.markdown import markdown
     from clusckpt.design.review.formats.page import page
-    from clusckpt.design.review.formats.powershell import powershell
+    from clusckpt.design.review.formats.powershell import repair_script
     from clusckpt.design.review.formats.sarif import sarif
     from clusckpt.design.review.formats.svg import svg
     from clusckpt.design.review.origins import find_origins
@@ -337,7 +337,7 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
         ReviewFormat.DOT: lambda: dot(document, given.cluster),
         ReviewFormat.GRAPHML: lambda: graphml(document, given.cluster),
         ReviewFormat.DIFF: lambda: diff(document, given.files),
-        ReviewFormat.POWERSHELL: lambda: powershell(document, given.cluster),
+        ReviewFormat.POWERSHELL: lambda: repair_script(reviewed, document),
     }
     if form is ReviewFormat.DIFF:
         for line in left_out(document):

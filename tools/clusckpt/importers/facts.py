@@ -302,6 +302,7 @@ class Facts:
 
     `changes` are those of a script, in order. If there are any, `resources` only summarizes them.
     `is_design` is true if the file says what someone believes, and not what the cluster reported.
+    `is_native` is true if it is in our own format.
     """
 
     cluster: str = ""
@@ -325,3 +326,4 @@ class Facts:
     is_design: bool = field(default=False, compare=False)
     is_unfiltered: bool = field(default=False, compare=False)
     created: tuple[str, ...] = field(default=(), compare=False)
+    is_native: bool = field(default=False, compare=False)

@@ -45,6 +45,7 @@ def facts_of_cluster(cluster: Cluster) -> Facts:
         every_resource=every_resource,
         whole=whole if every_resource else NO_KINDS,
         is_design=not all(resource.id for resource in resources),  # The collector adds IDs.
+        is_native=True,
     )
 
 

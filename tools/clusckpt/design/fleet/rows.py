@@ -7,7 +7,12 @@ from typing import Final
 
 from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.review.descriptions import not_known_names
-from clusckpt.design.review.difference_text import WORST_IS_PROPOSED, finding_preface, risk_text
+from clusckpt.design.review.difference_text import (
+    WORST_IS_PROPOSED,
+    finding_preface,
+    risk_text,
+    standing,
+)
 from clusckpt.design.review.evidence import alerts
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow, Graded
 from clusckpt_spec.formats.review import SEVERITIES, Advice, Finding, ReviewDocument
@@ -104,7 +109,7 @@ def _proposal_alerts(review: ReviewDocument) -> Iterator[str]:
     """Yield an alert if the cluster has no finding today that is as severe as the worst one."""
     findings = [finding for finding in review.findings if finding.accepted is None]
     worst = [finding for finding in findings if finding.severity == findings[0].severity]
-    if worst and all(finding.severity_in_cluster for finding in worst):
+    if worst and not any(standing(finding).is_current for finding in worst):
         yield WORST_IS_PROPOSED
 
 
@@ -154,7 +159,7 @@ def _finding_row(place: str, finding: Finding | Advice) -> FindingRow:
         repair=tuple(command.text for command in commands[:MAX_NAMES]),
         differences=(
             (*finding_preface(finding), f"It {risk_text(finding)}.")
-            if finding.severity_in_cluster
+            if not standing(finding).is_current
             else ()
         ),
     )

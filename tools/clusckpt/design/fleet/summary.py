@@ -12,7 +12,7 @@ from rich.console import Group, RenderableType
 from clusckpt.design.fleet.results import Results
 from clusckpt.design.fleet.rows import GRADES
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
-from clusckpt.design.review.difference_text import IF_APPLIED, WORST_IS_PROPOSED
+from clusckpt.design.review.difference_text import WORST_IS_PROPOSED
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
 from clusckpt.design.review.text_layout import indented, plain, section, table
 from clusckpt.files.messages import counted
@@ -170,9 +170,8 @@ GRADE_TEXT: Final[dict[Graded, str]] = {
 
 def worst_text(row: ClusterRow) -> str:
     """Describe the worst finding of a cluster, as a condition if only its design has it."""
-    for severity, text in IF_APPLIED.items():
-        if row.worst == severity and WORST_IS_PROPOSED in row.alerts:
-            return text
+    if WORST_IS_PROPOSED in row.alerts:
+        return "could lose data if all or part of the design were applied"
     return GRADE_TEXT[row.worst] if row.worst else ""
 
 

@@ -249,15 +249,21 @@ RootsToRename = Mapping[ResourceRoot, AbstractSet[Root]]
 
 
 def renames(
-    cause: Cause, resources: Mapping[Folded, Resource], names: NameAllocator, platform: Platform
+    cause: Cause,
+    resources: Mapping[Folded, Resource],
+    names: NameAllocator,
+    platform: Platform,
+    kept: AbstractSet[ResourceRoot] = frozenset(),
 ) -> tuple[tuple[RenamedRoot, ...], bool]:
     """Return renames that remove all conflicts of a cause, and whether they are proved minimal.
+
+    The roots in `kept` are not renamed. No conflict may be between two of them.
 
     Raises:
         CannotRename: a root that must be renamed cannot be.
     """
-    minimal = _minimal_renames(cause)
-    to_rename = _greedy_renames(cause) if minimal is None else minimal
+    minimal = _minimal_renames(cause, kept)
+    to_rename = _greedy_renames(cause, kept) if minimal is None else minimal
     renamed: list[RenamedRoot] = []
     for name in sorted({name for name, _ in to_rename}):
         resource = resources[name]
@@ -275,7 +281,7 @@ def _renamed(resource: str, entry: Entry, after: str) -> RenamedRoot:
     return RenamedRoot(resource, entry.key, after, entry.view)
 
 
-def _minimal_renames(cause: Cause) -> RootsToRename | None:
+def _minimal_renames(cause: Cause, kept: AbstractSet[ResourceRoot]) -> RootsToRename | None:
     """Return a minimum set of roots that hits every conflict, or None if it cannot be computed.
 
     For a very large cause, not all conflicts are listed, so hitting the listed ones is not enough.
@@ -287,7 +293,8 @@ def _minimal_renames(cause: Cause) -> RootsToRename | None:
         for conflict in cause.conflicts
     ]
     costs = dict.fromkeys(sorted(first for pair in conflicts for first in pair), 1)
-    chosen = cheapest_changes([[{first}, {second}] for first, second in conflicts], costs)
+    demands = [[{root} for root in pair if root not in kept] for pair in conflicts]
+    chosen = cheapest_changes(demands, costs)
     if chosen is None:
         return None
     to_rename: dict[ResourceRoot, set[Root]] = {item: set() for item in chosen}
@@ -297,7 +304,7 @@ def _minimal_renames(cause: Cause) -> RootsToRename | None:
     return to_rename
 
 
-def _greedy_renames(cause: Cause) -> RootsToRename:
+def _greedy_renames(cause: Cause, kept: AbstractSet[ResourceRoot]) -> RootsToRename:
     """Go through the resources, and rename each root that still overlaps one not yet renamed."""
     unchanged: dict[Root, set[Folded]] = {}
     for conflict in cause.conflicts:
@@ -305,7 +312,11 @@ def _greedy_renames(cause: Cause) -> RootsToRename:
             unchanged.setdefault(root, set()).add(name)
     to_rename: dict[ResourceRoot, set[Root]] = {}
     for name in [*map(fold, cause.resources[1:]), fold(cause.resources[0])]:
-        own = [root for root, holders in unchanged.items() if name in holders]
+        own = [
+            root
+            for root, holders in unchanged.items()
+            if name in holders and (name, root) not in kept
+        ]
         for root in own:
             overlapped = {
                 other

@@ -226,7 +226,8 @@ def next_steps(parts: Iterable[Unread]) -> list[str]:
     places: dict[str, dict[str, None]] = {}
     for part in parts:
         if part.next_step:
-            places.setdefault(part.next_step, {})[f"{PurePath(part.file).name}:{part.line}"] = None
+            line = "" if part.line is None else f":{part.line}"
+            places.setdefault(part.next_step, {})[PurePath(part.file).name + line] = None
     return [
         f"Next, for {first}{f' and {len(others)} more' if others else ''}: {step}."
         for step, (first, *others) in places.items()

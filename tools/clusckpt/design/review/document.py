@@ -3,6 +3,8 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from msgspec import structs
+
 from clusckpt.design.collisions import (
     CheckpointedRoot,
     Conflict,
@@ -19,13 +21,20 @@ from clusckpt.design.repairs import RenamedRoot, Repair
 from clusckpt.design.repairs.alternatives import ACCEPTANCE
 from clusckpt.design.repairs.repair import costs
 from clusckpt.design.repairs.script_steps import script_step
-from clusckpt.design.review.descriptions import event_text, loss_condition, natural_key
+from clusckpt.design.review.descriptions import (
+    abbreviated_list,
+    event_text,
+    join_names,
+    loss_condition,
+    natural_key,
+)
 from clusckpt.design.review.findings import Finding, FoundAdvice
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import deciding_command
 from clusckpt.design.review.report import MAX_CONFLICTS as MAX_SIMULATED
 from clusckpt.design.review.report import Review
+from clusckpt.design.review.version_collisions import pair_id
 from clusckpt.files.secondary_output import errors_so_far
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.importers.logs.findings import log_findings
@@ -114,20 +123,26 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
         resources=tuple(sorted(finding.cause.resources, key=natural_key)),
         roots=tuple(_roots(pairs)),
         nodes=tuple(node for node in review.given.cluster.nodes if node in nodes),
-        conflicts=tuple(
-            _conflict(failures, conflict)
-            for failures, conflict in finding.conflicts[:MAX_CONFLICTS]
-        ),
+        conflicts=tuple(_conflicts(finding)),
         conflict_count=len(finding.conflicts),
         apart=tuple(_pair(pair) for pair in finding.cause.apart[:MAX_CONFLICTS]),
         witness=witness,
-        repair=None if finding.repair is None else _repair(finding.repair, finding, review),
+        repair=_repairs(finding, review),
         accepted=finding.accepted,
         hosted=tuple(_hosted(finding, review.given.cluster.nodes)),
         differences=finding.differences,
         severity_in_cluster=finding.severity_in_cluster,
         needs_both=finding.needs_both,
+        condition=finding.condition,
+        severity_if_applied=finding.severity_if_applied,
+        resources_in_cluster=_resources_in_cluster(finding),
     )
+
+
+def _resources_in_cluster(finding: Finding) -> tuple[str, ...]:
+    real = {fold(name) for part in finding.real_parts for name in part.cause.resources}
+    names = [name for name in finding.cause.resources if fold(name) in real]
+    return () if len(names) == len(finding.cause.resources) else (*sorted(names, key=natural_key),)
 
 
 def _hosted(finding: Finding, nodes: Iterable[str]) -> Iterator[written.Hosted]:
@@ -153,10 +168,16 @@ def _pair(pair: Pair) -> written.PairOfRoots:
     return written.PairOfRoots((_root(pair.first), _root(pair.second)), pair.key.text)
 
 
-def _conflict(failures: int, conflict: Conflict) -> written.PairOfRoots:
-    roots = _root(conflict.first), _root(conflict.second)
-    live = loss_condition(conflict)
-    return written.PairOfRoots(roots, conflict.key.text, conflict.nodes, failures, live)
+def _conflicts(finding: Finding) -> Iterator[written.PairOfRoots]:
+    """Yield the first conflicts. The words for a real one name only the nodes that it has today."""
+    real = {pair_id(pair): pair for part in finding.real_parts for pair in part.cause.conflicts}
+    for failures, conflict in finding.conflicts[:MAX_CONFLICTS]:
+        roots = _root(conflict.first), _root(conflict.second)
+        live = loss_condition(real.get(pair_id(conflict), conflict) if real else conflict)
+        proposed = conflict in finding.proposed
+        yield written.PairOfRoots(
+            roots, conflict.key.text, conflict.nodes, failures, live, proposed
+        )
 
 
 def _root(entry: CheckpointedRoot) -> written.Root:
@@ -205,6 +226,46 @@ def _change(effect: Effect) -> written.Change:
     return written.Change(str(effect.part), effect.subject, effect.before, effect.after)
 
 
+def _repairs(finding: Finding, review: Review) -> written.Repair | None:
+    """Return the repair of the cluster and the changes to the design as one repair."""
+    real = _repair(finding.repair, finding, review) if finding.repair else None
+    if finding.design_repair is None:
+        return real
+    design = _design_repair(_repair(finding.design_repair, finding, review))
+    if real is None:
+        return design
+    notes = design.costs
+    if design.refusal:
+        notes = (f"No change to the design is proposed: {design.refusal}.",)
+    choices = tuple(dict.fromkeys((*real.choices, *design.choices)))
+    if real.refusal:
+        return structs.replace(real, choices=(*notes, *choices))
+    return structs.replace(
+        real,
+        names=(*real.names, *design.names),
+        owners=(*real.owners, *design.owners),
+        fewest=False,
+        costs=(*real.costs, *notes),
+        choices=choices,
+    )
+
+
+def _design_repair(repair: written.Repair) -> written.Repair:
+    if repair.refusal:
+        return repair
+    changes = [f"give {name.resource} the checkpoint {name.after}" for name in repair.names]
+    changes += [f"limit {new.resource} to {join_names(new.after, 'and')}" for new in repair.owners]
+    impact = [f"In the design or its script, {abbreviated_list(changes)}. That stops no resource."]
+    if repair.names:
+        impact.append("The application must be able to use the new name.")
+    return structs.replace(
+        repair,
+        names=tuple(structs.replace(name, in_design=True) for name in repair.names),
+        owners=tuple(structs.replace(owners, in_design=True) for owners in repair.owners),
+        costs=tuple(impact),
+    )
+
+
 def _repair(repair: Repair, finding: Finding, review: Review) -> written.Repair:
     renamed = sorted(repair.renamed, key=lambda change: natural_key(change.resource))
     calls = (step.action for step in repair.plan)
@@ -220,7 +281,7 @@ def _repair(repair: Repair, finding: Finding, review: Review) -> written.Repair:
         tuple(_command(step) for step in repair.plan),
         repair.refusal,
         repair.fewest and not repair.refusal,
-        tuple(costs(review.given.cluster, repair)),
+        tuple(costs((review.real or review).given.cluster, repair)) if repair.plan else (),
         tuple(text for text in repair.choices if finding.accepted is None or text != ACCEPTANCE),
     )
 
@@ -235,7 +296,7 @@ def _advice(match: FoundAdvice) -> written.Advice:
     advice = match.advice
     places = match.places
     fields = advice.id, advice.title, places, advice.reason, advice.advice, advice.source
-    return written.Advice(match.fingerprint, *fields, match.accepted, advice.level)
+    return written.Advice(match.fingerprint, *fields, match.accepted, advice.level, match.scope)
 
 
 def _failure(

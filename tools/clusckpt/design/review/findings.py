@@ -5,7 +5,7 @@ A key shared by five instances is a single finding, because it is repaired as a 
 
 import hashlib
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import PurePath
 from typing import Literal
@@ -19,8 +19,8 @@ from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.collisions.roots import CheckpointedRoot
 from clusckpt.design.repairs import Repair, repair_design
-from clusckpt.design.review.descriptions import natural_key
-from clusckpt.design.review.evidence import evidence_warnings
+from clusckpt.design.review.descriptions import abbreviated_list, natural_key
+from clusckpt.design.review.evidence import EVIDENCE_ADVICE, evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.files.secondary_output import secondary_output
@@ -28,7 +28,14 @@ from clusckpt.importers.facts import Action, Change
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Difference, Failover, Severity
+from clusckpt_spec.formats.review import (
+    SEVERITIES,
+    Acceptance,
+    Condition,
+    Difference,
+    Failover,
+    Severity,
+)
 from clusckpt_spec.register import RuleID
 
 FINGERPRINT_DIGITS = 12
@@ -46,7 +53,10 @@ class Finding:
     `fingerprint` depends only on the resources and roots, not on their spelling or owners.
     `conflicts` pairs each conflict with the number of node failures that make it live, lowest
     first. It is empty if possible owners keep the resources apart. `owners` maps each resource to
-    its current owner, or to None. The fields after it are as in `clusckpt-review/1`.
+    its current owner, or to None. The next five fields are as in `clusckpt-review/1`.
+
+    Beside the cluster's output, `real_parts` are the findings of the real cluster within this one,
+    and `repair` is theirs. The other conflicts are `proposed`, and have the `design_repair`.
     """
 
     fingerprint: str
@@ -59,16 +69,25 @@ class Finding:
     differences: tuple[Difference, ...] = ()
     severity_in_cluster: Severity | Literal["none"] | None = None
     needs_both: bool = False
+    condition: Condition | None = None
+    severity_if_applied: Severity | None = None
+    real_parts: tuple["Finding", ...] = ()
+    proposed: frozenset[Conflict] = frozenset()
+    design_repair: Repair | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class FoundAdvice:
-    """A piece of advice and the places in the design where it applies."""
+    """A piece of advice and the places in the design where it applies.
+
+    `scope` has a sentence for the places that only the cluster has, or only the design.
+    """
 
     fingerprint: str
     advice: AdviceText
     places: tuple[str, ...]
     accepted: Acceptance | None = None
+    scope: tuple[str, ...] = ()
 
     @property
     def severity(self) -> Literal["advice", "note"]:
@@ -77,13 +96,13 @@ class FoundAdvice:
 
 
 def find_findings(
-    cluster: Cluster, analysis: Analysis, options: ReviewOptions
+    cluster: Cluster, analysis: Analysis, options: ReviewOptions, *, with_repairs: bool = True
 ) -> tuple[Finding, ...]:
     """Return all findings of a design, most severe first."""
     is_small = len(analysis.causes) <= MAX_REPAIRS
     refusal = "the search for a repair failed" if is_small else TOO_MANY
     repairs = (Repair(refusal=refusal),) * len(analysis.causes)
-    if is_small:
+    if is_small and with_repairs:
         with secondary_output("compute repairs", requested=False):
             repairs = repair_design(cluster, analysis, options.strategy)
     owners = owners_of_groups(cluster)
@@ -96,6 +115,11 @@ def find_findings(
     taken = {finding.fingerprint for finding in findings}
     beside = (_finding(cause, None, owners, options) for cause in _separated_causes(analysis))
     findings += [finding for finding in beside if finding.fingerprint not in taken]
+    return most_severe_first(findings)
+
+
+def most_severe_first(findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Return findings in the order of a report."""
     return tuple(sorted(findings, key=_sort_key))
 
 
@@ -110,7 +134,12 @@ def with_uncounted(finding: Finding, given: ReviewInput) -> Finding:
         for path, change, group, reason in given.uncounted
         if any(_may_repair(change, group, entry) for entry in entries)
     )
-    return replace(finding, repair=Repair(refusal="; ".join(reasons))) if reasons else finding
+    if not reasons:
+        return finding
+    withdrawn = Repair(refusal="; ".join(reasons))
+    if finding.real_parts:  # Their repair does not depend on the script.
+        return replace(finding, design_repair=withdrawn)
+    return replace(finding, repair=withdrawn, design_repair=None)
 
 
 def _may_repair(change: Change, group: Folded, entry: CheckpointedRoot) -> bool:
@@ -138,27 +167,55 @@ def _sort_key(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
     return SEVERITIES.index(finding.severity), natural_key(finding.cause.resources[0])
 
 
-def find_advice(
-    given: ReviewInput, options: ReviewOptions, failovers: Sequence[Failover] = ()
-) -> tuple[FoundAdvice, ...]:
-    """Return the warnings from evidence, then the advice about the design."""
+AdvicePlaces = Mapping[str, Sequence[tuple[Folded | tuple[Folded, Folded], str]]]
+"""The places of each piece of advice, by its ID: what the fingerprint has of each, and its text."""
+
+
+def advice_places(
+    given: ReviewInput, options: ReviewOptions, failovers: Sequence[Failover]
+) -> AdvicePlaces:
+    """Return where each warning and note applies to one cluster."""
     replicates = options.rules.spreads_copies
     whole = not given.unreadable and not incompletely_known(given.cluster, replicates=replicates)
-    places = places_of_advice(given.exported(), whole=whole)
-    matches = []
-    for warning, where in evidence_warnings(given, failovers):
-        fingerprint = fingerprint_of(warning.id, sorted(map(fold, where)))
-        matches.append(FoundAdvice(fingerprint, warning, where, options.accepted.get(fingerprint)))
-    for advice in ALL_ADVICE:
-        if advice.id in places:
-            named = sorted(
-                (fold(place.resource.name), fold(place.checkpoint)) for place in places[advice.id]
-            )
-            fingerprint = fingerprint_of(advice.id, named)
-            accepted = options.accepted.get(fingerprint)
-            where = tuple(map(str, places[advice.id]))
-            matches.append(FoundAdvice(fingerprint, advice, where, accepted))
-    return tuple(matches)
+    from_evidence: AdvicePlaces = {
+        warning.id: [(fold(text), text) for text in where]
+        for warning, where in evidence_warnings(given, failovers)
+    }
+    from_design: AdvicePlaces = {
+        name: [((fold(p.resource.name), fold(p.checkpoint)), str(p)) for p in places]
+        for name, places in places_of_advice(given.exported(), whole=whole).items()
+    }
+    return {**from_evidence, **from_design}
+
+
+def find_advice(
+    real: AdvicePlaces, designed: AdvicePlaces, options: ReviewOptions
+) -> Iterator[FoundAdvice]:
+    """Yield the advice for either cluster, first that from evidence. One source is both."""
+    for advice in (*EVIDENCE_ADVICE, *ALL_ADVICE):
+        today = real.get(advice.id, ())
+        planned = designed.get(advice.id, ())
+        in_both = dict(today).keys() & dict(planned).keys()
+        added = [(name, text) for name, text in planned if name not in in_both]
+        if not (places := [*today, *added]):
+            continue
+        ending = [text for name, text in today if name not in in_both]
+        coming = [text for _, text in added]
+        scope = (
+            *_scope("This applies to the cluster, but not to the design", ending, len(places)),
+            *_scope(
+                "This applies to the design, and was not found in the cluster", coming, len(places)
+            ),
+        )
+        fingerprint = fingerprint_of(advice.id, sorted(name for name, _ in places))
+        where = tuple(text for _, text in places)
+        accepted = options.accepted.get(fingerprint)
+        yield FoundAdvice(fingerprint, advice, where, accepted, scope)
+
+
+def _scope(sentence: str, places: Sequence[str], total: int) -> Iterator[str]:
+    if places:
+        yield f"{sentence}." if len(places) == total else f"{sentence}: {abbreviated_list(places)}."
 
 
 def _finding(

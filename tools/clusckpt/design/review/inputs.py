@@ -5,7 +5,6 @@ File formats are detected from the contents. Unreadable parts are reported, neve
 
 import dataclasses
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
 from hashlib import file_digest
 from pathlib import Path, PurePath
@@ -19,9 +18,9 @@ from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
 from clusckpt.design.review.descriptions import abbreviated_list
-from clusckpt.design.review.differences import find_differences
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
-from clusckpt.design.review.versions import Versions, versions_of, with_hosts_of_both
+from clusckpt.design.review.sources import is_output, with_one_name_per_node, with_roles
+from clusckpt.design.review.versions import Versions, has_conflict, split_versions
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.files.registry_links import with_links_resolved
@@ -61,9 +60,9 @@ class ReviewInput:
     count the lines of scripts that need no report. `temporary` has the groups of each collision
     that exists only in the middle of a script. `hashes` has the SHA-256 of each file that was read.
 
-    `differences` are those between a design and the cluster's output, and `versions` is set if
-    there are any. `with_reported_owners` names the groups for which the output has the possible
-    owners of every member that exists.
+    If the cluster's output is given with a design or a script, `cluster` is the union of the
+    `versions`, and `differences` are those between them. `with_reported_owners` names the groups
+    for which the output has the possible owners of every member that exists.
     """
 
     cluster: Cluster
@@ -86,6 +85,32 @@ class ReviewInput:
     differences: tuple[Difference, ...] = ()
     versions: Versions | None = None
     with_reported_owners: frozenset[Folded] = frozenset()
+
+    def of_real_cluster(self, versions: Versions) -> "ReviewInput":
+        """Return the input for the cluster that exists, on which no script has run."""
+        files = dict(zip(self.files, self.facts, strict=False))
+        proposals = {path for path, f in files.items() if f.is_design or f.changes} - {WITHOUT_FILE}
+        return dataclasses.replace(
+            self._of_version(versions.real, proposals),
+            facts=tuple(
+                dataclasses.replace(f, early_edits=()) if f.changes else f for f in self.facts
+            ),
+            uncounted=(),
+            temporary=(),
+        )
+
+    def of_designed_cluster(self, versions: Versions) -> "ReviewInput":
+        """Return the input for the designed cluster. Damaged output hides nothing of a design."""
+        files = dict(zip(self.files, self.facts, strict=False))
+        has_design = any(facts.is_design for facts in self.facts)
+        outputs = {path for path, facts in files.items() if has_design and is_output(facts)}
+        return self._of_version(versions.designed, outputs)
+
+    def _of_version(self, cluster: Cluster, unrelated_files: Container[str]) -> "ReviewInput":
+        parts = tuple(part for part in self.unreadable if part.path not in unrelated_files)
+        return dataclasses.replace(
+            self, cluster=cluster, unreadable=parts, differences=(), versions=None
+        )
 
     def exported(self) -> Cluster:
         """Return the cluster with `not_known` extended to cover unreadable parts of the files."""
@@ -141,7 +166,9 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     # A file without usable data prevents a pass, but must not hide the findings in the others.
     matters = [error for error in refused if not (files and _cannot_matter(error, files))]
     given = design_of(files, matters)
-    if (fatal := [error for error in fatal if error in matters]) and not _has_finding(given):
+    if (fatal := [error for error in fatal if error in matters]) and not has_conflict(
+        given.cluster
+    ):
         raise fatal[0]
     return dataclasses.replace(given, hashes={path: _sha256(path) for path in files})
 
@@ -158,12 +185,6 @@ def _cannot_matter(error: UnusableInput, files: Mapping[str, Facts]) -> bool:
 
 def _is_empty(error: UnusableInput) -> bool:
     return error.came == empty_file_error(error.path).came
-
-
-def _has_finding(given: ReviewInput) -> bool:
-    with suppress(TooManyOverlaps):
-        return bool(find_conflicts(given.cluster).causes)
-    return False
 
 
 def _sha256(path: str) -> str:
@@ -195,16 +216,10 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     if not files:
         message = "no files to review; expected one or more files that describe one cluster"
         raise ValueError(message)
-    files = with_misread_names(files)
+    files = with_one_name_per_node(with_roles(with_misread_names(files)))
     _check_same_cluster(files)
     merging = DesignMerger(files)
-    cluster = merging.design()
-    differences = tuple(find_differences(files, merging))
-    versions = None
-    if differences:
-        versions = versions_of(cluster, differences)
-        cluster = with_hosts_of_both(cluster, versions)
-        versions = Versions(*map(with_links_resolved, (versions.designed, versions.reported)))
+    cluster, differences, versions = split_versions(files, merging)
     cluster = with_links_resolved(cluster)
     keys = [key for facts in files.values() for key in facts.keys]
     exports = dict(exported_registries(keys, cluster.nodes))
@@ -252,13 +267,14 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
             *possible_collisions(cluster, replicates=True),
         ),
         hand_written={_is_hand_written(facts) for facts in files.values() if facts.resources}
-        == {True},
+        == {True}
+        and not (versions and versions.has_new_nodes),
         movable=movable,
         uncounted=tuple(merging.uncounted),
         script_notes=tuple(notes),
         temporary=tuple(merging.temporary),
         differences=differences,
-        versions=versions,
+        versions=versions.converted(with_links_resolved) if versions else None,
         with_reported_owners=_with_reported_owners(merging, differences),
     )
 
@@ -351,11 +367,14 @@ def _check_same_cluster(files: Mapping[str, Facts]) -> None:
         for path, facts in ordered
         if facts.every_resource and facts.whole != ALL_KINDS
     ]
+    reported = {fold(node) for _, facts in ordered if is_output(facts) for node in _nodes(facts)}
     if complete:
         for path, facts in ordered:
             first, known = complete[0]
             keyed = [entry.name for entry in facts.resources if entry.registry_checkpoints]
-            if facts.whole and keyed:
+            # A design for the same nodes may have only new resources.
+            is_addition = facts.is_design and not reported.isdisjoint(map(fold, _nodes(facts)))
+            if facts.whole and keyed and not is_addition:
                 _check_names_intersect(
                     (first, [entry.name for entry in known.resources]), (path, keyed), "resources"
                 )

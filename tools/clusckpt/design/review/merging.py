@@ -4,7 +4,7 @@ Missing information is never invented. A resource without a known group gets a p
 Possible owners that no file gives stay unknown, and so does any list that no file gives in full.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
 from itertools import groupby
@@ -18,6 +18,7 @@ from clusckpt.design.review.partial_objects import (
     PartialResource,
     Source,
 )
+from clusckpt.design.review.sources import is_output, short_name
 from clusckpt.files.messages import quoted
 from clusckpt.files.registry_links import with_links_resolved
 from clusckpt.importers.effects import Effect
@@ -77,15 +78,14 @@ class Unreadable:
 class DesignMerger:
     """Accumulates the facts of several files into one design."""
 
-    def __init__(self, files: Mapping[str, Facts]) -> None:
-        """Merge all files, after first resolving GUIDs to names."""
+    def __init__(self, files: Mapping[str, Facts], named_by: Collection[Facts] = ()) -> None:
+        """Merge all files, after resolving GUIDs to the names in them, or in `named_by`."""
         all_facts = files.values()
-        self.names = dict(
-            _names_by_id(resource for facts in all_facts for resource in facts.resources)
-        )
-        self.group_names = dict(
-            _names_by_id(group for facts in all_facts for group in facts.groups)
-        )
+        named_by = named_by or all_facts
+        self.names = dict(_names_by_id(entry for facts in named_by for entry in facts.resources))
+        self.group_names = dict(_names_by_id(group for facts in named_by for group in facts.groups))
+        self._reported_name = next((f.cluster for f in all_facts if f.cluster and is_output(f)), "")
+        self._design: Cluster | None = None
         self.cluster = PartialObject("the cluster")
         self.groups: dict[Folded, PartialGroup] = {}
         self.resources: dict[Folded, PartialResource] = {}
@@ -180,7 +180,7 @@ class DesignMerger:
         """Return the groups of each pair that may collide, in the middle of a script."""
         self.group_of = self._groups_of_resources()
         reported = len(self.unreadable)
-        cluster = with_links_resolved(self.design())
+        cluster = with_links_resolved(self._current_design())
         del self.unreadable[reported:]  # the final design reports these again
         try:
             analysis = find_conflicts(cluster)
@@ -191,14 +191,14 @@ class DesignMerger:
 
     def _unknown_owners(self) -> Iterator[Unreadable]:
         """Report possible owners that are not nodes: they are misread or from another cluster."""
-        nodes = {_short_name(node) for node in self.cluster.get_list("nodes") or ()}
+        nodes = {short_name(node) for node in self.cluster.get_list("nodes") or ()}
         reported = set[str]()
         for name, resource in self.resources.items():
             if self._has_new_node(resource):
                 continue
             for node in resource.get_list("possible owners") or ():
-                if nodes and _short_name(node) not in nodes | reported:
-                    reported.add(_short_name(node))
+                if nodes and short_name(node) not in nodes | reported:
+                    reported.add(short_name(node))
                     reason = (
                         f"a possible owner of {quoted(resource.name)} is not in the list of nodes"
                     )
@@ -214,6 +214,11 @@ class DesignMerger:
 
     def design(self) -> Cluster:
         """Return the merged design."""
+        if self._design is None:
+            self._design = self._current_design()
+        return self._design
+
+    def _current_design(self) -> Cluster:
         resources = tuple(self._resource(resource) for resource in self.resources.values())
         groups = {fold(partial.name): partial for partial in map(_group, self.groups.values())}
         for resource in resources:
@@ -237,7 +242,7 @@ class DesignMerger:
 
     def _add(self, path: str, facts: Facts) -> None:
         source = Source(path, facts.is_design)
-        self.cluster.learn("name", facts.cluster, source)
+        self._add_name(facts.cluster, source)
         self.cluster.learn("nodes", facts.nodes, source)
         self.cluster.learn("platform", facts.platform, source)
         self._report_disputes(path, self.cluster)
@@ -255,6 +260,20 @@ class DesignMerger:
             resource.whole |= facts.whole
             self._first_file.setdefault(fold(name), path)
             self._report_disputes(path, resource)
+
+    def _add_name(self, name: str, source: Source) -> None:
+        """Record the cluster's name. A design with another name may be about another cluster."""
+        reported = self._reported_name
+        if not (source.is_design and name and reported) or fold(name) == fold(reported):
+            self.cluster.learn("name", name, source)
+            return
+        self.cluster.disputed.add("name")
+        reason = (
+            f"the name of the cluster is {quoted(name)} in the design, but {quoted(reported)} in "
+            "the output, so they may be different clusters"
+        )
+        step = f"if they are the same, change the field name to {quoted(reported)}, or remove it"
+        self.unreadable.append(Unreadable(source.path, None, "", reason, next_step=step))
 
     def name_of(self, resource: ResourceFacts) -> str:
         """Return the name of a resource, which a file may give only by its GUID."""
@@ -438,11 +457,6 @@ def _group(group: PartialGroup) -> Group:
 def _names_by_id(declared: Iterable[GroupFacts | ResourceFacts]) -> Iterator[tuple[str, str]]:
     """Yield (GUID, name) for each object that has both."""
     return ((_normalized_guid(item.id), item.name) for item in declared if item.id and item.name)
-
-
-def _short_name(node: str) -> Folded:
-    """Return a node name without its domain."""
-    return fold(node.partition(".")[0])
 
 
 def _normalized_guid(id_or_name: str) -> str:

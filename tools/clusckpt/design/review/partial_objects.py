@@ -87,6 +87,10 @@ class PartialObject:
         """Return whether the cluster's own output gives a property."""
         return attribute in self._reported
 
+    def reported(self, attribute: str) -> tuple[str, ...]:
+        """Return the values that the cluster's own output gives a property, if any."""
+        return self._reported[attribute].values if self.is_reported(attribute) else ()
+
     def differences(self) -> Iterator[tuple[DifferenceKind, Statement, Statement]]:
         """Yield each property that differs, with the design's value and the output's."""
         for kind in get_args(DifferenceKind):

@@ -12,6 +12,7 @@ from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
 from clusckpt.design.review.merging import Unreadable
+from clusckpt.design.review.real_cluster import DesignFact
 from clusckpt.design.review.versions import Versions
 from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting
@@ -41,8 +42,7 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
         if_corrected=tuple(map(hide.doubt, given.if_corrected)),
         hand_written=given.hand_written,
         differences=tuple(map(hide.difference, given.differences)),
-        versions=given.versions
-        and Versions(*map(stand_ins.cluster, (given.versions.designed, given.versions.reported))),
+        versions=hide.versions(given.versions) if given.versions else None,
         with_reported_owners=frozenset(
             fold(renamed.name)
             for group, renamed in zip(given.cluster.groups, hidden.groups, strict=True)
@@ -83,6 +83,21 @@ class _Pseudonyms:
         resource = part.resource and self.stand_ins.of("resources", part.resource)
         reason = f"part of the input{resource and f' about {resource}'} could not be read"
         return Unreadable(WITHOUT_FILE, None, "", reason, resource=resource)
+
+    def versions(self, versions: Versions) -> Versions:
+        disagreements = (
+            structs.replace(self.difference(d), design_file="one listing", output_file="another")
+            for d in versions.disagreements
+        )
+        return replace(
+            versions.converted(self.stand_ins.cluster),
+            from_design=tuple(map(self._fact, versions.from_design)),
+            disagreements=tuple(disagreements),
+        )
+
+    def _fact(self, fact: DesignFact) -> DesignFact:
+        hide = partial(self.stand_ins.of, "groups" if fact.kind == "owner" else "resources")
+        return DesignFact(fact.kind, fact.subject and hide(fact.subject))
 
     def difference(self, difference: Difference) -> Difference:
         resource = partial(self.stand_ins.of, "resources")

@@ -21,11 +21,12 @@ from clusckpt.design.collisions import (
 from clusckpt.design.collisions.failures import Failure, FailureSimulator
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.coverage.failover import simulate_failovers
+from clusckpt.design.review.attribution import Attribution
 from clusckpt.design.review.descriptions import abbreviated_list
-from clusckpt.design.review.finding_differences import with_differences
 from clusckpt.design.review.findings import (
     Finding,
     FoundAdvice,
+    advice_places,
     find_advice,
     find_findings,
     with_uncounted,
@@ -40,6 +41,8 @@ from clusckpt.design.review.missing_input import (
     with_hints,
 )
 from clusckpt.design.review.options import ReviewOptions
+from clusckpt.design.review.version_notes import version_notes
+from clusckpt.design.review.versions import Versions
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.locations import FileLine
@@ -115,7 +118,8 @@ class Review:
     """The result of reviewing a design.
 
     `free` lists the resources proved to have no key collision. `not_known` lists the information
-    that is missing to prove this for others.
+    that is missing to prove this for others. If the input has versions, `real` is the review of
+    the real cluster, from which the repair script is rendered.
     """
 
     given: ReviewInput
@@ -128,6 +132,7 @@ class Review:
     assumptions: tuple[str, ...] = ()
     not_known: tuple[NotKnown, ...] = ()
     failovers: tuple[Failover, ...] = ()
+    real: "Review | None" = None
 
     @property
     def name(self) -> str:
@@ -164,35 +169,81 @@ def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> R
         UnusableInput: too many roots overlap, or a node to fail is not in the cluster.
     """
     options = options or ReviewOptions()
-    cluster = given.cluster
     _check_failed_nodes(given, options)
     try:
-        analysis = find_conflicts(cluster, replicates=options.rules.spreads_copies)
-        stranded = owner_dependent_pairs(cluster, analysis)
-        unclear = (*view_dependent_pairs(given, analysis), *stranded)
+        review, analysis = _review_collisions(given, options)
+        if given.versions is None:
+            review = _with_advice(review, given)
+        else:
+            review = _with_versions(review, given, given.versions)
     except TooManyOverlaps as error:
         advice = "split the resources that share a root across several smaller reviews"
         raise UnusableInput(given.files[0], None, str(error), "fewer pairs", advice) from error
+    return replace(
+        review,
+        findings=tuple(with_uncounted(finding, given) for finding in review.findings),
+        failures=find_failures(given.cluster, analysis, options.failed),
+    )
+
+
+def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Review, Analysis]:
+    """Return a review without advice and failures. A union gets no repairs: it exists nowhere."""
+    cluster = given.cluster
+    analysis = find_conflicts(cluster, replicates=options.rules.spreads_copies)
+    stranded = owner_dependent_pairs(cluster, analysis)
+    unclear = (*view_dependent_pairs(given, analysis), *stranded)
     analysis = analysis.without_separated(stranded)
     undecided = with_hints(given, (*analysis.undecided, *unclear))
     not_known = tuple(find_missing(given, analysis))
     not_proved = {name for entry in not_known for name in entry.resources}
     affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
-    failovers, assumed = simulate_failovers(given.exported(), given.registries, options.rules)
-    findings = [with_uncounted(f, given) for f in find_findings(cluster, analysis, options)]
-    return Review(
+    review = Review(
         given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, affected))),
         options=options,
-        findings=tuple(with_differences(findings, given, replicates=analysis.replicates)),
-        advice=find_advice(given, options, failovers),
-        failures=find_failures(cluster, analysis, options.failed),
+        findings=find_findings(cluster, analysis, options, with_repairs=given.versions is None),
+        advice=(),
+        failures=(),
         undecided=undecided,
         free=tuple(
             name for name in analysis.free if name not in affected and name not in not_proved
         ),
-        assumptions=(*_assumptions(given, analysis), *assumed),
+        assumptions=tuple(_assumptions(given, analysis)),
         not_known=not_known,
+    )
+    return review, analysis
+
+
+def _with_advice(review: Review, real: ReviewInput, designed: ReviewInput | None = None) -> Review:
+    """Add the next failovers of the real cluster, and the advice for it and the designed one."""
+    options = review.options
+    failovers, assumed = simulate_failovers(real.exported(), real.registries, options.rules)
+    today = planned = advice_places(real, options, failovers)
+    if designed is not None:
+        moves, _ = simulate_failovers(designed.exported(), designed.registries, options.rules)
+        planned = advice_places(designed, options, moves)
+    return replace(
+        review,
+        advice=tuple(find_advice(today, planned, options)),
         failovers=failovers,
+        assumptions=(*review.assumptions, *assumed),
+    )
+
+
+def _with_versions(union: Review, given: ReviewInput, versions: Versions) -> Review:
+    """Review the real cluster too, and relate the results of the union to it."""
+    real_input = given.of_real_cluster(versions)
+    real, analysis = _review_collisions(real_input, union.options)
+    findings, real_findings = union.findings, real.findings
+    if findings or real_findings:  # Otherwise the other versions need no analysis.
+        analysis = replace(analysis, undecided=real.undecided)
+        attribution = Attribution(given, versions, analysis, union.options)
+        findings, real_findings = attribution.related(findings, real_findings)
+    review = _with_advice(union, real_input, given.of_designed_cluster(versions))
+    return replace(
+        review,
+        findings=findings,
+        assumptions=(*version_notes(versions, findings, real_findings), *review.assumptions),
+        real=replace(real, findings=real_findings, failovers=review.failovers),
     )
 
 
@@ -266,7 +317,8 @@ def accepted_on(baseline: Baseline, today: date) -> Mapping[str, Acceptance]:
 
 def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
     """Yield a note for each baseline entry that has expired or matches no finding."""
-    acceptances = {finding.fingerprint: finding.accepted for finding in review.every_finding()}
+    findings = (*(review.real or review).every_finding(), *review.every_finding())
+    acceptances = {finding.fingerprint: finding.accepted for finding in findings}
     for entry in baseline.accepted:
         if entry.fingerprint not in acceptances:
             yield f"{entry.fingerprint} is accepted but was not found: remove it from the baseline"

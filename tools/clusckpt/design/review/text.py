@@ -33,9 +33,10 @@ from clusckpt.design.review.descriptions import (
 )
 from clusckpt.design.review.difference_text import (
     DIFFERENCES,
-    difference_text,
     finding_preface,
+    other_differences,
     risk_text,
+    standing,
 )
 from clusckpt.design.review.evidence import alerts
 from clusckpt.design.review.placements import Placements
@@ -156,7 +157,7 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
     others = new[len(detailed) :]
     parts += section("More findings", map(_finding_line, others[:MAX_LINES]))
     parts += map(indented, omitted_note(len(others) - MAX_LINES))
-    parts += section(DIFFERENCES, map(difference_text, review.differences))
+    parts += section(DIFFERENCES, other_differences(review, detailed))
     parts += _advice(review)
     parts += _failovers(review)
     parts += _failures(review)
@@ -246,8 +247,10 @@ def _small_finding(finding: Finding) -> Iterator[RenderableType]:
     rows = tuple(_by_key(finding))
     yield indented(KeyTable((kind, "checkpointed by", "common nodes"), visible_items(rows)))
     yield from map(indented, overflow_note(rows))
-    title = "Data would be lost" if finding.severity_in_cluster == "none" else "Data is lost"
-    yield from section(title, _loss_conditions(finding), indent=2)
+    real = [] if standing(finding).label else [p for p in finding.conflicts if not p.proposed]
+    proposed = [pair for pair in finding.conflicts if pair not in real]
+    yield from section("Data is lost", _loss_conditions(real), indent=2)
+    yield from section("Data would be lost", _loss_conditions(proposed), indent=2)
 
 
 def _large_finding(finding: Finding) -> Iterator[RenderableType]:
@@ -262,15 +265,17 @@ def _large_finding(finding: Finding) -> Iterator[RenderableType]:
     yield from map(indented, overflow_note(finding.hosted, MAX_NAMES))
 
 
-def _loss_conditions(finding: Finding) -> Iterator[str]:
+def _loss_conditions(conflicts: Sequence[PairOfRoots]) -> Iterator[str]:
     """Yield when data is lost, in one sentence for resources that all collide on the same nodes."""
     by_nodes: dict[tuple[str, ...], list[PairOfRoots]] = {}
-    for conflict in finding.conflicts:
+    for conflict in conflicts:
         by_nodes.setdefault(conflict.nodes, []).append(conflict)
     for nodes, pairs in by_nodes.items():
         met = {frozenset(root.resource for root in pair.roots) for pair in pairs}
         names = sorted(frozenset().union(*met), key=natural_key)
-        if len(met) > 1 and len(met) == comb(len(names), 2):
+        # Beside a design, a pair can have more common nodes than those on which it loses data.
+        is_everywhere = all(f" {one_of(nodes)} while " in pair.live for pair in pairs)
+        if is_everywhere and len(met) > 1 and len(met) == comb(len(names), 2):
             subject = join_names(names)
             where = one_of(nodes)
             yield f"when {subject} comes online on {where} while another of them is online there"
@@ -307,7 +312,8 @@ def _repair(repair: Repair) -> Iterator[RenderableType]:
         yield from section("Alternatives", repair.choices, indent=2)
         return
     fewest = "fewest changes" if repair.fewest else "not proved minimal"
-    yield plain(f"Repair ({fewest}, checked by reviewing the changed design):")
+    title = "Repair" if repair.commands else "Repair of the design"
+    yield plain(f"{title} ({fewest}, checked by reviewing the changed design):")
     rows = []
     for change in visible_items(repair.names, MAX_NAMES):
         view = _in_view(change.view)
@@ -328,6 +334,7 @@ def _advice(review: ReviewDocument) -> Iterator[RenderableType]:
             level = "WARNING" if advice.level == "warning" else "NOTE"
             yield plain(f"{level}  {advice.fingerprint}  {advice.title}", "bold blue")
             yield from section("Applies to", advice.places, indent=2)
+            yield from map(indented, map(plain, advice.scope))
             yield indented(plain(f"{advice.reason} {advice.advice} ({advice.source})"))
 
 
@@ -461,6 +468,7 @@ def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
     findings: tuple[Finding | Advice, ...] = (*review.findings, *review.advice)
     accepted = (
         f"{item.fingerprint} until {item.accepted.until}: {item.accepted.reason}"
+        + (f" (it {risk_text(item)})" if isinstance(item, Finding) else "")
         for item in findings
         if item.accepted is not None
     )

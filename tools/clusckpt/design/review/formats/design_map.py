@@ -10,7 +10,9 @@ from itertools import islice, zip_longest
 from typing import Final
 
 from clusckpt.design.review.descriptions import natural_key
-from clusckpt.design.review.difference_text import NOT_IN_CLUSTER
+from clusckpt.design.review.difference_text import (
+    standing,
+)
 from clusckpt.design.review.text import failure_row
 from clusckpt.files.messages import counted, escaped, shortened
 from clusckpt_model.names import Folded, fold
@@ -99,8 +101,8 @@ def _label(finding: Finding, resources_drawn: int) -> Iterator[str]:
         others[MAX_KEYS - 2 :] = [f"{len(others) - MAX_KEYS + 2} more keys"]
     yield first
     yield from (f"and {text}" for text in others)
-    if finding.severity_in_cluster == "none":
-        yield f"({NOT_IN_CLUSTER})"
+    if label := standing(finding).label:
+        yield f"({label})"
     if more := len(finding.resources) - resources_drawn:
         yield f"({counted(more, 'more resource')})"
 
@@ -141,7 +143,7 @@ class _MapBuilder:
             live=self._resource_indexes(
                 root.resource
                 for pair in finding.conflicts
-                if pair.failures == 0 and finding.severity_in_cluster is None
+                if pair.failures == 0 and not pair.proposed and standing(finding).is_current
                 for root in pair.roots
             ),
         )

@@ -16,7 +16,9 @@ from clusckpt.design.collisions.graph import (
     Vertex,
     collision_graph,
 )
-from clusckpt.design.review.difference_text import NOT_IN_CLUSTER
+from clusckpt.design.review.difference_text import (
+    standing,
+)
 from clusckpt.design.review.formats.summary import SYMBOLS, kind_of
 from clusckpt.files.messages import escaped, shortened
 from clusckpt_model.names import Folded, fold
@@ -60,15 +62,15 @@ def _statements(review: ReviewDocument, graph: NamedGraph) -> Iterator[str]:
         if attributes["finding"] or attributes["kind"] == "node"
     ]
     drawn = set(involved)
-    proposed = {f.fingerprint for f in review.findings if f.severity_in_cluster == "none"}
+    notes = {finding.fingerprint: standing(finding).label for finding in review.findings}
     yield f"digraph {_quoted(review.cluster)} {{"
     yield "  rankdir=LR;"
     for vertex in involved:
         attributes = graph.nodes[vertex]
         severity = attributes["severity"]
         name = f"{SYMBOLS[severity]} {attributes['name']}" if severity else attributes["name"]
-        is_proposed = severity and attributes["finding"] in proposed
-        label = _quoted(f"{name} ({NOT_IN_CLUSTER})" if is_proposed else name)
+        note = severity and notes[attributes["finding"]]
+        label = _quoted(f"{name} ({note})" if note else name)
         width = 3 if severity else 1
         yield f"  {vertex} [label={label}, shape={SHAPES[attributes['kind']]}, penwidth={width}];"
     for start, end, attributes in graph.edges(data=True):

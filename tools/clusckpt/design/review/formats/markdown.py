@@ -25,8 +25,8 @@ from clusckpt.design.review.descriptions import (
 )
 from clusckpt.design.review.difference_text import (
     DIFFERENCES,
-    difference_text,
     finding_preface,
+    other_differences,
     risk_text,
 )
 from clusckpt.design.review.formats.record import Record
@@ -138,7 +138,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         yield from _finding(finding)
     yield from map(_finding_item, findings[len(detailed) : MAX_FINDINGS])
     yield from _omitted_note(len(findings) - MAX_FINDINGS)
-    yield from _section(DIFFERENCES, (code(difference_text(d)) for d in review.differences))
+    yield from _section(DIFFERENCES, map(code, other_differences(review, findings[:MAX_FINDINGS])))
     for title, items in comparison_sections(review):
         yield from _section(code(title), map(code, items))
     advice = (advice for advice in review.advice if advice.accepted is None)
@@ -243,7 +243,8 @@ def _repair(repair: Repair) -> Iterator[str]:
 
 def _advice(advice: Advice) -> str:
     places = _names(advice.places)
-    return f"**{advice.title}**: {places}. {advice.reason} {advice.advice} ({advice.source})"
+    sentences = " ".join((*map(code, advice.scope), advice.reason, advice.advice))
+    return f"**{advice.title}**: {places}. {sentences} ({advice.source})"
 
 
 def _failover(move: Failover) -> str:

@@ -31,10 +31,10 @@ from clusckpt.design.review.descriptions import (
 )
 from clusckpt.design.review.difference_text import (
     DIFFERENCES,
-    IF_APPLIED,
-    difference_text,
     finding_preface,
+    other_differences,
     risk_text,
+    standing,
 )
 from clusckpt.design.review.evidence import ALERTS
 from clusckpt.design.review.formats.design_map import design_map
@@ -167,7 +167,8 @@ def page(
         when=_filter_labels(shown),
         risk_text=risk_text,
         finding_preface=finding_preface,
-        differences=[*map(difference_text, review.differences[:MAX_ROWS])],
+        differences=[*other_differences(review, shown)],
+        standing=standing,
         differences_title=DIFFERENCES,
         deciding=collection_commands(review),
         not_captured=NOT_CAPTURED,
@@ -191,11 +192,10 @@ def page(
 
 def _filter_labels(findings: Sequence[Finding]) -> dict[Severity, str]:
     """Describe each severity, as a condition if the cluster has no finding with it yet."""
-    present = {finding.severity for finding in findings if finding.severity_in_cluster is None}
-    return {
-        severity: text if severity in present else IF_APPLIED.get(severity, text)
-        for severity, text in SEVERITY_TEXT.items()
-    }
+    labels = dict(SEVERITY_TEXT)
+    for finding in sorted(findings, key=lambda finding: standing(finding).is_current):
+        labels[finding.severity] = standing(finding).worst
+    return labels
 
 
 def _signed_hashes(hashes: Mapping[str, str]) -> Mapping[str, str]:

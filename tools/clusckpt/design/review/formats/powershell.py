@@ -5,7 +5,7 @@ each kind of step, and this module appends the steps of the verified plans. Text
 goes in single quotes or, escaped, in a comment.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from importlib import resources
 from textwrap import wrap
 from typing import Final
@@ -13,13 +13,17 @@ from typing import Final
 from clusckpt.design.plans import literal
 from clusckpt.design.review.difference_text import (
     DIFFERENCES,
-    NOT_IN_CLUSTER,
-    difference_text,
+    disagreement_text,
     finding_preface,
+    other_differences,
+    standing,
 )
+from clusckpt.design.review.document import document_of
+from clusckpt.design.review.formats.design_facts import DesignFacts
 from clusckpt.design.review.formats.script_plans import Calls, Data, ScriptPlans
 from clusckpt.design.review.formats.summary import open_findings
-from clusckpt.design.review.report import NOT_DECIDED
+from clusckpt.design.review.report import NOT_DECIDED, Review
+from clusckpt.design.review.versions import Versions
 from clusckpt.files.messages import escaped
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Finding, ReviewDocument
@@ -32,6 +36,7 @@ INDENT: Final = " " * 4
 
 _TEMPLATE: Final = "repair.ps1"
 _UNSAFE: Final = "repair it manually, because a name has an unprintable character or a double quote"
+_ONLY_REAL: Final = "This script repairs only what the cluster has. Change the rest in the design."
 _MAIN: Final = """
 try {
     if ($Back) { Invoke-Repair $Undo @() @() } else { Invoke-Repair $Plans $Unrepaired $Missing }
@@ -42,39 +47,84 @@ try {
 exit $Run.Status"""
 
 
-def powershell(review: ReviewDocument, cluster: Cluster) -> str:
-    """Return a script that carries out the repairs of all unaccepted findings.
+def repair_script(review: Review, document: ReviewDocument) -> str:
+    """Return the script for a review and its document. It repairs only the cluster that exists."""
+    versions = review.given.versions
+    if review.real is None or versions is None:
+        return powershell(document, review.given.cluster)
+    facts = DesignFacts(versions.from_design, versions.real)
+    real = document_of(review.real)
+    known = {finding.fingerprint for finding in real.findings if finding.conflicts}
+    others = [f for f in open_findings(document) if f.conflicts and f.fingerprint not in known]
+    with_real_part = {finding.fingerprint for finding in review.findings if finding.real_parts}
+    return powershell(
+        real,
+        versions.real,
+        preface=_preface(document, versions, facts, others),
+        left_out=[
+            f"finding {finding.fingerprint}: it is {standing(finding).label or 'in one listing'}"
+            for finding in others
+            if finding.fingerprint not in with_real_part
+        ],
+        checks=[*facts.checks(open_findings(real))],
+    )
+
+
+def _preface(
+    document: ReviewDocument, versions: Versions, facts: DesignFacts, others: Sequence[Finding]
+) -> Iterator[str]:
+    """Yield comments on the design, and on the findings that the cluster does not have in full."""
+    yield from _comment(*map(disagreement_text, versions.disagreements))
+    if document.differences:
+        yield f"# {DIFFERENCES}:"
+        yield from _comment(*other_differences(document, others))
+    if sentences := [*facts.sentences()]:
+        yield "# Taken from the design, because the output does not show it:"
+        yield from _comment(*sentences)
+    for finding in others:
+        yield from _heading(finding)
+        yield from _comment(*finding_preface(finding), _ONLY_REAL)
+
+
+def powershell(
+    review: ReviewDocument,
+    cluster: Cluster,
+    *,
+    preface: Iterable[str] = (),
+    left_out: Sequence[str] = (),
+    checks: Sequence[Data] = (),
+) -> str:
+    """Return a script that carries out the repairs of all unaccepted findings of one cluster.
 
     Args:
-        review: the review.
-        cluster: its design.
+        review: the review of that cluster.
+        cluster: the cluster.
+        preface: comment lines.
+        left_out: further findings to report as not repaired.
+        checks: the facts from a design to check before any change.
     """
     head = resources.files("clusckpt.design.review.formats").joinpath("templates", _TEMPLATE)
-    lines = "\n".join(_lines(review, cluster))
+    title = f"# Design: {escaped(review.cluster)}"
+    lines = "\n".join((title, *preface, *_lines(review, cluster, left_out, checks)))
     return f"{BYTE_ORDER_MARK}{head.read_text(encoding='utf-8')}\n{lines}\n"
 
 
-def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
-    yield f"# Design: {escaped(review.cluster)}"
+def _lines(
+    review: ReviewDocument, cluster: Cluster, left_out: Sequence[str], checks: Sequence[Data]
+) -> Iterator[str]:
     findings = open_findings(review)
-    if review.differences:
-        yield f"# {DIFFERENCES}:"
-        yield from _comment(*map(difference_text, review.differences))
     for finding in findings:
         yield from _finding(finding)
     missing = [*map(escaped, dict.fromkeys(_missing(review)))]
-    if not findings and not missing:
+    if not (findings or missing or left_out):
         yield "# There is nothing to repair."
         return
-    # The steps for such a finding would change a healthy cluster, or fail halfway.
-    proposed = [f for f in findings if f.severity_in_cluster == "none"]
-    findings = tuple(f for f in findings if f.severity_in_cluster != "none")
     script = ScriptPlans(findings, cluster)
     plans = [*script.plans()]
     unsafe = [str(plan["Group"]) for plan in plans if not all(map(_is_safe, _texts(plan)))]
     unrepaired = [
         *(f"finding {f.fingerprint}" for f in findings if f.repair and f.repair.refusal),
-        *(f"finding {f.fingerprint}: it is {NOT_IN_CLUSTER}" for f in proposed),
+        *left_out,
         *(f"{escaped(group)}: {_UNSAFE}" for group in unsafe),
     ]
     yield from _array("Plans", (plan for plan in plans if plan["Group"] not in unsafe))
@@ -82,6 +132,9 @@ def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
     yield from _array("Aliases", script.aliases())
     yield from _array("Unrepaired", unrepaired)
     yield from _array("Missing", missing)
+    if checks:
+        printable = (check for check in checks if all(map(str.isprintable, _texts(check))))
+        yield from _array("FromDesign", printable)
     yield _MAIN
 
 
@@ -104,15 +157,16 @@ def _array(name: str, items: Iterable[Data]) -> Iterator[str]:
     yield f"\n${name} = {_literal([*items])}"
 
 
-def _finding(finding: Finding) -> Iterator[str]:
-    """Yield comments that describe a finding and its impact, or the alternatives to a repair."""
+def _heading(finding: Finding) -> Iterator[str]:
     names = ", ".join(map(escaped, finding.resources))
     yield from ("#", f"# {finding.fingerprint}: {names} share {escaped(finding.roots[0])}")
-    yield from _comment(*finding_preface(finding))
+
+
+def _finding(finding: Finding) -> Iterator[str]:
+    """Yield comments that describe a finding and its impact, or the alternatives to a repair."""
+    yield from _heading(finding)
     repair = finding.repair
-    if finding.severity_in_cluster == "none":
-        yield from _comment("This script does not repair it. Change the design instead.")
-    elif repair is None:
+    if repair is None:
         yield from _comment(
             "No repair is needed: their possible owners keep them on different nodes."
         )

@@ -6,10 +6,14 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from clusckpt.design.collisions.roots import entries_of
-from clusckpt.design.review.difference_text import risk_text
+from clusckpt.design.review.difference_text import (
+    NOT_IN_CLUSTER,
+    risk_text,
+)
 from clusckpt.design.review.document import MAX_CONFLICTS
 from clusckpt.design.review.formats.summary import SYMBOLS, Verdict
 from clusckpt.design.review.placements import Placement, Placements
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 
@@ -32,6 +36,7 @@ class Row(NamedTuple):
 
 
 _FREE = Result("holds", "no key collision")
+_ABSENT = Result("warning", NOT_IN_CLUSTER)
 
 
 class Record:
@@ -44,6 +49,12 @@ class Record:
         self._results: dict[tuple[str, str | None], list[Result]] = defaultdict(list)
         """By resource and checkpoint. None stands for all checkpoints of the resource."""
         self._warnings: dict[str, list[tuple[str, Result]]] = defaultdict(list)
+        self._absent = {
+            (fold(difference.subject), "" if difference.kind == "resource" else fold(name))
+            for difference in review.differences
+            if difference.kind in {"resource", "registry checkpoint", "crypto checkpoint"}
+            for name in difference.in_design
+        }
         for finding in review.findings:
             text = f"{risk_text(finding)} ({finding.fingerprint})"
             result = (
@@ -52,8 +63,13 @@ class Record:
                 else Result(finding.severity, text)
             )
             pairs = finding.conflicts or finding.apart
+            real = {root for pair in pairs if not pair.proposed for root in pair.roots}
+            proposed = Result(result.verdict, f"in a proposed collision ({finding.fingerprint})")
             for root in (root for pair in pairs for root in pair.roots):
-                self._results[root.resource, root.given].append(result)
+                is_described = root in real or not real
+                self._results[root.resource, root.given].append(
+                    result if is_described else proposed
+                )
             # The document lists only the first pairs of a large finding.
             if len(pairs) >= MAX_CONFLICTS:
                 for name in finding.resources:
@@ -83,6 +99,8 @@ class Record:
                 own = [item for item in warnings if f"{item[0]} ".startswith(f"{key} ")]
                 others = [item for item in others if item not in own]
                 results = {*self._collisions(name, key), *(result for _, result in own)}
+                if not self._absent.isdisjoint({(fold(name), ""), (fold(name), fold(key))}):
+                    results.add(_ABSENT)
                 ranked = sorted(results, key=lambda r: ([*SYMBOLS].index(r.verdict), r.text))
                 shown = key if "native" in view else f"{key} ({view})"
                 yield Row(name, resource.group, shown, nodes, ranked)

@@ -23,7 +23,12 @@ from clusckpt.design.review.descriptions import (
     failover_text,
     missing_text,
 )
-from clusckpt.design.review.difference_text import difference_text, finding_preface, risk_text
+from clusckpt.design.review.difference_text import (
+    difference_sentences,
+    finding_preface,
+    risk_text,
+    standing,
+)
 from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PENDING_OVERWRITE
 from clusckpt.design.review.findings import fingerprint_of
 from clusckpt.design.review.origins import CheckpointId, Origin
@@ -132,8 +137,8 @@ class _LogBuilder:
     def _notifications(self) -> Iterator[JsonObject]:
         """Yield a notification for each error, each difference and each acceptance."""
         yield from ({"level": "warning", "message": _message(text)} for text in self.review.errors)
-        for difference in self.review.differences[:MAX_RESULTS]:
-            yield {"level": "note", "message": _message(difference_text(difference))}
+        for sentence in difference_sentences(self.review.differences[:MAX_RESULTS]):
+            yield {"level": "note", "message": _message(sentence)}
         findings: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
         for finding in findings:
             if finding.accepted is not None:
@@ -166,10 +171,9 @@ class _LogBuilder:
     def _finding(self, finding: Finding) -> JsonObject:
         pairs = (*finding.conflicts, *finding.apart)
         roots = dict.fromkeys(root for pair in pairs for root in pair.roots)
-        subject = "this design" if finding.severity_in_cluster is None else "this cluster"
         sentence = (
             f"{abbreviated_list(finding.resources)} share {abbreviated_list(finding.roots)}: "
-            f"{subject} {risk_text(finding)}."
+            f"this {standing(finding).subject} {risk_text(finding)}."
         )
         places = [*map(self._checkpoint_location, islice(roots, MAX_LOCATIONS))]
         message = (*finding_preface(finding), sentence, *_repair(finding))
@@ -181,7 +185,7 @@ class _LogBuilder:
 
     def _advice(self, advice: Advice) -> JsonObject:
         evidence = [*islice(self._evidence(advice), MAX_LOCATIONS)]
-        details = [text for _, text in evidence[:MAX_NAMES]]
+        details = [*advice.scope, *(text for _, text in evidence[:MAX_NAMES])]
         message = f"{advice.title}: {abbreviated_list(advice.places)}.", *details, advice.advice
         places = [self._location(origin, text) for origin, text in evidence] or [
             self._location(self.places.get(fold(place), self._default_origin()), place)

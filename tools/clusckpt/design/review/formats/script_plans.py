@@ -210,11 +210,14 @@ def _resource(resource: Resource, keep: Sequence[str]) -> Data:
         "Name": resource.name,
         "Owners": (known and resource.possible_owners) or (),
         "Keep": keep,
-        "Checkpoints": [
-            *(entry.key for entry in resource.registry_checkpoints),
-            *map(_without_type, resource.crypto_checkpoints),
-        ],
+        "Checkpoints": listed_checkpoints(resource),
     }
+
+
+def listed_checkpoints(resource: Resource) -> list[str]:
+    """Return the checkpoints of a resource as the script's `Get-Checkpoint` lists them."""
+    keys = (entry.key for entry in resource.registry_checkpoints)
+    return [*keys, *map(_without_type, resource.crypto_checkpoints)]
 
 
 def _without_type(container: str) -> str:

@@ -1,5 +1,6 @@
 """Summarize a review in a headline and a few sentences."""
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import PurePath
@@ -12,7 +13,11 @@ from clusckpt.design.review.descriptions import (
     join_names,
     not_known_names,
 )
-from clusckpt.design.review.difference_text import NOT_IN_CLUSTER, finding_preface, risk_text
+from clusckpt.design.review.difference_text import (
+    cluster_sentences,
+    risk_text,
+    standing,
+)
 from clusckpt.design.review.evidence import alerts
 from clusckpt.files.messages import counted, shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
@@ -77,10 +82,9 @@ def summary_of(review: ReviewDocument) -> Summary:
 
 def _risk(new: tuple[Finding, ...]) -> str:
     """Describe the worst finding. One that the cluster has today comes before a proposed one."""
-    present = (f for f in new if f.conflicts and f.severity_in_cluster != "none")
+    present = (f for f in new if f.conflicts and not standing(f).label)
     worst = next(present, new[0])
-    subject = "This design" if worst.severity_in_cluster is None else "This cluster"
-    return f"{subject} {risk_text(worst)}"
+    return f"This {standing(worst).subject} {risk_text(worst)}"
 
 
 def open_findings(review: ReviewDocument) -> tuple[Finding, ...]:
@@ -98,7 +102,7 @@ def _verdict(review: ReviewDocument, new: tuple[Finding, ...]) -> Verdict:
 
 def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
     if len(new) == 1:
-        yield from map(shortened, finding_preface(new[0]))
+        yield from map(shortened, cluster_sentences(new[0]))
     if new:
         shared = _describe_finding(new[0]) if len(new) == 1 else _describe_findings(new)
         subject = "they" if len(new) == 1 and len(new[0].resources) == 2 else "two of them"  # noqa: PLR2004 - a pair
@@ -107,7 +111,7 @@ def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str
             "overwrites the other's data."
         )
     yield from _finding_counts(review, new)
-    yield from _repairs(tuple(f for f in new if f.severity_in_cluster != "none"))
+    yield from _repairs(tuple(f for f in new if not standing(f).label))
     if review.differences:
         count = counted(len(review.differences), "place")
         yield f"The design and the cluster differ in {count}."
@@ -126,10 +130,10 @@ def without_finding(review: ReviewDocument) -> tuple[str, ...]:
 def _finding_counts(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
     """Yield a sentence that accounts for every finding, if they are of more than one kind."""
     losing = sum(bool(finding.conflicts) for finding in new)
-    proposed = sum(finding.severity_in_cluster == "none" for finding in new)
+    labels = Counter(label for finding in new if (label := standing(finding).label))
     kinds = {
-        "can lose data": losing - proposed,
-        NOT_IN_CLUSTER: proposed,
+        "can lose data": losing - labels.total(),
+        **labels,
         "kept apart only by possible owners": len(new) - losing,
         "accepted": len(review.findings) - len(new),
     }
@@ -171,9 +175,11 @@ def _describe_finding(finding: Finding) -> str:
     *others, last = map(shortened, finding.resources)
     named = f"{', '.join(others)} and {last}"
     subject = named if len(others) < MAX_NAMES else f"{len(finding.resources)} resources"
+    is_added = any(d.in_design and not d.in_output for d in finding.differences)
+    verb = "would checkpoint" if is_added else "checkpoint"
     if len(finding.roots) == 1:
-        return f"{subject} checkpoint the same {kind_of(finding)}, {shortened(finding.roots[0])}"
-    return f"{subject} checkpoint nested {kind_of(finding)}s"
+        return f"{subject} {verb} the same {kind_of(finding)}, {shortened(finding.roots[0])}"
+    return f"{subject} {verb} nested {kind_of(finding)}s"
 
 
 def _describe_findings(new: tuple[Finding, ...]) -> str:

@@ -1,0 +1,46 @@
+"""The assumptions of a review that has both the cluster's output and a design or a script."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+from clusckpt.design.review.descriptions import MAX_NAMES, SEVERITY_TEXT, abbreviated_list
+from clusckpt.design.review.difference_text import disagreement_text
+from clusckpt.design.review.findings import Finding
+from clusckpt.design.review.real_cluster import FactKind
+from clusckpt.design.review.versions import Versions
+
+
+def version_notes(
+    versions: Versions, findings: Sequence[Finding], real: Sequence[Finding]
+) -> Iterator[str]:
+    """Yield what the results rest on, given the findings of the union and of the real cluster."""
+    yield from map(disagreement_text, versions.disagreements[:MAX_NAMES])
+    if (more := len(versions.disagreements) - MAX_NAMES) > 0:
+        yield f"Further disagreements between the listings: {more}."
+    subjects: dict[FactKind, list[str]] = defaultdict(list)
+    for kind, subject in versions.from_design:
+        subjects[kind].append(subject or "the cluster")
+    for kind, names in subjects.items():
+        yield (
+            f"The output does not show the {kind} of {abbreviated_list(names)}. The review "
+            f"assumes that the design has the right {kind}."
+        )
+    if any(map(_exceeds_cluster, findings)):
+        yield (
+            "The common nodes, node failures and witnesses are those of a cluster with the "
+            "checkpoints and possible owners of all files together."
+        )
+    reported = {part.fingerprint for finding in findings for part in finding.real_parts}
+    for finding in real:
+        if finding.conflicts and finding.fingerprint not in reported:
+            yield (
+                f"Until the script has run, {abbreviated_list(finding.cause.resources)} still "
+                f"collide, and the cluster {SEVERITY_TEXT[finding.severity]}."
+            )
+
+
+def _exceeds_cluster(finding: Finding) -> bool:
+    """Return whether a finding has pairs or common nodes that the real cluster does not."""
+    in_union = sum(len(pair.nodes) for pair in finding.cause.conflicts)
+    real = sum(len(pair.nodes) for part in finding.real_parts for pair in part.cause.conflicts)
+    return in_union > real or finding.condition is not None
