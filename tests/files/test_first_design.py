@@ -113,6 +113,37 @@ def test_a_design_without_a_format_is_told_so(tmp_path, name, text, status):
 
     assert result.returncode == status
     assert_facts(output, 'missing field "format"', "format: clusckpt-cluster/1")
+    assert (result.stdout + result.stderr).endswith(f"{COMPLETE_DESIGN}\n")
+    assert "export" not in output
+
+
+COLLIDING = r"""format: clusckpt-cluster/1
+nodes: [N1, N2]
+groups: [G1, G2]
+resources:
+  - name: Payroll
+    group: G1
+    possible_owners: [N1, N2]
+    registry_checkpoints: [HKLM\Software\Acme]
+    required_keys: [Software\Acme\Db]
+  - name: Web
+    registry_checkpoints: [Software\Acme\Web]
+    required_keys: [Software\Acme\Web\Db]
+    group: G2
+    possible_owners: [N1, N2]
+"""
+
+
+def test_a_repair_edits_plain_strings(tmp_path):
+    diff = run("review", saved(tmp_path, COLLIDING), "--format", "diff").stdout
+
+    assert_facts(diff, "+    registry_checkpoints: [Software", "+    required_keys: [Software")
+
+
+def test_a_finding_has_the_lines_of_plain_strings(tmp_path):
+    sarif = run("review", saved(tmp_path, COLLIDING), "--format", "sarif").stdout
+
+    assert_facts(sarif, '"startLine": 8', '"startLine": 11')
 
 
 @pytest.mark.parametrize(

@@ -247,6 +247,15 @@ cluster = ReferenceCluster(resources={"SQL": ["App"]}, registry=registry)
 print(cluster.stored_copy("SQL", "App")["App"]["Port"], resource_graph("cluster.yaml").edges)
 cluster.onlien("SQL")
 cluster.crash(1)
+
+from clusckpt.pytest_plugin import CheckpointOracle
+from clusckpt.stateful import CheckpointMachine
+
+CheckpointOracle().watch(ReferenceCluster).onlin("SQL")
+CheckpointOracle().watch(ReferenceCluster).set_value("N1", "App", "Data", b"1")
+
+class Machine(CheckpointMachine):
+    create_system = ReferenceCluster
 """
 
 
@@ -267,4 +276,5 @@ def test_mypy_finds_only_the_mistakes_in_a_users_program(unpacked, tmp_path):
     assert [(line.split(":")[1], line.split()[-1]) for line in errors] == [
         ("6", "[attr-defined]"),
         ("7", "[arg-type]"),
+        ("12", "[attr-defined]"),
     ], finished.stdout

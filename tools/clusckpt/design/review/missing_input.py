@@ -20,6 +20,7 @@ from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.collisions.pairs import ONE_KEY_FOLDER, PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.messages import listed, quoted
+from clusckpt.importers.missing_format import ADD_FORMAT
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_GROUPS, LIST_OWNERS
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
@@ -111,6 +112,8 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
         command = ""
         hint = _ADD_CHECKPOINTS
     if not cluster.resources and "resources" in cluster.not_known:
+        if any(part.next_step == ADD_FORMAT for part in given.unreadable):
+            command = ""  # The author has a design, and perhaps no cluster yet.
         yield NotKnown((), "the resources of the cluster, with their checkpoints", command)
     complete = {resource.name for resource in cluster.resources if has_complete_lists(resource)}
     if unlisted := tuple(name for name in analysis.not_known if name not in complete):

@@ -16,6 +16,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import scalars
 from clusckpt.files.source_text import contains_text, declares_encoding, decoded_text, read_source
+from clusckpt.files.written_keys import read_key
 from clusckpt.files.yaml_text import yaml_tokens
 from clusckpt.importers.code_pages import Transcoder
 from clusckpt.importers.facts import Facts
@@ -96,10 +97,10 @@ def _lines_of_design(text: str, path: str) -> Mapping[CheckpointId, int]:
             case ("resources", int(place), "registry_checkpoints", int(), "key") | (
                 "resources",
                 int(place),
-                "crypto_checkpoints",
+                "registry_checkpoints" | "crypto_checkpoints",
                 int(),
             ):
-                checkpoints.append((place, str(step.value), step.line))
+                checkpoints.append((place, read_key(str(step.value)).key, step.line))
     return {(fold(names[place]), fold(given)): line for place, given, line in checkpoints}
 
 

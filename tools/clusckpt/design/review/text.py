@@ -58,7 +58,9 @@ from clusckpt.design.review.text_layout import (
     table,
     visible_items,
 )
+from clusckpt.files.design_examples import COMPLETE_DESIGN
 from clusckpt.files.messages import counted, shortened
+from clusckpt.importers.missing_format import ADD_FORMAT
 from clusckpt.pages.console import printed
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import (
@@ -481,5 +483,8 @@ def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
             for part in parts
         )
         yield from section(title, lines, next_steps(parts), kept=checkpoint_lines(parts))
+    if any(part.next_step == ADD_FORMAT for part in review.unreadable):
+        yield ""
+        yield from (command_line(line, indent=0) for line in COMPLETE_DESIGN.split("\n"))
     yield from section("Assumptions", review.assumptions)
     yield from section("Baseline", review.notes)

@@ -135,13 +135,13 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
             case ("resources", place, "registry_checkpoints", _, "key") | (
                 "resources",
                 place,
-                "crypto_checkpoints",
+                "registry_checkpoints" | "crypto_checkpoints",
                 _,
             ) if new := renamed.get((names[place], read_key(str(step.value)).key)):
                 yield _replace_value(text, step, new)
             case "resources", place, "possible_owners", _ if names[place] in kept:
                 owners.setdefault(names[place], []).append(step)
-            case "resources", place, "required_keys", _, "key":
+            case "resources", place, "required_keys", _, *field if field != ["view"]:
                 # The application is configured to use the new name.
                 key = read_key(str(step.value)).key
                 moved = (
