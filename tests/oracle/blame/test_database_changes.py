@@ -2,9 +2,11 @@
 # ruff: noqa: D101, D102 - the name of each class says what its bug is
 
 from itertools import islice
+from pathlib import Path
 
 import pytest
 
+import clusckpt
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
 from clusckpt.pages.causes import describe_cause
 from clusckpt_spec.register import RuleID
@@ -106,6 +108,13 @@ def listed_rules(violation):
 def test_the_faulty_call_is_a_cause(kind, calls, words, parts):
     assert words in report(kind, calls, parts)
     assert violation_in(record(bugs.FullReplicator, calls, parts)) is None
+
+
+def test_a_deletion_is_a_cause_although_another_resource_has_the_key():
+    path = Path(__file__).parents[2] / "data/logs/cases/43-deleted-resource-returns.bad.jsonl"
+    (violation,) = clusckpt.check([path]).traces[0].violations
+
+    assert "the deletion of B at line 6" in violation.cause
 
 
 def test_a_restore_of_the_database_is_no_stop():
