@@ -74,6 +74,11 @@ def test_the_fixed_programs_find_the_bug(bug):
     assert any(run.violation for run in fixed_runs(bug))
 
 
+@pytest.mark.parametrize("bug", [bug for bug in BUGS if "List" not in bug.__name__])
+def test_the_fixed_programs_find_the_bug_in_a_class_that_shows_only_data(bug):
+    assert any(run.violation for run in fixed_runs(type("Hidden", (bug, ShowsOnlyData), {})))
+
+
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 def test_the_reference_makes_every_call_and_passes(reading):
     runs = [*fixed_runs(partial(ReferenceCluster, reading=reading), reading)]

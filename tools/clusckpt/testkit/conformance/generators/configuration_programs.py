@@ -130,8 +130,10 @@ class _Builder:
         self.owner = self.other_node
         self.call("move", self.group, self.owner)
 
-    def restore(self, node: str = "") -> None:
-        self.owner = node or self.owner
+    def restore(self, *, elsewhere: bool = False) -> None:
+        # No request is sent while the owner may be down, so the old one has to join again.
+        if elsewhere and "join" in self._operations:
+            self.owner = self.other_node
         self.call("restore_backup", self.owner)
         for other in self.start.cluster.nodes:
             if other != self.owner:
@@ -232,7 +234,7 @@ def _second_backup(program: _Builder) -> None:
     program.edit()
     program.call("back_up")
     program.change_online()
-    program.restore(program.other_node)
+    program.restore(elsewhere=True)
     program.probe()
 
 
