@@ -1,11 +1,10 @@
 """The state machine: Hypothesis draws the steps of a walk, and the oracle checks each result."""
 
 import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import ExitStack
-from pathlib import Path
 from signal import SIGTERM
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import hypothesis
 import msgspec
@@ -30,15 +29,16 @@ from clusckpt.stateful.coverage import (
     missing_for_capture,
     started_examples,
 )
-from clusckpt.stateful.failures import Artifacts, Failure, start_lines
-from clusckpt.stateful.features import feature_operations, has_own_steps, rule_needs
+from clusckpt.stateful.failures import Failure, start_lines
+from clusckpt.stateful.features import feature_operations, has_own_steps, helper_notes, rule_needs
 from clusckpt.stateful.fixed_programs import BEFORE_CATALOGUE
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.operations import Operations
 from clusckpt.stateful.printing import cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
+from clusckpt.stateful.settings import Settings
 from clusckpt.stateful.shrinking import require_number_of_resets
-from clusckpt.stateful.starts import DEFAULT_CLUSTER, first_registry, has_third_node, simplest
+from clusckpt.stateful.starts import first_registry, has_third_node, simplest
 from clusckpt.stateful.strategies import is_built_in, registry_values, roots_of
 from clusckpt.stateful.unused_settings import unused_settings
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
@@ -78,16 +78,14 @@ from clusckpt.testkit.systems.methods import (
     arguments_of,
     method_of,
     operations_of,
-    undeclared_note,
 )
-from clusckpt.testkit.systems.objects import CheckpointSystem, ObjectSystem
+from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import error_output, output_lines
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
-from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
 
 _NO_VALUE: Final = st.none()
@@ -107,7 +105,7 @@ def _random_bytes(size: int) -> st.SearchStrategy[bytes]:
     return st.binary(min_size=size, max_size=size)
 
 
-class CheckpointMachine(Operations, PrintingMachine):
+class CheckpointMachine(Settings, Operations, PrintingMachine):
     """Tests an implementation against the checkpoint rules. Define `create_system` or `command`.
 
     Attributes:
@@ -126,18 +124,7 @@ class CheckpointMachine(Operations, PrintingMachine):
         left_out: the operations that it lacks.
     """
 
-    cluster: Any = DEFAULT_CLUSTER  # a subclass may set a strategy, but an instance has a `Cluster`
-    reading: str | Reading = WINDOWS_OBSERVED
-    values: st.SearchStrategy[WrittenValue] = registry_values()
-    large_trees: bool = True
-    excluded_inputs: Sequence[Exclusion] = ()
-    command: Sequence[str] = ()
-    key_prefix: str | None = None
-    timeout: float = 60.0
-    max_shrinks: int | None = None
-    artifacts: str | Path | None = ".hypothesis/clusckpt"
     system: Any = None
-    left_out: tuple[str, ...] = ()
 
     def __init__(self) -> None:
         """Set up the cluster. For a strategy, that is its simplest one until an example begins."""
@@ -178,20 +165,6 @@ class CheckpointMachine(Operations, PrintingMachine):
         except BaseException as error:  # Hypothesis calls no teardown then
             self._close(error)
             raise
-
-    if TYPE_CHECKING:  # A subclass may define a method, or assign a class.
-        create_system: Callable[..., CheckpointSystem]
-    else:
-
-        def create_system(
-            self, cluster: Cluster, registry: dict[str, WrittenTree]
-        ) -> CheckpointSystem:
-            """Return a new object to test: all resources offline, and each node with its registry.
-
-            Each root's stored copy starts as the tree on the owner of its group.
-            """
-            message = f"{type(self).__name__} needs a create_system method or a command"
-            raise NotImplementedError(message)
 
     def reset(
         self, cluster: Cluster | Mapping[str, Any], registry: dict[str, WrittenTree] | None = None
@@ -308,9 +281,8 @@ class CheckpointMachine(Operations, PrintingMachine):
             can_record = CanRecord.of(self._capabilities.observes, is_adapter=bool(self.command))
             message = failure_message(run.trace, broken, can_record)
             errors = output_lines("stderr", error_output(self._adapter))
-            text = "\n".join(
-                (message, *cluster_notes(self.cluster), *self._helper_notes(), *errors)
-            )
+            notes = (*cluster_notes(self.cluster), *helper_notes(self._adapter, type(self)))
+            text = "\n".join((message, *notes, *errors))
             error = failure_of(run.with_open_choices(found, _UNITS_FOR_CHOICES), broken.rule, text)
             if self._examples is None:
                 for note in self._artifacts().trace_notes(self._run.trace):
@@ -319,21 +291,6 @@ class CheckpointMachine(Operations, PrintingMachine):
             self._failure = error
         elif self._examples is None:
             hypothesis.reject()
-
-    def _helper_notes(self) -> list[str]:
-        """A rule of the subclass may have called a method that the oracle knows nothing about."""
-        if not isinstance(self._adapter, ObjectSystem) or has_one_rule(type(self)):
-            return []
-        return output_lines("note", [*map(undeclared_note, self._adapter.undeclared_methods)])
-
-    def _names_a_reading(self) -> bool:
-        owners = (self, *type(self).__mro__)
-        return next(owner for owner in owners if "reading" in vars(owner)) is not CheckpointMachine
-
-    def _artifacts(self) -> Artifacts:
-        reading = self._rules.reading
-        name = reading.name if READINGS.get(reading.name) == reading else "READING-FILE"
-        return Artifacts(self.artifacts, ("--reading", name) if self._names_a_reading() else ())
 
     def _count_check(self) -> bool:
         self._invariant_checks += 1
@@ -467,9 +424,6 @@ class CheckpointMachine(Operations, PrintingMachine):
 
     def _exclusions(self) -> tuple[Exclusion, ...]:
         return self._excluded if self.large_trees else (*self._excluded, "large-trees")
-
-    def _own_value(self) -> WrittenValue | None:
-        return None if self.values is registry_values() else simplest(self.values)
 
     def _can_reset(self) -> bool:
         """A subclass may prepare the system in `__init__`, or choose the registry in `reset`."""
@@ -642,8 +596,3 @@ class CheckpointMachine(Operations, PrintingMachine):
             if not isinstance(raised, KeyboardInterrupt | RuleBroken):
                 raise
             raised.add_note(f"Closing the system failed too: {cut(str(error), 200)}")
-
-    def _confined(self, program: Program) -> Program:
-        if self.command or self.key_prefix:
-            return Sandbox.under(self.key_prefix).confine(program, type(self).__name__)
-        return program
