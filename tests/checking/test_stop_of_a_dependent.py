@@ -11,4 +11,4 @@ def test_the_stop_of_a_dependent_does_not_explain_a_restart_of_its_provider():
     done = run("check", LOG)
 
     assert done.returncode == 0
-    assert "A failed on N1" in unwrapped(done.stdout)
+    assert "A is taken to have failed on N1" in unwrapped(done.stdout)

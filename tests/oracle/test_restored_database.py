@@ -81,13 +81,15 @@ def test_a_later_start_restores_the_copy_of_the_backup(check, node):
     assert check(*lines, read(node, 3), state="Offline") == 1
 
 
-def test_a_later_move_starts_the_resource(check, node):
+def test_a_later_move_starts_the_resource(check, form, node):
+    """A product under test need not keep the persistent state, so its resource may stay offline."""
     other = "N2" if node == "N1" else "N1"
     joined = call("NodeJoin", node=other), read(node, 2)
     move = call("MoveClusterGroup", group="G", node=other)
 
     assert check(*joined, move, read(other, 1), state="Offline") == 0
-    assert check(*joined, move, read(other, 2), state="Offline") == 1
+    assert check(*joined, move, read(other, 2), state="Offline") == (0 if form == "conform" else 1)
+    assert check(*joined, move | shows(other, "Online"), read(other, 2), state="Offline") == 1
 
 
 def test_a_reboot_may_start_the_resource(check, node):

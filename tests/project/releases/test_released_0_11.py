@@ -27,6 +27,9 @@ def test_a_pass_lists_the_same_inferences():
     (then,) = documents(FILES / "check.json")
     paths = [trace["trace"] for trace in then["traces"]]
     now = as_json(clusckpt.check(*paths, reading="windows-observed", strict=True))
+    # A deliberate correction: 0.11.0 said that this move "changed nothing", although the
+    # application stops five seconds later, and starts on the target.
+    then["traces"][1]["inferred"][0]["kind"] = "uncertain request"
 
     assert all(trace["inferred"] for trace in then["traces"])
     assert has_all(without_prose(now), without_prose(then))
