@@ -8,6 +8,7 @@ import pytest
 
 import clusckpt
 from tests.support.releases.released import (  # noqa: F401 - a fixture
+    PROSE,
     RELEASED,
     Replicator,
     as_json,
@@ -30,9 +31,10 @@ def test_a_pass_lists_the_same_inferences():
     # A deliberate correction: 0.11.0 said that this move "changed nothing", although the
     # application stops five seconds later, and starts on the target.
     then["traces"][1]["inferred"][0]["kind"] = "uncertain request"
+    prose = PROSE | {"advice"}  # In this format, it is a list of sentences.
 
     assert all(trace["inferred"] for trace in then["traces"])
-    assert has_all(without_prose(now), without_prose(then))
+    assert has_all(without_prose(now, prose), without_prose(then, prose))
 
 
 @in_folder
