@@ -40,6 +40,7 @@ def oracle():
 
 
 @pytest.mark.parametrize(("system", "fails"), [(WithDatabase, False), (KeepsFirstCopy, True)])
+@pytest.mark.thorough
 def test_respelling_the_keys_changes_no_verdict(system, fails):
     random = Random(1)  # noqa: S311 - seeded test data
     rules = []

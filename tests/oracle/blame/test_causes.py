@@ -267,6 +267,7 @@ def test_the_report_on_a_simulated_fault_lists_it(number):
 
 
 @pytest.mark.parametrize("first", [1400, 2800])
+@pytest.mark.thorough
 def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first):
     outcomes = [*filter(None, map(planted_report, range(first, first + 9 * len(CAUSES))))]
 
