@@ -117,7 +117,7 @@ def test_a_pass_is_short_and_shrinks_nothing():
     report = conform(Replicator, budget=10)
 
     assert report.executions == 11
-    assert len(str(report).splitlines()) <= 7
+    assert len(str(report).splitlines()) <= 9  # with a line for each reason why a rule is untested
     assert "tested: capture (rule 1), offline change (rule 2), restore (rule 3)" in str(report)
 
 
