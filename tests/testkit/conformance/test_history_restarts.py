@@ -4,7 +4,7 @@ from itertools import pairwise
 
 from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster
 from clusckpt.testkit.conformance.generators.histories import history_programs
-from clusckpt.testkit.systems.objects import OPERATIONS
+from clusckpt.testkit.systems.methods import OPERATIONS
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 
