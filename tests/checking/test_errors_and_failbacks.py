@@ -107,6 +107,16 @@ def test_a_group_fails_back_after_its_node_has_joined(lines, stop, cluster):
     assert verdicts(log, "N1", cluster=cluster) == ["conforms", "violates"]
 
 
+@pytest.mark.parametrize("cluster", [{}, PREFERS_N1], ids=["no preference", "preferred owners"])
+@pytest.mark.parametrize("stop", ["A OfflinePending N2", "A Offline N2", "G Pending N2"])
+@pytest.mark.parametrize("join", ["15", "15-25"])
+def test_a_failback_does_not_begin_before_the_join(join, stop, cluster):
+    failover = "1 online A 0, 2 poll A Online N1, 3 NodeCrash N1, 9 poll A Online N2"
+    log = f"{failover}, 10 set N2 5, {join} NodeJoin N1, 20 poll {stop}, 30 poll A Online N1"
+
+    assert verdicts(log, "N1", cluster=cluster) == ["conforms", "violates"]
+
+
 def test_the_crash_of_another_node_does_not_hide_a_restart():
     log = f"{WRITTEN}, 6 poll A Online N1, 7 NodeCrash N2, 9 poll A {{}} N1, 20 poll A Online N1"
 

@@ -12,7 +12,7 @@ All other guards are our conventions for reading a log, which says less than the
 
 - `lifetimes`: starts, stops, moves and crashes
 - `failures`: the deaths, failures and failovers that no line states
-- `unexplained`: which polls can show those
+- `unexplained` and `news`: which polls can show those
 - `data`: whose write or read a line is
 - `requests`: the operator's requests, and when their work is over
 - `polls`: observed states and owners

@@ -193,6 +193,8 @@ class Definition:
                 is_stranded = ([group.owner.is_(node), down(node).is_set] for node in log.nodes)
                 for test in is_stranded:
                     action.sets(group.busy_with, moment.first, when=test)
+                if self.unexplained.allows_failback(moment, group):
+                    action.includes(failures.steady(self.unexplained, moment, group))
         elif isinstance(event, events.CaptureDelayPasses):
             for checkpoint in log.checkpoints:
                 action.includes(has_no_capture_due(checkpoint))

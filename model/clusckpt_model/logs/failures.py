@@ -26,7 +26,8 @@ from clusckpt_model.logs.cluster import (
 )
 from clusckpt_model.logs.lifetimes import confirmed, ended, is_captured
 from clusckpt_model.logs.moments import Moment
-from clusckpt_model.logs.unexplained import ABRUPT, ORDERLY, Unexplained
+from clusckpt_model.logs.news import ABRUPT, ORDERLY
+from clusckpt_model.logs.unexplained import Unexplained
 from clusckpt_spec.formats import events
 
 
@@ -54,7 +55,7 @@ def inferred_steps(log: Log, unexplained: Unexplained) -> Iterator[Action]:
 
 
 def steady(unexplained: Unexplained, moment: Moment, group: Group) -> Action:
-    """Rule out, after a poll or a logged failure, the steps that no later poll can show.
+    """Rule out, after a poll, a logged failure or a join, the steps that no later poll can show.
 
     For example, `is_steady` is set between two polls of Online, so no failure is inferred there.
     A poll that only repeats a failure can show a retry of the resource that has failed.

@@ -38,7 +38,7 @@ from clusckpt_model.logs.evidence import (
 )
 from clusckpt_model.logs.lifetimes import noticed, seen_online, terminated
 from clusckpt_model.logs.moments import Moment, precedes
-from clusckpt_model.logs.unexplained import ORDERLY, News
+from clusckpt_model.logs.news import ORDERLY, News
 from clusckpt_model.names import Folded
 from clusckpt_spec.formats import events
 

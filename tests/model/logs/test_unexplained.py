@@ -492,14 +492,9 @@ def test_a_failback_is_no_part_of_the_failover_before_it(value, is_allowed):
 
 
 @pytest.mark.parametrize(("value", "is_allowed"), [(5, True), (1, False)])
-def test_a_failback_saves_if_the_group_is_only_polled_as_pending(value, is_allowed):
-    failover = [
-        "30 NodeCrash N1",
-        "40 poll A Online N2",
-        "41 set N2 5",
-        "45 poll A Online",
-        "50 NodeJoin N1",
-    ]
-    failback = ["60 poll G Pending N2", "70 poll A Online N1", f"80 read N1 {value}"]
+@pytest.mark.parametrize("stop", ["G Pending N2", "A Offline N2"])
+def test_a_failback_saves_the_writes_from_before_the_join(stop, value, is_allowed):
+    failover = ["30 NodeCrash N1", "40 poll A Online N2", "41 set N2 5", "50 NodeJoin N1"]
+    failback = [f"60 poll {stop}", "70 poll A Online N1", f"80 read N1 {value}"]
 
     assert conforms([*ONLINE, *failover, *failback]) is is_allowed
