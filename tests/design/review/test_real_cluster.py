@@ -294,3 +294,11 @@ def test_pseudonyms_hide_the_facts_from_the_design(tmp_path):
 
     assert "Taken from the design" in text
     assert [word for word in ("Pick", "Litware", "B1") if word in text] == []
+
+
+def test_only_a_script_with_facts_from_a_design_has_the_code_that_checks_them():
+    design, output = sample("script-refuses")
+
+    assert "Get-WrongFact" in script_of(design, output)
+    assert "Get-WrongFact" not in script_of(output)
+    assert "Get-WrongFact" not in script_of(design)

@@ -34,7 +34,6 @@ BYTE_ORDER_MARK: Final = "\ufeff"
 WIDTH: Final = 100
 INDENT: Final = " " * 4
 
-_TEMPLATE: Final = "repair.ps1"
 _UNSAFE: Final = "repair it manually, because a name has an unprintable character or a double quote"
 _ONLY_REAL: Final = "This script repairs only what the cluster has. Change the rest in the design."
 _MAIN: Final = """
@@ -103,10 +102,14 @@ def powershell(
         left_out: further findings to report as not repaired.
         checks: the facts from a design to check before any change.
     """
-    head = resources.files("clusckpt.design.review.formats").joinpath("templates", _TEMPLATE)
     title = f"# Design: {escaped(review.cluster)}"
     lines = "\n".join((title, *preface, *_lines(review, cluster, left_out, checks)))
-    return f"{BYTE_ORDER_MARK}{head.read_text(encoding='utf-8')}\n{lines}\n"
+    return f"{BYTE_ORDER_MARK}{_template('repair.ps1')}\n{lines}\n"
+
+
+def _template(name: str) -> str:
+    path = resources.files("clusckpt.design.review.formats").joinpath("templates", name)
+    return path.read_text(encoding="utf-8")
 
 
 def _lines(
@@ -135,6 +138,7 @@ def _lines(
     if checks:
         printable = (check for check in checks if all(map(str.isprintable, _texts(check))))
         yield from _array("FromDesign", printable)
+        yield f"\n{_template('design_facts.ps1').rstrip()}"
     yield _MAIN
 
 

@@ -26,7 +26,6 @@ param([switch] $Apply, [switch] $Back)
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 $Here = $env:COMPUTERNAME
-$FromDesign = @()
 $Run = @{ BackedUp = $false; Stopped = @(); LeftOffline = @(); Pending = @(); Moves = $false; Situation = ''; Copies = [hashtable]::new(); Status = 1 }
 
 #region Reading the cluster. $Plan is the current group. Cmdlets may treat a name as a wildcard, so
@@ -358,46 +357,7 @@ function Get-Difference {
         if ($rename.To.StartsWith('\')) { continue }
         if (-not (Get-Listed $rename.Resource $rename.Old)) { "$($rename.Resource) no longer checkpoints $($rename.Old)" }
         if (-not (Test-Key $rename.From)) { "key HKLM\$($rename.From) does not exist" }
-        if ($rename.Twin -and (Test-Key $rename.Twin)) { "HKLM\$($rename.Twin) also exists: specify the checkpoint's view in the design, as 32 or 64" }
-    }
-}
-
-# The facts that only a design gave, and that the cluster contradicts. The plans may have changed some.
-function Get-WrongFact {
-    foreach ($fact in $FromDesign) {
-        $of, $values = $fact.Of, $fact.Values
-        if ($fact.Kind -eq 'nodes') { Compare-List 'the node list' $values @(Get-ClusterNode | ForEach-Object { "$($_.Name)" }); continue }
-        if ($fact.Kind -eq 'owner') {
-            $node = "$(Get-ClusterGroup | Where-Object { "$($_.Name)" -eq $of } | ForEach-Object { $_.OwnerNode })"
-            $targets = @($Plans | Where-Object { $_.Group -eq $of } | ForEach-Object { $_.Nodes })
-            if (($values + $targets) -notcontains $node) { "$of is not on $values" }
-            continue
-        }
-        $resource = Get-ClusterResource | Where-Object { "$($_.Name)" -eq $of }
-        if (-not $resource) { "$of does not exist"; continue }
-        switch ($fact.Kind) {
-            'group' { if ($values -notcontains "$($resource.OwnerGroup)") { "$of is not in $values" } }
-            'dependencies' {
-                $needs = "$($resource | Get-ClusterResourceDependency | ForEach-Object { $_.DependencyExpression })".ToUpperInvariant()
-                $values | Where-Object { -not $needs.Contains("[$_]".ToUpperInvariant()) } | ForEach-Object { "$of does not depend on $_" }
-            }
-            'checkpoints' {
-                $renames = @($Plans | ForEach-Object { $_.Renames } | Where-Object { $_.Resource -eq $of -and (Get-Listed $of $_.New) })
-                $listed = @(Get-Checkpoint $resource) + @($renames | ForEach-Object { $_.Old })
-                $values | Where-Object { $listed -notcontains $_ } | ForEach-Object { "$of does not checkpoint $_" }
-            }
-            'registry view' {
-                # Only the node of its group is certain to have the key.
-                $node = "$((Get-Named (Get-ClusterGroup) "$($resource.OwnerGroup)").OwnerNode)"
-                if ($node -eq $Here -and -not (Test-Key $values[0]) -and (Test-Key $values[1])) { "the key of $of is in the other registry view, at HKLM\$($values[1])" }
-            }
-            default {
-                $owners = @(Get-PossibleOwner $of)
-                $kept = @($Plans | ForEach-Object { $_.Resources } | Where-Object { $_.Name -eq $of } | ForEach-Object { $_.Keep })
-                $compared = @($owners | Where-Object { $fact.Kind -ne 'some possible owners' -or $values -contains $_ })
-                if (-not $kept -or (Compare-List '' $kept $owners)) { Compare-List "the owner list of $of" $values $compared }
-            }
-        }
+        if ($rename.Twin -and (Test-Key $rename.Twin)) { "HKLM\$($rename.Twin) also exists: specify the checkpoint's view in the design" }
     }
 }
 
@@ -427,7 +387,7 @@ function Get-RepairNode {
 function Initialize-Plan {
     $Run.Situation, $Run.Pending = (Get-Situation), @(Get-Pending)
     $Run.Moves = $Plan.Nodes -and $Plan.Nodes -notcontains (Get-Owner)
-    $differences = @(if (-not $Back) { @(Get-WrongFact; Get-Difference) | Select-Object -Unique })
+    $differences = @(if (-not $Back) { Get-Difference })
     if ($differences) { throw "the cluster differs from the reviewed design, so export and review it again: $($differences -join '; ')" }
     if ($Run.Pending) { Assert-NoOverwrite @(Get-Related @(Get-Renamed)) $Here -Planned }
     foreach ($rename in $Run.Pending) {
