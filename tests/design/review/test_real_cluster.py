@@ -302,3 +302,19 @@ def test_only_a_script_with_facts_from_a_design_has_the_code_that_checks_them():
     assert "Get-WrongFact" in script_of(design, output)
     assert "Get-WrongFact" not in script_of(output)
     assert "Get-WrongFact" not in script_of(design)
+
+
+def test_a_resource_that_a_script_creates_hides_no_missing_checkpoint(tmp_path):
+    document = json.loads(design_text({"Fax": member("GA", KEY)}))
+    document["resources"][0]["required_keys"] = ["Software\\B"]
+    design = written(tmp_path / "design.json", json.dumps(document))
+    listing = output_text({"Other": member("GB")}).partition("Get-ClusterResource |")[0]
+    output = written(tmp_path / "output.txt", listing)
+    command = "Add-ClusterResource -Name New -Group GA -ResourceType 'Generic Service'\n"
+    script = written(tmp_path / "install.ps1", command)
+    (alone,) = clusckpt.review(design).advice
+
+    assert alone.id == "missing-checkpoint"
+    assert alone.fingerprint in [
+        a.fingerprint for a in clusckpt.review(design, output, script).advice
+    ]
