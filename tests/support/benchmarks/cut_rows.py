@@ -32,7 +32,8 @@ def write_tables(folder, rows, name="VM{:04} Configuration of the application se
     return full, cut
 
 
-def _seconds(*paths):
+def review_seconds(*paths):
+    """Return the CPU time of one review."""
     start = process_time()
     clusckpt.review(paths)
     return process_time() - start
@@ -43,10 +44,10 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rows", type=int, nargs="+", default=[1_000, 5_000], metavar="N")
     with tempfile.TemporaryDirectory() as folder:
-        _seconds(*write_tables(Path(folder), 10))  # The first review imports its modules.
+        review_seconds(*write_tables(Path(folder), 10))  # The first review imports its modules.
         for rows in parser.parse_args().rows:
             full, cut = write_tables(Path(folder), rows)
-            alone, both = _seconds(full), _seconds(full, cut)
+            alone, both = review_seconds(full), review_seconds(full, cut)
             sys.stdout.write(
                 f"{rows} cut rows: {both:.2f} s, {both / alone:.1f} times the export\n"
             )

@@ -17,7 +17,7 @@ from typing import TypeVar
 import msgspec
 
 from clusckpt.design.collisions import Conflict
-from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
+from clusckpt.design.collisions.hosts import Hosts, owners_of_groups
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Resource, View
@@ -153,14 +153,13 @@ OWNER_COST = 3
 
 
 def narrower_owners(
-    cluster: Cluster, conflicts: Iterable[Conflict]
+    cluster: Cluster, hosts: Mapping[Folded, Hosts], conflicts: Iterable[Conflict]
 ) -> tuple[NarrowedOwners, ...] | None:
     """Return possible owners that separate every conflict, or None if none are found.
 
-    The hosts of all involved groups must be known; otherwise a shorter list may not separate them.
+    The `hosts` of all involved groups must be known, or a shorter list may not separate them.
     """
     conflicts = list(conflicts)
-    hosts = hosts_of_groups(cluster)
     groups = {
         fold(entry.group) for conflict in conflicts for entry in (conflict.first, conflict.second)
     }

@@ -198,8 +198,9 @@ def _groups(cause: Cause) -> list[Folded]:
 
 def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
     """Separate the resources of all causes at once or, failing that, of as many as possible."""
+    hosts = hosts_of_groups(cluster)
     separated = causes
-    narrowed = _narrowed(cluster, causes)
+    narrowed = _narrowed(cluster, hosts, causes)
     if narrowed is None:
         separated = []
         narrowed = ()
@@ -207,11 +208,10 @@ def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
         # Causes that new names cannot repair get the nodes first, because they have no fallback.
         with_names = zip(tried, _by_names(cluster, tried), strict=True)
         for cause, _ in sorted(with_names, key=lambda pair: not pair[1].refusal):
-            more = _narrowed(cluster, [*separated, cause])
+            more = _narrowed(cluster, hosts, [*separated, cause])
             if more is not None:
                 separated = [*separated, cause]
                 narrowed = more
-    hosts = hosts_of_groups(cluster)
     for cause in causes:
         if cause in separated:
             own = tuple(change for change in narrowed if change.resource in cause.resources)
@@ -232,8 +232,11 @@ def _why_inseparable(cause: Cause, hosts: Mapping[Folded, Hosts], *, alone: bool
     return NOT_WITH_OTHERS
 
 
-def _narrowed(cluster: Cluster, causes: Iterable[Cause]) -> tuple[NarrowedOwners, ...] | None:
-    return narrower_owners(cluster, (conflict for cause in causes for conflict in cause.conflicts))
+def _narrowed(
+    cluster: Cluster, hosts: Mapping[Folded, Hosts], causes: Iterable[Cause]
+) -> tuple[NarrowedOwners, ...] | None:
+    conflicts = (conflict for cause in causes for conflict in cause.conflicts)
+    return narrower_owners(cluster, hosts, conflicts)
 
 
 def _check_repaired(cluster: Cluster, analysis: Analysis, repairs: Iterable[Repair]) -> None:
