@@ -11,6 +11,7 @@ from clusckpt.files.trace_file import dump_trace
 from tests.support import simulation
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.selection import sampled
 from tests.support.simulation.__main__ import EXPECTED, drawn, views_of
 from tests.support.simulation.cluster import EVENTFUL_FAULTS, FAULTS
 from tests.support.simulation.runs import COMMON, EVENTFUL, FAILURES, LAYOUTS, RARE, VIEWS, Run
@@ -73,7 +74,7 @@ def renamed(text):
     return re.sub(r'"(\w+)"', lambda name: f'"{names.get(name[1], name[1])}"', text)
 
 
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", sampled(range(12), *range(4)))
 def test_renaming_changes_no_verdict(seed):
     view = ["application", "polls", "operator"][seed % 3]
     text = drawn("faulty" if seed % 2 else "correct", 1000 + seed, view).text(view)

@@ -63,7 +63,7 @@ def test_random_designs_get_the_direct_answer(tmp_path, seed):
     assert {entry[1] for entry in found} == {"proved", "violated", "reachable", "unreachable"}
 
 
-@pytest.mark.parametrize("seed", sampled([2, 5, 29, 36], 29, 36))
+@pytest.mark.parametrize("seed", sampled([2, 5, 29, 36], 36))
 def test_random_designs_notice_a_forgotten_collision(tmp_path, seed, monkeypatch):
     monkeypatch.setattr(Design, "is_alone", lambda *_, **__: True)
 

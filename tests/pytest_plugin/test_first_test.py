@@ -17,6 +17,7 @@ from clusckpt.stateful import CheckpointMachine
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.values import RawValue
 from tests.support.messages import assert_facts
+from tests.support.selection import sampled
 from tests.support.short_tests import KEY, KeepsFirstCopy, WithDatabase, outcome, random_calls
 
 HIVES = ("HKLM\\", "hklm:\\", "HKEY_LOCAL_MACHINE\\")
@@ -41,8 +42,9 @@ def oracle():
 
 @pytest.mark.parametrize(("system", "fails"), [(WithDatabase, False), (KeepsFirstCopy, True)])
 @pytest.mark.thorough
-def test_respelling_the_keys_changes_no_verdict(system, fails):
-    random = Random(1)  # noqa: S311 - seeded test data
+@pytest.mark.parametrize("seed", sampled([1, 2, 3], 1))
+def test_respelling_the_keys_changes_no_verdict(system, fails, seed):
+    random = Random(seed)  # noqa: S311 - seeded test data
     rules = []
     for _ in range(10):
         calls = random_calls(random, SmallCluster(), 10)

@@ -25,6 +25,7 @@ from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, 
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
 from tests.support.planted_causes import CAUSES
+from tests.support.selection import sampled
 from tests.support.stateful.faulty_copiers import Merges, RestoresNothing
 
 DATA = Path(__file__).parents[2] / "data" / "causes"
@@ -266,7 +267,7 @@ def test_the_report_on_a_simulated_fault_lists_it(number):
     assert simulated_report(number).lists_cause
 
 
-@pytest.mark.parametrize("first", [1400, 2800])
+@pytest.mark.parametrize("first", sampled([1400, 2800], 1400))
 @pytest.mark.thorough
 def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first):
     outcomes = [*filter(None, map(planted_report, range(first, first + 9 * len(CAUSES))))]

@@ -26,7 +26,7 @@ from tests.support.oracle.factored import clusters
 from tests.support.oracle.factored.comparison import compare, random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
-from tests.support.selection import sampled
+from tests.support.selection import sampled, sizes
 
 randoms = st.randoms(use_true_random=True)
 
@@ -39,11 +39,15 @@ def _small_reference():
 
 
 @pytest.mark.parametrize("name", READINGS)
-@settings(max_examples=30)
-@given(random=randoms)
-def test_states_and_verdict_match_the_reference_follower(name, random):
-    rules = random_rules(random, name)
-    compare(*random_trace(random, rules), rules)
+@pytest.mark.parametrize("examples", sizes(12, 30))
+def test_states_and_verdict_match_the_reference_follower(name, examples):
+    @settings(max_examples=examples)
+    @given(random=randoms)
+    def check(random):
+        rules = random_rules(random, name)
+        compare(*random_trace(random, rules), rules)
+
+    check()
 
 
 @pytest.mark.parametrize("seed", sampled(range(40), *range(20)))

@@ -24,7 +24,7 @@ from tests.support.selection import sizes
 
 
 @pytest.mark.parametrize("fault", [None, *FAULTS])
-@pytest.mark.parametrize("seeds", sizes(8, 16))
+@pytest.mark.parametrize("seeds", sizes(5, 16))
 def test_verdict_is_that_of_the_direct_checker(fault, seeds):
     # With seed 86 and a cached tree, the orders of two groups contradict each other.
     # With seed 13 and no captures, the writes that never returned change what is reported.

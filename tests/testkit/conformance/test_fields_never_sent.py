@@ -10,7 +10,7 @@ from clusckpt.testkit.conformance.generators.strategies import callable_events
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.support.selection import REPOSITORY
+from tests.support.selection import REPOSITORY, sizes
 
 METHODS = {"ObserveParams": "observe", "ResetParams": "reset"}
 
@@ -58,9 +58,10 @@ class Recorder(ModelSystem):
 
 
 @pytest.mark.thorough
-def test_the_manual_lists_the_fields_that_a_default_run_never_sends():
+@pytest.mark.parametrize("options", sizes({"budget": 40}, {}), ids=["first programs", "whole run"])
+def test_the_manual_lists_the_fields_that_a_default_run_never_sends(options):
     system = Recorder()
-    report = clusckpt.conform(system, readings=[MSCS_PAGE])
+    report = clusckpt.conform(system, readings=[MSCS_PAGE], **options)
     unsent = {
         METHODS.get(kind.__name__, kind.__name__): names
         for kind, names in system.unsent.items()
@@ -70,9 +71,13 @@ def test_the_manual_lists_the_fields_that_a_default_run_never_sends():
     page = (REPOSITORY / "docs/reference/limits.md").read_text(encoding="utf-8")
     section = page.partition("### Fields that `conform` never sends")[2].partition("\n#")[0]
     rows = (re.findall(r"`(\w+)`", line) for line in section.splitlines() if line.startswith("|"))
+    listed = {row[0]: set(row[1:]) for row in rows if row}
 
     assert report.verdict == "conforms"
-    assert {row[0]: set(row[1:]) for row in rows if row} == unsent
-    assert all(f"`{kind.__name__}`" in section for kind in uncalled)
+    assert listed
+    assert [kind for kind, names in listed.items() if names - unsent.get(kind, set())] == []
+    if not options:  # Only the whole run can show that the list is complete.
+        assert listed == unsent
+        assert all(f"`{kind.__name__}`" in section for kind in uncalled)
     assert system.code_types == {str}
     assert "by number" in section
