@@ -1,9 +1,9 @@
 """A failed example: its steps are printed within limits, and files hold the rest."""
 
 import os
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from itertools import count
 from pathlib import Path
@@ -41,6 +41,12 @@ class Failure:
     case: Case
     start: Sequence[str]
     is_shrunk: bool = False
+    decide: Callable[[], RuleBroken] | None = None
+    """Tries the open choices on a violation, if that has yet to be done."""
+
+    def decided(self) -> "Failure":
+        """Return the failure with the error that remains after the open choices are tried."""
+        return replace(self, error=self.decide(), decide=None) if self.decide else self
 
     def steps(self, machine: str) -> list[str]:
         """Return Python source that reproduces the error."""

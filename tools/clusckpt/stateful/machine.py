@@ -3,6 +3,8 @@
 import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import ExitStack
+from dataclasses import replace
+from functools import cache
 from signal import SIGTERM
 from typing import Any, Final
 
@@ -14,7 +16,6 @@ from hypothesis.stateful import initialize, invariant, precondition, rule
 
 from clusckpt.files.hive_prefixes import event_without_hive, without_hive
 from clusckpt.files.interrupts import interruptible
-from clusckpt.files.messages import cut
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
 from clusckpt.oracle.decision import failure_of
@@ -27,16 +28,15 @@ from clusckpt.stateful.coverage import (
     add_statistics,
     current_examples,
     missing_for_capture,
-    started_examples,
 )
-from clusckpt.stateful.failures import Failure, start_lines
+from clusckpt.stateful.ending import Ending
+from clusckpt.stateful.failures import start_lines
 from clusckpt.stateful.features import feature_operations, has_own_steps, helper_notes, rule_needs
 from clusckpt.stateful.fixed_programs import BEFORE_CATALOGUE
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree, large_tree
 from clusckpt.stateful.operations import Operations
 from clusckpt.stateful.printing import cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
-from clusckpt.stateful.settings import Settings
 from clusckpt.stateful.shrinking import require_number_of_resets
 from clusckpt.stateful.starts import first_registry, has_third_node, simplest
 from clusckpt.stateful.strategies import is_built_in, registry_values, roots_of
@@ -65,9 +65,10 @@ from clusckpt.testkit.exclusions import (
     start_without,
 )
 from clusckpt.testkit.hypothesis_internals import (
-    NO_CALL,
     Engine,
     PrintingMachine,
+    allow_other_draws,
+    can_detect_final_example,
     has_one_rule,
     is_final_example,
     postpone_initializers,
@@ -105,7 +106,7 @@ def _random_bytes(size: int) -> st.SearchStrategy[bytes]:
     return st.binary(min_size=size, max_size=size)
 
 
-class CheckpointMachine(Settings, Operations, PrintingMachine):
+class CheckpointMachine(Ending, Operations, PrintingMachine):
     """Tests an implementation against the checkpoint rules. Define `create_system` or `command`.
 
     Attributes:
@@ -129,8 +130,9 @@ class CheckpointMachine(Settings, Operations, PrintingMachine):
     def __init__(self) -> None:
         """Set up the cluster. For a strategy, that is its simplest one until an example begins."""
         super().__init__()
-        self._examples: Examples | None = None  # set if Hypothesis drives the machine
-        self._failure: Exception | None = None
+        self._outer_error = sys.exception()
+        if is_final_example():
+            allow_other_draws()
         self._is_in_burst = False
         self._swarm = bytes(SWARM_BYTES)
         self._is_skipped = False
@@ -162,8 +164,8 @@ class CheckpointMachine(Settings, Operations, PrintingMachine):
         )
         try:
             self.reset(self.cluster)
-        except BaseException as error:  # Hypothesis calls no teardown then
-            self._close(error)
+        except BaseException as error:
+            self._end_before_first_step(error)
             raise
 
     def reset(
@@ -283,12 +285,22 @@ class CheckpointMachine(Settings, Operations, PrintingMachine):
             errors = output_lines("stderr", error_output(self._adapter))
             notes = (*cluster_notes(self.cluster), *helper_notes(self._adapter, type(self)))
             text = "\n".join((message, *notes, *errors))
-            error = failure_of(run.with_open_choices(found, _UNITS_FOR_CHOICES), broken.rule, text)
+
+            @cache
+            def decide() -> RuleBroken:
+                judgement = run.with_open_choices(found, _UNITS_FOR_CHOICES)
+                return failure_of(judgement, broken.rule, text)
+
             if self._examples is None:
+                error = decide()
                 for note in self._artifacts().trace_notes(self._run.trace):
                     error.add_note(note)
                 raise error
-            self._failure = error
+            # The search for open choices takes seconds, so it waits until the failure is shrunk.
+            can_wait = run.policy.tries_open_choices and can_detect_final_example()
+            self._failure = RuleBroken(broken.rule, text) if can_wait else decide()
+            violation = self._failure_now(self._failure)
+            self._violation = replace(violation, decide=decide if can_wait else None)
         elif self._examples is None:
             hypothesis.reject()
 
@@ -316,6 +328,8 @@ class CheckpointMachine(Settings, Operations, PrintingMachine):
         self._signals.enter_context(interruptible(SIGTERM))
         if is_final_example():
             self._output = self._withholding.enter_context(withheld_output())
+        if type(self).teardown is not Ending.teardown:
+            vars(self)["teardown"] = self._teardown_of_subclass
         self._release_initializers()
         # The effects of a subclass's own rules cannot be skipped.
         self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
@@ -419,7 +433,9 @@ class CheckpointMachine(Settings, Operations, PrintingMachine):
         if not is_unused or case.cluster != self._simplest:
             self._start(case)
         self._make_calls([[c for c in program.events if method_of(c) not in self.left_out]])
-        if self._examples and not (self._failure or self._run.has_ended):
+        if isinstance(self._failure, UnsatisfiedAssumption):  # It rejects only this program.
+            self._failure = None
+        elif self._examples and not (self._failure or self._run.has_ended):
             self._examples.coverage.add_program(self._run)
 
     def _exclusions(self) -> tuple[Exclusion, ...]:
@@ -497,30 +513,17 @@ class CheckpointMachine(Settings, Operations, PrintingMachine):
                     else:  # A subclass may have a rule of its own that is named `back_up`.
                         self.perform(event)
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
-            self._failure = error
+            self._failure = self._failure or error  # An override may raise after a violation.
         finally:
             self._is_in_burst = False
 
-    def teardown(self) -> None:
-        """Close the system, record what the example covered, and raise its failure, if any."""
-        __tracebackhide__ = True
-        raised = sys.exception()
-        examples = self._examples
-        self._withholding.close()
-        try:
-            failure = self._conclude(raised)
-        except KeyboardInterrupt as interrupt:
-            self._close(interrupt)
-            raise
-        self._close(failure.error if failure and isinstance(raised, Exception | None) else raised)
-        if examples is None or not isinstance(raised, Exception | None):
-            return
-        if failure is not None:
-            raise failure.error
-        if isinstance(raised, UnsatisfiedAssumption):
-            return
+    def _knows_every_step(self) -> bool:
+        """The steps of a subclass's own rules are unknown, so they cannot be made again."""
+        return self._can_reset() and self._invariant_checks == self._own_steps + 1
+
+    def _record_pass(self, examples: Examples) -> None:
         coverage = examples.coverage
-        if raised is None and (self._run.has_ended or self._is_skipped):
+        if self._run.has_ended or self._is_skipped:
             hypothesis.reject()  # undecided or skipped is not a pass: the example does not count
         coverage.add(self.cluster, self._run)
         names = (kind if isinstance(kind, str) else BY_PREDICATE for kind in self._excluded)
@@ -531,68 +534,3 @@ class CheckpointMachine(Settings, Operations, PrintingMachine):
         coverage.lists_subkeys = LIST_SUBKEYS in self._capabilities.calls
         add_statistics(self._run.tested, self.left_out)
         examples.shrinking.report_search(coverage.examples)
-
-    def _conclude(self, raised: BaseException | None) -> Failure | None:
-        """Record the end of an example, and return the failure that `teardown` must raise."""
-        examples = self._examples
-        if examples is None:
-            # Hypothesis can abandon an example before its first step, but after its reset.
-            if raised is not None and (started := started_examples()):
-                started.shrinking.add_example(self._resets, None, can_replay=False)
-            return None
-        failure = self._failed(self._failure)
-        if isinstance(raised, Exception | None):
-            failure = examples.failure(failure)
-        is_own_error = isinstance(raised, Exception) and not isinstance(
-            raised, UnsatisfiedAssumption
-        )
-        known = failure or self._failed(raised if is_own_error else None)
-        examples.coverage.has_failed |= known is not None
-        # The steps of a subclass's own rules are unknown, so they cannot be made again.
-        can_replay = self._can_reset() and self._invariant_checks == self._own_steps + 1
-        can_replay |= examples.fixed.failed is not None
-        can_replay &= failure is not None
-        if not is_final_example() or isinstance(raised, KeyboardInterrupt):
-            examples.shrinking.add_example(self._resets, known, can_replay=can_replay)
-            return failure
-        steps = [line for line in self._output if line != NO_CALL]
-        if failure is not None and can_replay:
-            own = self._own_value()
-            shortest = examples.shrinking.reduced(failure, self._replay, self._simplest, own)
-            if shortest is not failure:
-                known = failure = shortest
-                steps = steps and shortest.steps(type(self).__name__)[1:]
-        factory = "" if self.command else self._capabilities.implementation.name
-        examples.shrinking.add_final_notes(known, steps, factory if can_replay else None)
-        return failure
-
-    def _failed(self, error: BaseException | None) -> Failure | None:
-        if not isinstance(error, Exception):
-            return None
-        case = msgspec.structs.replace(self._case, events=tuple(self._calls))
-        return Failure(
-            error, self._run.trace, case, start_lines(self._case, self._simplest, self.left_out)
-        )
-
-    def _replay(self, case: Case) -> Failure | None:
-        """Run a case, as a user who pastes its steps does."""
-        try:
-            self._start(case)
-        except Exception:  # noqa: BLE001 - the system cannot run this case
-            return None
-        self._make_calls([case.events])
-        return self._failed(self._failure)
-
-    def _close(self, raised: BaseException | None) -> None:
-        """Close the system. That can be slow, so after Ctrl-C first print what is known."""
-        if isinstance(raised, KeyboardInterrupt) and (
-            examples := self._examples or started_examples()
-        ):
-            examples.shrinking.report_interruption()
-        self._signals.close()
-        try:
-            self._adapter.close()
-        except Exception as error:
-            if not isinstance(raised, KeyboardInterrupt | RuleBroken):
-                raise
-            raised.add_note(f"Closing the system failed too: {cut(str(error), 200)}")

@@ -1,6 +1,6 @@
-"""The progress of a run, its limit on shrinking, and its report after Ctrl-C."""
+"""The progress of a run, its limit on shrinking, and the failure with which it ends."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
@@ -12,6 +12,7 @@ import hypothesis
 import msgspec
 from hypothesis import Phase, Verbosity, settings
 from hypothesis.database import InMemoryExampleDatabase
+from hypothesis.errors import FailedHealthCheck
 
 from clusckpt.files.messages import counted, printable
 from clusckpt.oracle.decision import ChoicesUntried, Unspecified
@@ -30,12 +31,6 @@ SHRINK_PROGRESS_S: Final = 10.0
 _RESETS_PER_EXAMPLE: Final = 2
 """One in `__init__`, and one for a drawn cluster or tree."""
 
-_STRONGER: Final[Mapping[type, tuple[type, ...]]] = {
-    ChoicesUntried: (Unspecified, RuleBroken),
-    Unspecified: (RuleBroken,),
-}
-"""The failures that say more than another one, and may replace it while it is shrunk."""
-
 
 class _LimitReached(Exception):
     """Shrinking has used up its resets."""
@@ -53,14 +48,33 @@ class Shrinking:
     is_reported: bool = False
     _can_replay: bool = False
     _is_cut_short: bool = False
+    _reset_error: Exception | None = None
+    _accepted_causes: list[object] = field(default_factory=list)
+    """The causes of the failures that Hypothesis knows of."""
+    _violations: dict[int, Failure] = field(default_factory=dict)
+    """The first violation of each length on which the open choices have yet to be tried."""
     _engine: Engine = field(default_factory=Engine)
     _printed_at: float = field(default_factory=monotonic)
 
-    def add_example(self, resets: int, failure: Failure | None, *, can_replay: bool) -> None:
+    def __post_init__(self) -> None:
+        self._engine.guard(before_exit=self._raise_if_unknown, on_error=self._raise_best)
+
+    def add_example(
+        self, resets: int, failure: Failure | None, *, can_replay: bool, is_ignored: bool = False
+    ) -> None:
         """Record an example, and stop Hypothesis if another one could exceed the limit.
 
-        With `can_replay`, it stops at once, because `reduced` is much faster.
+        With `can_replay`, it stops at once, because `reduced` is much faster. With `is_ignored`,
+        Hypothesis has abandoned the example. It then goes on, because it can shrink only a failure
+        that it finds again. If it does not, `_raise_if_unknown` ends the run.
         """
+        if failure is not None:
+            self._remember(failure)
+            if not is_ignored:
+                self._accepted_causes.append(failure.cause)
+            elif not self._engine.is_guarded:  # Hypothesis ignores every other exception now.
+                message = f"{self.machine} failed in an abandoned example: {failure.error}"
+                raise FailedHealthCheck(message) from failure.error
         if self.best is not None:
             self._count(resets, failure)
         elif failure is not None:
@@ -78,6 +92,64 @@ class Shrinking:
         if self.best is not None and is_spent and Phase.shrink in settings().phases:
             self._engine.stop()
 
+    def add_failed_reset(self, error: Exception) -> None:
+        """Record an error before an example's first draw, which Hypothesis takes for flakiness."""
+        self._reset_error = self._reset_error or error
+
+    def _raise_if_unknown(self) -> None:
+        __tracebackhide__ = True
+        if self.best is not None and self.best.cause not in self._accepted_causes:
+            self._raise_best()
+
+    def _raise_best(self) -> None:
+        __tracebackhide__ = True
+        if failure := self.unreplayed():
+            raise failure.error
+        if self._reset_error is not None:
+            raise self._reset_error
+
+    def would_lose_best(self, final: Failure | None) -> bool:
+        """Return whether the example that Hypothesis prints must give way to an earlier one."""
+        if self.best is None or self.is_reported:
+            return False
+        if final is None:
+            return True
+        is_weaker = _is_violation(self.best) and not _is_violation(final)
+        # Hypothesis then prints one example for each cause, so the violation gets its own.
+        is_separate = settings().report_multiple_bugs and final.cause in self._accepted_causes
+        return is_weaker and not is_separate
+
+    def unreplayed(self) -> Failure | None:
+        """Return the shortest failure with its notes, for a run that cannot replay it."""
+        if self.best is None:
+            return None
+        self.is_reported = True
+        failure = self.strongest(self.best)
+        reason = "Hypothesis did not replay this failure, so a simpler one may exist."
+        for note in (*self.artifacts.trace_notes(failure.trace), reason):
+            failure.error.add_note(note)
+        return failure
+
+    def strongest(self, failure: Failure) -> Failure:
+        """Try the open choices on a shrunk failure. If one explains it, prefer a violation.
+
+        Shrinking ignores the choices. So it can turn a lost write, which no choice explains, into
+        a shorter trace that one does explain. The longer failures are then tried in turn.
+        """
+        shortest = failure.decided()
+        if isinstance(shortest.error, Unspecified):
+            for length in sorted(self._violations):
+                longer = self._violations[length].decided()
+                if isinstance(longer.error, ChoicesUntried):  # The rest would need still more work.
+                    break
+                if not isinstance(longer.error, Unspecified):
+                    return longer
+        return shortest
+
+    def _remember(self, failure: Failure) -> None:
+        if failure.decide is not None:
+            self._violations.setdefault(len(failure.trace.lines), failure)
+
     def reduced(
         self,
         failure: Failure,
@@ -90,8 +162,10 @@ class Shrinking:
         A violation replaces a failure that an open choice explains, as it is the stronger result.
         """
         if Phase.shrink not in settings().phases:
-            return failure
+            return self.strongest(failure)
+        self._remember(failure)
         rejected = set[bytes]()
+        tries_choices = False
 
         def fails(case: Case) -> bool:
             nonlocal failure
@@ -99,9 +173,11 @@ class Shrinking:
                 return False
             if self.resets >= self.max_resets:
                 raise _LimitReached
-            causes = [failure.cause, *_STRONGER.get(type(failure.error), ())]
-            if (found := replay(case)) and found.cause in causes:
+            found = replay(case)
+            found = found.decided() if found and tries_choices else found
+            if found and found.cause == failure.cause:
                 failure = found
+                self._remember(found)
             else:
                 rejected.add(digest)
             self._count(1, failure)
@@ -116,6 +192,11 @@ class Shrinking:
                 with suppress(msgspec.DecodeError):
                     fails(msgspec.json.decode(entry, type=Case))
             reduce_case(failure.case, fails, simplest, own_value)
+            shortest = failure.decided()
+            failure = self.strongest(shortest)
+            if failure is not shortest:  # Shrinking lost the violation. Go on from where it had it.
+                tries_choices = True
+                reduce_case(failure.case, fails, simplest, own_value)
             failure = replace(failure, is_shrunk=True)
         except _LimitReached:
             self._is_cut_short = True
@@ -123,7 +204,7 @@ class Shrinking:
             for entry in saved:
                 database.delete(key, entry)
             database.save(key, msgspec.json.encode(failure.case))
-        return failure
+        return self.strongest(failure)
 
     @property
     def _can_resume(self) -> bool:
@@ -176,6 +257,8 @@ class Shrinking:
             *self.artifacts.trace_notes(self.best.trace),
             *self.artifacts.short_steps(self.best.steps(self.machine)),
         ]
+        if self.best.decide is not None:
+            lines.append("It was not checked whether an open choice explains this failure.")
         if self._can_resume:
             lines.append("To go on shrinking, run the test again.")
         print_uncaptured("\n".join(lines))
@@ -202,9 +285,13 @@ class Shrinking:
             print_uncaptured(f"{self.machine}: {text}")
 
 
+def _is_violation(failure: Failure) -> bool:
+    return isinstance(failure.error, RuleBroken)
+
+
 def _rank(failure: Failure) -> tuple[bool, int]:
     """An error of the system ends a trace early, but must not hide a violation."""
-    return not isinstance(failure.error, RuleBroken), len(failure.trace.lines)
+    return not _is_violation(failure), len(failure.trace.lines)
 
 
 def _digest(case: Case) -> bytes:

@@ -9,6 +9,9 @@
 | `wrapped_test` | The same, and the runs of one machine in one test share a coverage report. |
 | `is_final`, `with_reporter` | A failure is not shortened, and its trace is not saved. |
 | `ConjectureRunner.test_function`, `exit_with`, `ExitReason` | Hypothesis shrinks first, slowly. |
+| the same two methods | A failure in an abandoned example is raised as a failed health check. |
+| `observer`, `DataObserver` | A failure whose replay draws other data is reported as flaky. |
+| `frozen` | An abandoned example is recognized only by the exception that ends it. |
 | `generate_mutations_from` | Mutations are drawn before they are skipped, which is slower. |
 | `Shrinker.explain` | With a subclass's own rules, shrinking always runs to its limit. |
 | `_get_local_constants`, `CONSTANTS_CACHE` | `conform` depends on which modules are imported. |
@@ -97,6 +100,33 @@ def is_final_example() -> bool:
     return False
 
 
+def can_detect_final_example() -> bool:
+    """Return whether `is_final_example` works with this release."""
+    with suppress(Exception):
+        return isinstance(_context().is_final, bool)
+    return False
+
+
+def allow_other_draws() -> None:
+    """Keep Hypothesis from comparing the present example's draws with those of earlier examples.
+
+    In the final example, its complaint about a difference would replace the failure.
+    """
+    with suppress(Exception):
+        data = _context().data
+        data.observer = sys.modules[type(data).__module__].DataObserver()
+
+
+def is_abandoned(raised: BaseException | None) -> bool:
+    """Return whether Hypothesis has given up the present example, and ignores what it raises.
+
+    It does so if the example draws too much, or if a filter finds no value.
+    """
+    with suppress(Exception):
+        return bool(_context().data.frozen)
+    return not isinstance(raised, Exception | KeyboardInterrupt | None)
+
+
 @contextmanager
 def withheld_output() -> Iterator[list[str]]:
     """Collect the steps and notes that Hypothesis would print."""
@@ -130,6 +160,8 @@ class Engine:
     def __init__(self) -> None:
         """Find it on the stack."""
         self.has_stopped = False
+        self.is_guarded = False
+        self._is_exiting = False
         self._runner = _caller("ConjectureRunner", "test_function")
 
     @property
@@ -141,6 +173,40 @@ class Engine:
         """Make it draw new examples only; see `Examples.is_mutation`."""
         if hasattr(self._runner, "generate_mutations_from"):
             self._runner.generate_mutations_from = lambda *_: None
+
+    def guard(self, *, before_exit: Callable[[], None], on_error: Callable[[], None]) -> None:
+        """Call a function when the loop ends. An exception that it raises is the test's result.
+
+        Args:
+            before_exit: called if the loop ends normally.
+            on_error: called if a later example aborts it, with a skip, a failed health check or
+                a complaint about flakiness.
+        """
+        try:
+            exit_with = self._runner.exit_with
+            test_function = self._runner.test_function
+        except AttributeError:
+            return
+
+        def guarded_exit(*arguments: object) -> None:
+            __tracebackhide__ = True
+            self._is_exiting = True  # It leaves the loop with an exception, which is no error.
+            before_exit()
+            exit_with(*arguments)
+
+        def guarded_test(*arguments: object) -> object:
+            __tracebackhide__ = True
+            try:
+                return test_function(*arguments)
+            except BaseException as error:
+                if not (self._is_exiting or isinstance(error, KeyboardInterrupt)):
+                    on_error()
+                raise
+
+        with suppress(Exception):
+            self._runner.exit_with = guarded_exit
+            self._runner.test_function = guarded_test
+            self.is_guarded = True
 
     def stop(self) -> None:
         """Make it report its best failure in place of running another example."""

@@ -1,0 +1,191 @@
+"""The end of an example: keep its failure, shrink it, close the system, and raise the failure."""
+
+import sys
+from collections.abc import Iterable, Sequence
+from contextlib import ExitStack
+from typing import Final
+from unittest import SkipTest
+
+import msgspec
+from hypothesis.errors import UnsatisfiedAssumption
+
+from clusckpt.files.messages import cut
+from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.stateful.coverage import Examples, started_examples
+from clusckpt.stateful.failures import Failure, start_lines
+from clusckpt.stateful.reduction import Case
+from clusckpt.stateful.settings import Settings
+from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
+from clusckpt.testkit.hypothesis_internals import NO_CALL, is_abandoned, is_final_example
+from clusckpt.testkit.systems.objects import ObjectSystem
+from clusckpt.testkit.systems.process import ProcessSystem
+from clusckpt_spec.formats.adapter import Capabilities
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.events import AnyEvent
+
+_NO_FAILURES: Final = (UnsatisfiedAssumption, SkipTest)
+
+
+class Ending(Settings):
+    """The part of `CheckpointMachine` that ends an example. The machine sets the attributes."""
+
+    _adapter: ObjectSystem | ProcessSystem
+    _capabilities: Capabilities
+    _run: CheckedRun
+    _simplest: Cluster
+    _case: Case
+    _calls: list[AnyEvent]
+    _resets: int
+    _signals: ExitStack
+    _withholding: ExitStack
+    _output: list[str]
+
+    _examples: Examples | None = None
+    """Set if Hypothesis drives the machine."""
+    _failure: Exception | None = None
+    """What `teardown` must raise. No call is made after it."""
+    _violation: Failure | None = None
+    """The latest violation, recorded at once because a subclass's rule may reset the machine."""
+    _outer_error: BaseException | None = None
+    """An exception that the caller was already handling when it created the machine."""
+    _is_torn_down = False
+
+    def _start(self, case: Case) -> None:
+        raise NotImplementedError
+
+    def _make_calls(self, bursts: Iterable[Sequence[AnyEvent]]) -> None:
+        raise NotImplementedError
+
+    def _knows_every_step(self) -> bool:
+        raise NotImplementedError
+
+    def _record_pass(self, examples: Examples) -> None:
+        raise NotImplementedError
+
+    def teardown(self) -> None:
+        """Close the system, record what the example covered, and raise its failure, if any."""
+        __tracebackhide__ = True
+        raised = None if sys.exception() is self._outer_error else sys.exception()
+        self._is_torn_down = True
+        self._withholding.close()
+        try:
+            failure = self._conclude(raised)
+        except BaseException as error:
+            self._close(error)
+            raise
+        if isinstance(raised, KeyboardInterrupt):
+            self._close(raised)
+            return
+        pending = failure.error if failure else self._failure
+        self._close(pending or raised)
+        if failure is not None:
+            raise failure.error
+        if raised is None and pending is not None:  # an `assume` or a skip inside a call
+            raise pending
+        if raised is None and self._examples is not None:
+            self._record_pass(self._examples)
+
+    def _teardown_of_subclass(self) -> None:
+        """Call an override of `teardown`, and raise the failure if it never reaches `super()`."""
+        __tracebackhide__ = True
+        try:
+            type(self).teardown(self)
+        finally:
+            has_failed = self._failure or (self._examples and self._examples.coverage.has_failed)
+            if has_failed and not self._is_torn_down:
+                Ending.teardown(self)
+            self._withholding.close()
+            self._signals.close()
+
+    def _conclude(self, raised: BaseException | None) -> Failure | None:
+        """Record the end of an example, and return the failure that `teardown` must raise."""
+        examples = self._examples
+        if examples is None:
+            # Hypothesis can abandon an example before its first step, but after its reset.
+            if raised is not None and (started := started_examples()):
+                started.shrinking.add_example(self._resets, None, can_replay=False)
+            return None
+        shrinking = examples.shrinking
+        is_interrupted = isinstance(raised, KeyboardInterrupt)
+        is_ignored = is_abandoned(raised)
+        failure = self._failed(self._failure)
+        if not (is_interrupted or is_ignored):
+            failure = examples.failure(failure)
+        # An exception that follows the abandonment only comes from unwinding a subclass's rule.
+        known = failure or self._failed(None if is_ignored else raised)
+        examples.coverage.has_failed |= known is not None
+        can_replay = self._knows_every_step() or examples.fixed.failed is not None
+        can_replay &= failure is not None and not is_ignored
+        if is_interrupted or not is_final_example():
+            shrinking.add_example(self._resets, known, can_replay=can_replay, is_ignored=is_ignored)
+            return failure
+        if shrinking.would_lose_best(known):
+            return shrinking.unreplayed()
+        shown = failure
+        if failure is not None and can_replay:
+            shown = shrinking.reduced(failure, self._replay, self._simplest, self._own_value())
+        elif failure is not None:
+            shown = shrinking.strongest(failure)
+        steps = [line for line in self._output if line != NO_CALL]
+        if steps and shown and failure and (shown.is_shrunk or shown.trace is not failure.trace):
+            steps = shown.steps(type(self).__name__)[1:] if can_replay else []
+        factory = "" if self.command else self._capabilities.implementation.name
+        shrinking.add_final_notes(shown or known, steps, factory if can_replay else None)
+        return shown
+
+    def _failed(self, error: BaseException | None) -> Failure | None:
+        if not isinstance(error, Exception) or isinstance(error, _NO_FAILURES):
+            return None
+        if self._violation is not None and self._violation.error is error:
+            return self._violation
+        return self._failure_now(error)
+
+    def _failure_now(self, error: Exception) -> Failure:
+        case = msgspec.structs.replace(self._case, events=tuple(self._calls))
+        start = start_lines(self._case, self._simplest, self.left_out)
+        return Failure(error, self._run.trace, case, start)
+
+    def _replay(self, case: Case) -> Failure | None:
+        """Run a case, as a user who pastes its steps does."""
+        try:
+            self._start(case)
+            self._make_calls([case.events])
+        except KeyboardInterrupt:
+            raise
+        except BaseException:  # noqa: BLE001 - such as `pytest.skip`, which would hide the failure
+            return None
+        return self._failed(self._failure)
+
+    def _end_before_first_step(self, raised: BaseException) -> None:
+        """Close the system after a failed first reset. Hypothesis calls no `teardown` then."""
+        __tracebackhide__ = True
+        self._close(raised)
+        started = started_examples()
+        if started is None or isinstance(raised, KeyboardInterrupt):
+            return
+        # The failure that Hypothesis wants to print may have left the system unusable.
+        if is_final_example() and (failure := started.shrinking.unreplayed()):
+            raise failure.error
+        if isinstance(raised, Exception) and not isinstance(raised, _NO_FAILURES):
+            started.coverage.has_failed = True
+            started.shrinking.add_failed_reset(raised)
+
+    def _close(self, raised: BaseException | None) -> None:
+        """Close the system. That can be slow, so after Ctrl-C first print what is known."""
+        examples = self._examples or started_examples()
+        if examples and isinstance(raised, KeyboardInterrupt):
+            examples.shrinking.report_interruption()
+        self._signals.close()
+        try:
+            self._adapter.close()
+        except Exception as error:
+            has_failed = self._examples is not None and self._failed(raised) is not None
+            if raised and (has_failed or isinstance(raised, KeyboardInterrupt | RuleBroken)):
+                raised.add_note(f"Closing the system failed too: {cut(str(error), 200)}")
+                return
+            if self._examples and (failure := self._failed(error)):
+                self._examples.coverage.has_failed = True
+                self._examples.shrinking.add_example(
+                    0, failure, can_replay=False, is_ignored=is_abandoned(raised)
+                )
+            raise
