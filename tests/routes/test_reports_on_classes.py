@@ -32,7 +32,8 @@ def test_a_violation_is_followed_by_no_fault_and_no_advice_that_a_class_cannot_f
 
     assert (report.verdict, report.faults) == ("violates", ())
     assert "stored copy" not in text
-    assert text.count(report.findings[0].rule) == 3  # above the steps, in a cause, in the summary
+    # Above the steps, in a cause, in the command for its sources, and in the summary.
+    assert text.count(report.findings[0].rule) == 4
 
 
 def test_the_machine_finds_a_capture_that_drops_the_copy_and_prints_the_program_once():

@@ -20,7 +20,6 @@ from clusckpt.pages.figure import SCRIPT, STYLE, figure
 from clusckpt.pages.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.check import CheckReport, ReadingReport, TraceReport
 from clusckpt_spec.formats.trace import Header, TraceLine
-from clusckpt_spec.register import rule
 
 DIAGRAM_SHARE: Final = 0.5
 """The budget of a diagram, relative to the full search. The steps past it are left blank."""
@@ -92,7 +91,6 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         subjects=[_template_context(f"t{number}", *pair) for number, pair in pairs],
         together=report.together,
         symbols=SYMBOLS,
-        rule=rule,
         describe_other_rule=describe_other_rule,
         cause_text=CauseText.of,
         words=descriptions,

@@ -36,7 +36,7 @@ from clusckpt_spec.formats.check import (
     ViolationRecord,
 )
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from clusckpt_spec.register import RuleID, rule
+from clusckpt_spec.register import RuleID
 
 _DATA_RULES: Final = (
     RuleID.CAPTURE_ONLINE,
@@ -191,19 +191,18 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
 
 
 def _print_violation(console: Console, violation: ViolationRecord) -> None:
-    broken = rule(violation.rule)
     cause = CauseText.of(violation.cause)
     if not cause.seen.endswith(f": {violation.got}."):
         _print(console, f"  got      {violation.event}: {violation.got}")
     for number, allowed in enumerate(violation.allowed):
         _print(console, f"  {'allowed' if number == 0 else 'or     '}  {allowed}")
     _print(console, *cause.lines("  "))
-    if cause.fits(broken.id):
+    for broken in cause.quoted_rules(violation.rule):
         _print(console, f"  because  {broken.title}: {broken.citation}")
-        _print(console, f"           {violation.source}")
+        _print(console, f"           {broken.source}")
     if violation.or_else and not cause.causes:
         _print(console, f"  or rule  {describe_other_rule(violation.or_else)}")
-    console.print(f"  rule     clusckpt rules {broken.id}")
+    console.print(f"  rule     clusckpt rules {violation.rule}")
 
 
 def _print_readings(console: Console, trace: TraceReport) -> None:

@@ -67,11 +67,15 @@ class OtherRule:
 
 
 class PossibleCause(NamedTuple):
-    """A fault that would explain what was seen, and its rules. It has none if it is no fault."""
+    """A fault that would explain what was seen, and its rules. It has none if it is no fault.
+
+    If it is the first cause, the report opens with its `occasion`, such as "after A was deleted".
+    """
 
     template: str
     rules: tuple[RuleID, ...]
     needs_wrong_copy: bool = False
+    occasion: str = ""
 
 
 class Decisive(NamedTuple):
@@ -129,10 +133,15 @@ class Violation:
 
     @property
     def rules(self) -> frozenset[RuleID]:
-        """Every rule that a test may expect for this violation."""
+        """The rules that a verdict may name for this violation."""
         return frozenset(
             (self.rule, *self.suspects, *([self.or_else.rule] if self.or_else else []))
         )
+
+    @property
+    def first_cause_rules(self) -> tuple[RuleID, ...]:
+        """The rules of the likeliest cause, if any cause is listed."""
+        return self.cause.possible[0].rules if self.cause and self.cause.possible else ()
 
     @property
     def comparison(self) -> str:

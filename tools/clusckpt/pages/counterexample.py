@@ -291,11 +291,15 @@ def _result_lines(violation: Violation, *, condensed: bool) -> tuple[str, ...]:
 
 
 def _reason_lines(trace: Trace, violation: Violation, can_record: CanRecord) -> Iterator[str]:
-    """Name the possible causes, or else the rule. `clusckpt rules` prints its quotation."""
+    """Name the possible causes, or else the rule. Quote that of a faulty call, if it fits."""
     cause = CauseText.of(cause_in_steps(trace, violation, can_record))
     if cause.causes:
         yield from (without_middle(line, MAX_WIDTH) for line in cause.lines(_INDENT))
-        yield "   sources  clusckpt rules RULE quotes a rule"
+        if quoted := cause.rule_of_call:
+            because = f"   because  {quoted.title}"
+            with_text = f"{because}: {quoted.citation}"
+            yield with_text if len(with_text) <= MAX_WIDTH else because
+        yield f"   sources  clusckpt rules {quoted.id if quoted else violation.rule}"
         return
     broken = rule(violation.rule)
     yield f"   because  {broken.id} {broken.title}"

@@ -23,7 +23,7 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ToldLine, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
-from clusckpt_spec.register import RuleID, rule
+from clusckpt_spec.register import RuleID
 
 _YEAR_2001 = 1e9
 _YEAR_2286 = 1e10
@@ -197,12 +197,11 @@ def describe_results(got: str, allowed: Sequence[str]) -> Iterator[str]:
 
 def describe_violation(violation: ViolationRecord) -> tuple[str, ...]:
     """Return lines that show what happened, what was allowed, and the violated rule."""
-    broken = rule(violation.rule)
     cause = CauseText.of(violation.cause)
     lines = [f"   {cause.seen}"] if cause.seen else []
     lines += describe_results(violation.got, violation.allowed)
     lines += cause.lines("   ")
-    if cause.fits(broken.id):
+    for broken in cause.quoted_rules(violation.rule):
         lines.append(f"   because  {broken.id} {broken.title}: {broken.citation}")
         lines.append(f"            {broken.source}")
     if violation.or_else and not cause.causes:

@@ -45,6 +45,7 @@ from clusckpt_spec.register import RuleID
 
 MAX_CAUSES: Final = 3
 
+_OPENING: Final = "At {line},"
 _DATA_PARTS: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)
 
 
@@ -117,7 +118,8 @@ def _with_cause(
         violation = replace(violation, cause=_ruled_out(trace, line, violation))
     else:
         violation = _with_row(violation, tree)
-    return _with_suspects(violation, line, data.database_suspects(tree))
+    suspects = [*data.database_suspects(tree), *data.missing_overwrite()]
+    return _with_suspects(violation, line, suspects)
 
 
 def _behind_entry(
@@ -128,7 +130,7 @@ def _behind_entry(
     resources = violation.nearest.resources if violation.nearest else ()
     is_gone = wrong and wrong.part is Part.STATE and wrong.subject not in resources
     if wrong and (is_gone or wrong.part is Part.LIST):
-        return database.behind_entry(wrong.subject)
+        return database.behind_list(wrong.subject, line)
     is_about_existence = Status.ERROR_RESOURCE_NOT_FOUND.name in violation.comparison
     shows_entry = is_about_existence or line.event.traits.can_change("lists", "resources")
     if violation.is_about_status and shows_entry:
@@ -138,7 +140,7 @@ def _behind_entry(
 
 
 def _with_suspects(violation: Violation, line: TraceLine, suspects: Sequence[Suspect]) -> Violation:
-    """Put changes of the database before the other causes. The rule of the verdict stays."""
+    """Put some calls before the other causes. The rule of the verdict stays."""
     cause = violation.cause
     if not (cause and suspects):
         return violation
@@ -152,7 +154,10 @@ def _with_suspects(violation: Violation, line: TraceLine, suspects: Sequence[Sus
     decisive = cause.decisive if cause.possible else None
     if decisive and "backup" in fields and decisive is not READS_AROUND_WRITES:
         decisive = COPIES_AROUND_BACKUP
-    return replace(violation, cause=Cause(cause.template, fields, tuple(possible), decisive))
+    seen = cause.template
+    if occasion := possible[0].occasion:
+        seen = seen.replace(_OPENING, f"{_OPENING} {occasion},", 1)
+    return replace(violation, cause=Cause(seen, fields, tuple(possible), decisive))
 
 
 def _with_row(violation: Violation, tree: ClassifiedTree) -> Violation:
@@ -167,7 +172,7 @@ def _with_row(violation: Violation, tree: ClassifiedTree) -> Violation:
         causes = [cause._replace(rules=(violation.rule,)) for cause in causes]
     elif suspects:
         violation = _with_rule_of(suspects, violation, tree)
-    seen = f"At {{line}}, {row.seen}."
+    seen = f"{_OPENING} {row.seen}."
     return replace(
         violation, cause=Cause(seen, tree.fields, _listed(causes, violation), tree.decisive)
     )
@@ -239,7 +244,7 @@ def _ruled_out(trace: PreparedTrace, line: TraceLine, violation: Violation) -> C
             seen += "; the last change before was {event} at {last}"
             fields["event"] = type(last.event).__name__
             fields["last"] = last
-    return _with_general_causes(Cause(f"At {{line}}, {seen}.", fields), violation, broken)
+    return _with_general_causes(Cause(f"{_OPENING} {seen}.", fields), violation, broken)
 
 
 def _with_general_causes(cause: Cause, violation: Violation, broken: BrokenGuard | None) -> Cause:

@@ -28,7 +28,7 @@ from clusckpt.oracle.common.calls import call_failed, input_text, resource_of
 from clusckpt.oracle.verdict import PossibleCause
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, lies_under
 from clusckpt_model.registry import RegistryKey, canonical
-from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
@@ -88,6 +88,8 @@ class DatabaseChanges:
         self._removed: dict[FoldedPath, dict[object, _Change]] = defaultdict(dict)
         self._latest: _Change | None = None
         self._by_resource: dict[Folded, _Change] = {}
+        # For each checkpoint, the removals on other resources since a list last showed it.
+        self._since_listed: dict[CheckpointHistory, dict[object, _Change]] = defaultdict(dict)
         self._doubts: dict[CheckpointHistory, dict[object, _Doubt]] = defaultdict(dict)
         self._stored: dict[CheckpointHistory, Slots] = {}
         self._backed_up: dict[CheckpointHistory, Slots] = {}
@@ -111,6 +113,7 @@ class DatabaseChanges:
             change = _Change(wording.OF_DELETION, {"deleted": event.resource, "deletion": line})
             self._by_resource[name] = change
             self._change(change, {r: roots for r, roots in self._lists.items() if r != name})
+            self._doubt_other_lists(change, name)
             self._doubt(change, self.trees.histories)
         elif isinstance(event, events.ClusterResourceControl) and name in self._lists:
             self._control(line, event, name)
@@ -142,6 +145,7 @@ class DatabaseChanges:
             self._lists[name] |= {alternate if code.endswith("32BIT") else root}
         elif code.startswith("DELETE"):
             self._change(change, self._lists | {name: self._lists[name] - {root, alternate}})
+            self._doubt_other_lists(change, name)
             related = (h for h in self.trees.histories if h.resource == name or h.root == root)
             self._doubt(change, related)
 
@@ -159,12 +163,22 @@ class DatabaseChanges:
             else:
                 self._doubts.pop(history, None)
 
+    def _doubt_other_lists(self, change: _Change, resource: Folded) -> None:
+        for history in self.trees.histories:
+            if not history.is_listed:
+                self._since_listed.pop(history, None)
+            elif history.resource != resource:
+                self._since_listed[history][change.words] = change
+
     def accept(self, line: TraceLine) -> None:
         """Note what a line shows of the stored copies, directly or through a restore."""
         self.trees.accept(line)
         seen = line.observed
         if seen is None:
             return
+        for history in [*self._since_listed] if seen.checkpoints else ():
+            if _observed_list(line, history) is not None:
+                del self._since_listed[history]
         for history in self.trees.histories if seen.stored else [*self._doubts]:
             if stored := stored_slots(seen, history):
                 self._stored[history] = stored
@@ -188,8 +202,7 @@ class DatabaseChanges:
         versions = [*history.versions]
         added = max((n for n, version in enumerate(versions) if version.kind == "add"), default=0)
         if any(matches(version.tree, wrong) for version in versions[:added]):
-            named = {name for suspect in suspects for name in suspect.fields}
-            suspects += (s for s in self.removals_of(wrong) if named.isdisjoint(s.fields))
+            suspects = _joined(suspects, self.removals_of(wrong))
         return sorted(suspects, key=lambda suspect: suspect.cause != wording.OF_BACKUP.harmed)
 
     def was_right_at_backup(self, history: CheckpointHistory, wrong: Slots) -> bool:
@@ -219,6 +232,45 @@ class DatabaseChanges:
         """Return the last restore or deletion that decided a resource's entry in the database."""
         change = self._by_resource.get(resource)
         return [Suspect(change.words.entry, change.fields)] if change else []
+
+    def behind_list(self, resource: Folded, line: TraceLine) -> list[Suspect]:
+        """Like `behind_entry`. If the line's list is too short, other removals come first."""
+        changes: dict[object, _Change] = {}
+        for history, since in self._since_listed.items():
+            listed = _observed_list(line, history) if history.resource == resource else None
+            if listed is not None and fold(history.entry.given) not in listed:
+                changes |= since
+        removals = [
+            Suspect(change.words.other_entry, change.fields)
+            for change in changes.values()
+            if change.words.other_entry
+        ]
+        return _joined(removals, self.behind_entry(resource))
+
+
+def _joined(first: list[Suspect], more: list[Suspect]) -> list[Suspect]:
+    """Join two lists. A report can name only one call of each kind, so it keeps the first."""
+    named = {name for suspect in first for name in suspect.fields}
+    return [*first, *(suspect for suspect in more if named.isdisjoint(suspect.fields))]
+
+
+def _observed_list(line: TraceLine, history: CheckpointHistory) -> set[Folded] | None:
+    """Return the list that should have a checkpoint, if a line shows it.
+
+    A line shows the registry checkpoints, unless it is the request for a resource's containers.
+    """
+    event = line.event
+    has_containers = (
+        isinstance(event, events.ClusterResourceControl)
+        and control_code(event.code) is ControlCode.GET_CRYPTO_CHECKPOINTS
+        and resource_of(event) == history.resource
+    )
+    if line.observed is None or has_containers == bool(history.entry.root):
+        return None
+    for resource, listed in line.observed.checkpoints.items():
+        if fold(resource) == history.resource:
+            return {fold(name) for name in listed}
+    return None
 
 
 def _restored_slots(history: CheckpointHistory, line: TraceLine, seen: Observation) -> Slots:
