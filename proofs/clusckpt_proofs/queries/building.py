@@ -28,6 +28,7 @@ from clusckpt_proofs.queries.mistakes import QueryError, reject
 from clusckpt_proofs.queries.names import as_term
 from clusckpt_spec.prose.predicates import HELPERS, PARAMETER_SORTS
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from clusckpt_spec.signatures import signature
 from clusckpt_spec.system import symbols
 from clusckpt_spec.system.solver import check_interruptibly
 from clusckpt_spec.system.state import State, in_flight
@@ -358,7 +359,7 @@ class _Predicate(_Opaque):
     def __init__(self, name: str, state: _CheckedState) -> None:
         self._name = name
         self._state = cast("State", state)
-        _, *self._parameters = inspect.signature(PREDICATES[name]).parameters
+        _, *self._parameters = signature(PREDICATES[name]).parameters
 
     def _refuse(self) -> NoReturn:
         usage = f"s.{self._name}({', '.join(self._parameters)})"

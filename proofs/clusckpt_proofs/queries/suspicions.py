@@ -1,6 +1,5 @@
 """Signs that a formula is not the one which its author meant. Valid code can have them too."""
 
-import inspect
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -9,6 +8,7 @@ from typing import Final
 import z3
 
 from clusckpt_proofs.queries.building import Evaluation, constants
+from clusckpt_spec.signatures import signature
 from clusckpt_spec.system.terms import Term, memoized
 
 _TIMES: Final = {
@@ -56,7 +56,7 @@ def _is_implication(term: Term) -> bool:
 
 def _swapped_states(function: Callable[..., Term]) -> Iterator[str]:
     with suppress(ValueError):  # The states are passed as `*arguments`.
-        first, second, *_ = inspect.signature(function).parameters
+        first, second, *_ = signature(function).parameters
         if _time(first) > _time(second):
             yield (
                 f"the parameters are ({first}, {second}), so {first} is the state before the step "

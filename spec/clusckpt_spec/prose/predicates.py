@@ -4,7 +4,6 @@ A clause calls `online(s, r)`, but its Z3 term is `status(r) = online`. The defi
 calling the same predicates, so they cannot drift from the clauses.
 """
 
-import inspect
 from collections.abc import Callable, Collection, Mapping
 from inspect import cleandoc
 from types import MappingProxyType
@@ -14,6 +13,7 @@ import z3
 
 from clusckpt_spec.prose.folding import Definition, Folding, fold_definitions
 from clusckpt_spec.readings import MSCS_PAGE
+from clusckpt_spec.signatures import signature
 from clusckpt_spec.system import seven_rules
 from clusckpt_spec.system import state as predicates
 from clusckpt_spec.system.call_state import CallState, answerable
@@ -140,7 +140,7 @@ def _define_all(state_type: type[Symbols], suffix: str) -> tuple[Definition, ...
 
 
 def _define(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Definition:
-    names = list(inspect.signature(predicate).parameters)[1:]
+    names = list(signature(predicate).parameters)[1:]
     states = [state]
     if names[0] == "t":  # a predicate about a step
         names.pop(0)

@@ -14,6 +14,7 @@ from typing import Final
 
 import hypothesis
 
+from clusckpt.files.messages import counted, cut, escaped
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.fixed_programs import FixedPrograms
 from clusckpt.stateful.shrinking import Shrinking
@@ -58,6 +59,7 @@ class Coverage:
     excluded: Sequence[str] = ()
     notes: Sequence[str] = ()
     needs: Mapping[RuleID, str] = field(default_factory=dict)
+    refused_starts: list[str] = field(default_factory=list)  # the error of each skipped program
     lists_subkeys: bool = True
     has_checkpoint: bool = False
     has_failed: bool = False
@@ -126,6 +128,12 @@ class Coverage:
         for line in tested_lines(self.rules, {rule: self._reason(rule) for rule in SUBJECTS}):
             first += f"\n  {line[0].upper()}{line[1:]}."
         first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
+        if self.refused_starts:
+            first += (
+                f"\n  Note: skipped {counted(len(self.refused_starts), 'fixed program')} with "
+                "empty registries, because creating the system raised "
+                f"{escaped(cut(self.refused_starts[0], 200))}."
+            )
         if not self.lists_subkeys:
             first += f"\n  {NOT_CHECKED.capitalize()}."
         first += "".join(f"\n  Note: {note}." for note in self.notes)

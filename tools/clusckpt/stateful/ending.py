@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Iterable, Sequence
 from contextlib import ExitStack
-from typing import Final
+from typing import Any, Final
 from unittest import SkipTest
 
 import msgspec
@@ -17,6 +17,7 @@ from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.settings import Settings
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt.testkit.hypothesis_internals import NO_CALL, is_abandoned, is_final_example
+from clusckpt.testkit.systems.inherited_features import inherited_feature_advice
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats.adapter import Capabilities
@@ -29,6 +30,7 @@ _NO_FAILURES: Final = (UnsatisfiedAssumption, SkipTest)
 class Ending(Settings):
     """The part of `CheckpointMachine` that ends an example. The machine sets the attributes."""
 
+    system: Any
     _adapter: ObjectSystem | ProcessSystem
     _capabilities: Capabilities
     _run: CheckedRun
@@ -138,6 +140,10 @@ class Ending(Settings):
             return None
         if self._violation is not None and self._violation.error is error:
             return self._violation
+        advice = inherited_feature_advice(error, self.system, self._run.sent)
+        note = f"Note: {advice}."
+        if advice and note not in getattr(error, "__notes__", ()):
+            error.add_note(note)
         return self._failure_now(error)
 
     def _failure_now(self, error: Exception) -> Failure:

@@ -74,6 +74,7 @@ from clusckpt.testkit.hypothesis_internals import (
     postpone_initializers,
     withheld_output,
 )
+from clusckpt.testkit.systems.inherited_features import is_unexpected_creation
 from clusckpt.testkit.systems.methods import (
     OPERATIONS,
     arguments_of,
@@ -82,7 +83,7 @@ from clusckpt.testkit.systems.methods import (
 )
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
-from clusckpt.testkit.systems.system import error_output, output_lines
+from clusckpt.testkit.systems.system import FaultKind, SystemFault, error_output, output_lines
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -463,13 +464,38 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             if case.large_tree:
                 self.reset_with_large_tree(**case.large_tree)
             elif case.is_empty:
-                self.reset(case.cluster, {})
+                self._reset_to_empty(case.cluster)
             else:
                 self.reset(case.cluster)
         except Exception as error:
             if not has_one_rule(type(self)):  # A subclass's rules need a system.
                 raise
             self._failure = error
+
+    def _reset_to_empty(self, cluster: Cluster) -> None:
+        """Start with empty registries, or reject the program if the system cannot have them.
+
+        Every other start has the value `Port` in each root, so `create_system` may read it.
+        """
+        self._adapter.close()  # An error in closing the previous object is a failure.
+        refusal = self._refusal_of_empty(cluster)
+        if refusal is None:
+            return
+        if self._refusal_of_empty(cluster) is None:  # So the registries were not the cause.
+            raise refusal
+        self._failure = UnsatisfiedAssumption()
+        if self._examples is not None:
+            self._examples.coverage.refused_starts.append(f"{type(refusal).__name__}: {refusal}")
+
+    def _refusal_of_empty(self, cluster: Cluster) -> Exception | None:
+        try:
+            self.reset(cluster, {})
+        except Exception as error:
+            # An adapter has a way to refuse, so its crash or time-out is a failure.
+            if isinstance(error, SystemFault) and error.fault.kind is not FaultKind.UNSUPPORTED:
+                raise
+            return error
+        return None
 
     @rule(choices=_random_bytes(STEP_BYTES), value=_OWN_VALUES)
     def _take_step(self, choices: bytes, value: WrittenValue | None) -> None:
@@ -505,6 +531,8 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
                         return
                     if hasattr(event, "resource") and any(event_faults(event, self._names)):
                         continue  # The creation of the resource was impossible, or was shrunk away.
+                    if is_unexpected_creation(event, self.system, self.cluster):
+                        continue
                     self._calls.append(event)
                     self._is_in_burst = continues_burst(confined, index)
                     name = method_of(event)

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping
 from inspect import getattr_static
+from itertools import takewhile
 from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
@@ -11,6 +12,7 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import RawValue
+from clusckpt_spec.signatures import signature
 
 BACKUP: Final = "D:\\Backup\\clusckpt\\"
 """A backup overwrites its folder, so the folder has a name that only the kit uses."""
@@ -131,8 +133,49 @@ class InvalidFeatures(UnusableInput, TypeError):
     """A wrong `checkpoint_features`. Like a missing required method, it is a `TypeError`."""
 
 
+def _has_default_features(kind: type) -> bool:
+    """Return whether a class is `ReferenceCluster`, whose module imports this one."""
+    return "_default_features" in vars(kind)
+
+
+def _own_classes(target: object) -> list[type]:
+    return [*takewhile(lambda kind: not _has_default_features(kind), type(target).__mro__)]
+
+
+def own_names(target: object) -> set[str]:
+    """Return the attributes that a subclass of `ReferenceCluster`, or its object, defines."""
+    return {name for owner in (target, *_own_classes(target)) for name in vars(owner)}
+
+
+def inherits_features(target: Any) -> bool:  # noqa: ANN401 - of the user's class
+    """Return whether an object has its features only because it subclasses `ReferenceCluster`."""
+    if not any(map(_has_default_features, type(target).__mro__[1:])):
+        return False
+    if any("checkpoint_features" in vars(kind) for kind in _own_classes(target)):
+        return False
+    return target.checkpoint_features is target._default_features  # noqa: SLF001 - kept for this
+
+
+def _accepts_its_arguments(target: object, method: str) -> bool:
+    """Return whether an attribute can be called as the method of a feature is."""
+    fields = ("node", "container") if method == "read_container" else FEATURE_OPERATIONS[method][1]
+    try:
+        found = getattr(target, method)
+    except Exception:  # noqa: BLE001 - a property of the user's class
+        return False
+    try:
+        signature(found).bind(*fields)
+    except TypeError:
+        return False
+    except ValueError:  # A built-in function may have no signature.
+        return True
+    return True
+
+
 def declared_features(target: Any) -> frozenset[str]:  # noqa: ANN401 - of the user's class
     """Return the `checkpoint_features` of an object.
+
+    An inherited feature is left out if the object uses the name of a method for something else.
 
     Raises:
         InvalidFeatures: if one is unknown, or the object lacks one of its methods.
@@ -141,6 +184,10 @@ def declared_features(target: Any) -> frozenset[str]:  # noqa: ANN401 - of the u
     if getattr_static(target, "checkpoint_features", None) is None:
         return frozenset()
     features = target.checkpoint_features
+    if inherits_features(target):
+        replaced = own_names(target).intersection(FEATURE_OF)
+        unusable = (name for name in replaced if not _accepts_its_arguments(target, name))
+        return frozenset(features) - {FEATURE_OF[name] for name in unusable}
     place = f"{type(target).__name__}.checkpoint_features"
     allowed = f"a list with some of {listed(FEATURES)}"
     if isinstance(features, str | Mapping) or not isinstance(features, Collection):

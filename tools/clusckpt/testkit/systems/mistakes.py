@@ -3,10 +3,11 @@
 Each is also the built-in exception that Python would raise, because a test may expect that.
 """
 
-from inspect import isabstract, signature
+from inspect import isabstract
 from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt_spec.signatures import signature
 
 
 class WrongCallable(UnusableInput, TypeError):
