@@ -1,0 +1,61 @@
+"""Machines that were written before the features and their fixed programs still work."""
+
+import pytest
+from hypothesis.stateful import rule
+
+from clusckpt.stateful import CheckpointMachine
+from tests.support.stateful.full_replicator import FullReplicator
+from tests.support.stateful.machine_runs import machine_summary, without_catalogue
+
+
+class Plain(FullReplicator):
+    """Can add and remove checkpoints, and has no features."""
+
+    checkpoint_features = ()
+
+
+class WithOwnRule(CheckpointMachine):
+    """Its rule would fail if it ran after a skipped reset."""
+
+    @rule()
+    def look(self):
+        """Use the system."""
+        assert self.system is self._adapter.target
+
+
+@pytest.mark.parametrize("base", [CheckpointMachine, WithOwnRule])
+def test_programs_with_empty_registries_are_skipped_if_the_system_needs_its_data(base):
+    def create(_, cluster, registry):
+        assert registry["N1"]["Software\\App"]["Port"]
+        return Plain(cluster, registry)
+
+    with without_catalogue():
+        summary = machine_summary(base, 5, create_system=create, large_trees=False)
+
+    assert "skipped 2 fixed programs with empty registries" in summary
+    assert "KeyError" in summary
+
+
+def test_an_error_that_only_happens_to_come_with_an_empty_registry_is_a_failure():
+    errors = [ConnectionError()]
+
+    def create(_, cluster, registry):
+        if errors and not registry["N1"]:
+            raise errors.pop()
+        return Plain(cluster, registry)
+
+    with without_catalogue(), pytest.raises(ConnectionError):
+        machine_summary(create_system=create, large_trees=False)
+
+
+def test_a_rule_of_a_mixin_may_have_the_name_of_a_feature_method():
+    class Mixin:
+        @rule()
+        def back_up(self):
+            raise ZeroDivisionError
+
+    class Machine(CheckpointMachine, Mixin):
+        create_system = Plain
+
+    with pytest.raises(ZeroDivisionError):
+        machine_summary(Machine)
