@@ -3,12 +3,12 @@
 The implementation is in `conform_runner`, which is imported lazily to keep start-up fast.
 """
 
-from inspect import signature
 from typing import Any
 
 import typer
 
 from clusckpt.cli.conform_options import ConformOptions
+from clusckpt_spec.signatures import signature
 
 
 def conform(*args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - the fields of ConformOptions

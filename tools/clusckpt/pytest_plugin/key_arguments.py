@@ -2,11 +2,11 @@
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from inspect import signature
 from typing import Any, Final
 
 from clusckpt.files.hive_prefixes import HIVE, without_hive
 from clusckpt.pytest_plugin.interception import Method
+from clusckpt_spec.signatures import signature
 
 KEY_READERS: Final = ("read_key", "list_subkeys")
 

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from inspect import ismethod, signature
+from inspect import ismethod
 from traceback import format_exception
 from typing import Any, Final, NamedTuple, NoReturn, Protocol
 
@@ -16,6 +16,10 @@ from clusckpt.testkit.exclusions import (
     Predicate,
     input_kinds,
     predicates_in,
+)
+from clusckpt.testkit.systems.inherited_features import (
+    inherited_feature_advice,
+    is_unexpected_creation,
 )
 from clusckpt.testkit.systems.methods import (
     ALL_OPERATIONS,
@@ -50,6 +54,7 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resour
 from clusckpt_spec.formats.events import AnyEvent, BackupClusterDatabase, DeleteClusterResource
 from clusckpt_spec.formats.trace import Observation, ObservedKey
 from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
+from clusckpt_spec.signatures import signature
 
 
 class CheckpointSystem(Protocol):
@@ -370,6 +375,9 @@ class ObjectSystem:
 class ReportingSystem(ObjectSystem):
     """Turns the object's exceptions into faults, so that a run reports the program of each."""
 
+    _cluster = _PROBE
+    _calls: tuple[AnyEvent, ...] = ()
+
     def initialize(self) -> Capabilities:
         """Derive the capabilities. An exception propagates, because no program has begun."""
         super().reset(ResetParams(_PROBE))
@@ -377,22 +385,29 @@ class ReportingSystem(ObjectSystem):
 
     def reset(self, start: ResetParams) -> None:
         """Replace the object with a new one."""
+        self._cluster = start.cluster
+        self._calls = ()
         with _as_fault("reset"):
             super().reset(start)
 
     def call(self, event: AnyEvent) -> Answer:
         """Call the event's method."""
-        with _as_fault(type(event).__name__):
-            return super().call(event)
+        if is_unexpected_creation(event, self.target, self._cluster):
+            _refuse(type(event).__name__, "a class gets new names only if it declares its features")
+        calls = (*self._calls, event)
+        with _as_fault(type(event).__name__, self.target, calls):
+            answer = super().call(event)
+        self._calls = calls
+        return answer
 
     def observe(self, wanted: ObserveParams) -> Observation:
         """Read the wanted keys."""
-        with _as_fault("observe"):
+        with _as_fault("observe", self.target, self._calls):
             return super().observe(wanted)
 
     def list_subkeys(self, node: str, key: str) -> list[str]:
         """List the subkeys of a key."""
-        with _as_fault(LIST_SUBKEYS):
+        with _as_fault(LIST_SUBKEYS, self.target, self._calls):
             return super().list_subkeys(node, key)
 
 
@@ -400,7 +415,7 @@ _MAX_TRACEBACK_LINES: Final = 40
 
 
 @contextmanager
-def _as_fault(method: str) -> Iterator[None]:
+def _as_fault(method: str, target: object = None, calls: Iterable[AnyEvent] = ()) -> Iterator[None]:
     try:
         yield
     except SystemFault:
@@ -413,6 +428,8 @@ def _as_fault(method: str) -> Iterator[None]:
         shown = tuple(cut(line, MAX_ADAPTER_CHARACTERS) for line in lines[-_MAX_TRACEBACK_LINES:])
         detail = cut(f"{type(error).__name__}: {error}", MAX_ADAPTER_CHARACTERS)
         advice = "fix the cause, or leave this kind of input out with exclude=[...]"
+        if inherited := inherited_feature_advice(error, target, calls):
+            advice += f"; {inherited}"
         raise SystemFault(Fault(FaultKind.RAISES, method, detail, advice, shown)) from error
 
 
