@@ -123,18 +123,55 @@ def test_a_lost_subkey_of_the_configured_key_fails_the_test(pytester, source):
         (TEST, ["test_it", OUTSIDE, "Software\\Web\\Db", KEY, "marker"]),
         ("@mine\n" + with_argument("SmallCluster()"), [OUTSIDE]),
         (fixture("1 / 0") + with_argument("SmallCluster()"), [OUTSIDE]),
-        (fixture("['N1']") + TEST, ["fixture does not apply", "list", OUTSIDE]),
         (fixture("SmallCluster().header") + f"@mine\n{TEST}", ["marker does not apply", OUTSIDE]),
         (f"@pytest.mark.checkpoint_cluster(MINE)\n{TEST}", ["marker ignores", OUTSIDE]),
-        (WITH_PARAMS + TEST, ["params", "default cluster", "arguments"]),
     ],
-    ids=["default", "argument", "unused fixture", "no cluster", "header", "no keyword", "params"],
+    ids=["default", "argument", "unused fixture", "header", "no keyword"],
 )
 def test_a_test_of_another_key_passes_with_a_note(pytester, source, facts):
     result = run(pytester, source)
 
     result.assert_outcomes(passed=1)
     assert_facts(summary(result), *facts)
+
+
+TEST_CASE = """
+import unittest
+
+class TestIt(unittest.TestCase):
+    @pytest.fixture(autouse=True)
+    def prepare(self, checkpoint_oracle):
+        self.oracle = checkpoint_oracle
+
+    def test_it(self):
+        exercise(self.oracle)
+"""
+
+
+@pytest.mark.parametrize(
+    ("source", "facts"),
+    [
+        (fixture("['N1']") + TEST, ["list", "SmallCluster"]),
+        (WITH_PARAMS + TEST, ["params", "default cluster", "arguments"]),
+        (WITH_PARAMS + TEST_CASE, ["params", "test function"]),
+    ],
+    ids=["no cluster", "params", "unittest"],
+)
+def test_a_test_of_the_key_of_an_ignored_fixture_is_undecided(pytester, source, facts):
+    strict = run(pytester, source)
+    default = pytester.runpytest_inprocess("-W", "default")
+
+    strict.assert_outcomes(failed=1)
+    default.assert_outcomes(passed=1, warnings=1)
+    assert_facts(summary(default), "1 undecided", "fixture does not apply", *facts, OUTSIDE)
+
+
+def test_one_write_under_a_checkpoint_decides_despite_an_ignored_fixture(pytester):
+    second = f"    checkpoint_oracle.watch(LosesSubkeys).set_value('N1', {KEY!r}, 'Port', 2)\n"
+    result = run(pytester, WITH_PARAMS + TEST + second)
+
+    result.assert_outcomes(passed=1)
+    assert_facts(summary(result), "2 conforms", "fixture does not apply")
 
 
 @pytest.mark.checkpoint_cluster(

@@ -242,7 +242,10 @@ def test_summary_ignores_unrelated_properties() -> None:
     properties: list[tuple[str, object]] = [("clusckpt", "conforms: "), ("owner", "clusckpt")]
 
     assert oracle.verdicts() == []
-    assert summary_lines(properties) == ["1 trace checked: 1 conforms", "0 rules exercised"]
+    assert summary_lines([("a", properties)]) == [
+        "1 trace checked: 1 conforms",
+        "0 rules exercised",
+    ]
     assert summary_lines([]) == []
 
 

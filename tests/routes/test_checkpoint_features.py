@@ -126,13 +126,13 @@ def test_watch_keeps_backups_with_different_paths_apart(oracle):
     assert oracle.judgement.kind == "conforms"
 
 
-def test_a_cluster_that_starts_with_containers_passes_with_a_note(oracle, checkpoint_cluster):
+def test_a_cluster_that_starts_with_containers_is_undecided(oracle, checkpoint_cluster):
     system = oracle.watch(ReferenceCluster, checkpoint_cluster(containers={"N2": {BOX: "old"}}))
     system.generate_keys("N1", BOX, "new")
     system.online("SQL")
     system.move("G", "N2")
 
-    assert oracle.judgement.kind == "conforms"
+    assert oracle.judgement.kind == "undecided"
     assert "starts with some" in oracle.configuration_notes[0]
 
 

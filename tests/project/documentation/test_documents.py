@@ -92,7 +92,7 @@ def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) 
     example = (REPOSITORY / "docs/examples/test_tool.py").read_text(encoding="utf-8")
     forgetful = re.sub(r"\S.*# without this line the test fails", "pass", example)
     pytester.makepyfile(test_tool=example, test_forgetful=forgetful)
-    result = pytester.runpytest_inprocess()
+    result = pytester.runpytest_inprocess("-v")
 
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(

@@ -21,18 +21,18 @@ uses only long-standing pytest names at run time; newer names appear only in ann
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Generator, Sequence
 from contextlib import suppress
 from functools import partial
 from importlib import import_module
-from typing import TYPE_CHECKING, Final
-from weakref import WeakKeyDictionary
+from typing import TYPE_CHECKING, Any, Final
 
 import pytest
 
 if TYPE_CHECKING:
     from clusckpt.oracle.decision import Unspecified
     from clusckpt.oracle.verdict import RuleBroken
+    from clusckpt.pytest_plugin.final_checks import CheckedTest
     from clusckpt.pytest_plugin.oracle import CheckpointOracle, UndecidedWarning
     from clusckpt.testkit.systems.small_cluster import SmallCluster
     from clusckpt_spec.readings import Reading
@@ -61,12 +61,8 @@ _MARKER_ON_A_MACHINE: Final = (
     "the checkpoint_cluster marker does not apply to a CheckpointMachine; set its `cluster`"
 )
 _READING_OF_A_MACHINE: Final = f"{_OPTION} does not apply to a CheckpointMachine; set its `reading`"
-_ORACLES: Final[WeakKeyDictionary[pytest.Item, CheckpointOracle]] = WeakKeyDictionary()
-"""The oracle of each test that uses the `checkpoint_oracle` fixture."""
-
-_TEMP_FOLDERS: Final[WeakKeyDictionary[pytest.Item, pytest.TempPathFactory]] = WeakKeyDictionary()
-_MAX_PRINTED_TRACE: Final = 4000
-"""A trace of more characters is saved in pytest's temporary folder instead of being printed."""
+_RUNNING: Final[dict[pytest.Item, CheckedTest]] = {}
+"""The running tests that use the `checkpoint_oracle` fixture."""
 
 
 def __getattr__(name: str) -> object:
@@ -123,6 +119,7 @@ def checkpoint_cluster(request: pytest.FixtureRequest) -> SmallCluster:
 def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
     """A test oracle. Call begin(cluster), then saw(...) per event; a violation fails the test."""
     from clusckpt.pytest_plugin.configuration import configured_cluster
+    from clusckpt.pytest_plugin.final_checks import CheckedTest
     from clusckpt.pytest_plugin.oracle import DEFAULT_READINGS, CheckpointOracle
 
     oracle = CheckpointOracle(
@@ -131,10 +128,12 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
         strict=_is_on(request.config, "clusckpt_strict"),
         default_cluster=partial(configured_cluster, request),
     )
-    _ORACLES[request.node] = oracle
+    fail_undecided = _is_on(request.config, "clusckpt_fail_undecided")
+    test = CheckedTest(request.node, oracle, fail_undecided=fail_undecided)
+    _RUNNING[request.node] = test
     request.addfinalizer(oracle.close)  # noqa: PT021 - the released return type stays
     with suppress(pytest.FixtureLookupError):  # -p no:tmpdir
-        _TEMP_FOLDERS[request.node] = request.getfixturevalue("tmp_path_factory")
+        test.temp_folders = request.getfixturevalue("tmp_path_factory")
     return oracle
 
 
@@ -142,53 +141,46 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Check the verdict again after a test passes, in case it caught the oracle's exception."""
     __tracebackhide__ = True
-    if item in _ORACLES:
-        from clusckpt.files.secondary_output import secondary_output
-        from clusckpt.pytest_plugin.summary import (
-            ASSUMPTION_PROPERTY,
-            NOTE_PROPERTY,
-            add_note,
-            add_survival_note,
-        )
-
-        _ORACLES[item].check()
-        # Here an internal error fails the test, so a conditional pass never looks plain.
-        item.user_properties += [
-            (ASSUMPTION_PROPERTY, f"{item.nodeid}: assumed {found.text}; record {found.decisive}")
-            for found in _ORACLES[item].all_assumptions
-        ]
-        item.user_properties += [(NOTE_PROPERTY, note) for note in _ORACLES[item].notes]
-        for note in _ORACLES[item].configuration_notes:
-            add_note(item, note)
-        # A note must never fail a test, even if working it out does.
-        with secondary_output("find the writes that had to survive") as attempt:
-            add_survival_note(item, _ORACLES[item].survival_note)
-        if attempt.failed:
-            add_note(item, attempt.error)
-        _ORACLES[item].warn(fail=_is_on(item.config, "clusckpt_fail_undecided"))
+    if item in _RUNNING:
+        _RUNNING[item].after_call()
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_teardown(item: pytest.Item) -> None:
+    """Check the verdict for the last time, when no fixture can record another event."""
+    __tracebackhide__ = True
+    if item in _RUNNING:
+        _RUNNING[item].after_teardown()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, Any, None]:
     """Attach the oracle's verdicts to a test before pytest creates its report."""
-    if call.when == "call" and item in _ORACLES:
-        _record_verdicts(item, _ORACLES[item], has_raised=call.excinfo is not None)
+    test = _RUNNING.pop(item, None) if call.when == "teardown" else _RUNNING.get(item)
+    if test:
+        test.before_report(call.when, has_raised=call.excinfo is not None)
     # Not imported, because it is loaded already if the test ran a `CheckpointMachine`.
     if call.when == "call" and (machines := sys.modules.get("clusckpt.stateful.coverage")):
         _record_machines(item, machines.take_reports())
+    outcome = yield
+    if test and outcome.excinfo is None:
+        test.last_report = outcome.get_result()
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """Print how many traces were checked and which rules they exercised."""
     from clusckpt.pytest_plugin.summary import summary_lines
 
-    calls = [
-        report
+    # A test has one report of its teardown, with all properties, however many subtests it has.
+    tests = [
+        (report.nodeid, report.user_properties)
         for reports in terminalreporter.stats.values()
         for report in reports
-        if getattr(report, "when", None) == "call"
+        if getattr(report, "when", None) == "teardown"
     ]
-    lines = summary_lines(entry for report in calls for entry in report.user_properties)
+    lines = summary_lines(tests, verbose=terminalreporter.config.getoption("verbose") > 0)
     if lines:
         terminalreporter.section("clusckpt")
     for line in lines:
@@ -197,7 +189,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 def _record_machines(item: pytest.Item, reports: Sequence[str]) -> None:
     """Attach the reports of the machines that a test ran, and the settings that they ignore."""
-    from clusckpt.pytest_plugin.summary import MACHINE_PROPERTY, NOTE_PROPERTY, add_note
+    from clusckpt.pytest_plugin.summary import MACHINE_PROPERTY, add_general_note, add_note
 
     item.user_properties += [(MACHINE_PROPERTY, report) for report in reports]
     if not reports:
@@ -205,42 +197,7 @@ def _record_machines(item: pytest.Item, reports: Sequence[str]) -> None:
     if item.get_closest_marker("checkpoint_cluster"):
         add_note(item, _MARKER_ON_A_MACHINE)
     if _selected_names(item.config):
-        item.user_properties.append((NOTE_PROPERTY, _READING_OF_A_MACHINE))
-
-
-def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle, *, has_raised: bool) -> None:
-    from clusckpt.files.secondary_output import secondary_output
-    from clusckpt.pytest_plugin.oracle import TRACE_SECTION
-    from clusckpt.pytest_plugin.summary import verdict_property
-
-    # The trace of a test that raised an exception lacks the call that went wrong.
-    item.user_properties += [
-        verdict_property(kind.value, rules)
-        for kind, rules in oracle.verdicts()
-        if not (has_raised and kind.value == "conforms")
-    ]
-    if oracle.is_broken:
-        with secondary_output("attach the trace to the test report") as attempt:
-            item.add_report_section("call", TRACE_SECTION, _trace_section(item, oracle))
-        if attempt.failed:
-            item.add_report_section("call", "clusckpt error", attempt.error)
-            item.user_properties.append(("clusckpt_error", attempt.error))
-
-
-def _trace_section(item: pytest.Item, oracle: CheckpointOracle) -> str:
-    """Return a short trace, or save a long one and return the command that checks it."""
-    from clusckpt.files.atomic_write import write_file
-    from clusckpt.files.errors import UnusableInput
-    from clusckpt.files.messages import shell_command
-
-    trace = oracle.text()
-    if len(trace) > _MAX_PRINTED_TRACE and item in _TEMP_FOLDERS:
-        with suppress(OSError, UnusableInput):  # then it is printed after all
-            path = _TEMP_FOLDERS[item].mktemp("clusckpt") / "trace.jsonl"
-            write_file(path, trace.encode())
-            command = shell_command(["clusckpt", "check", *oracle.check_options, str(path)])
-            return f"The trace is saved in a file: {command}"
-    return trace
+        add_general_note(item, _READING_OF_A_MACHINE)
 
 
 def _is_on(config: pytest.Config, name: str) -> bool:

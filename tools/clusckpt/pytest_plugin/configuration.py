@@ -8,6 +8,7 @@ from weakref import WeakSet
 
 import pytest
 
+from clusckpt.pytest_plugin.notes import FallbackCluster
 from clusckpt.pytest_plugin.summary import add_note
 from clusckpt.testkit.systems.small_cluster import FIXTURE_NAME, SmallCluster
 from clusckpt_spec.formats.cluster import Cluster
@@ -19,8 +20,11 @@ if TYPE_CHECKING:
 _WITH_APPLIED_MARKERS: Final[WeakSet[pytest.Item]] = WeakSet()
 """The tests for which our own fixture has run."""
 
-_NO_PARAMETER: Final = "The requested fixture has no parameter defined"
-"""pytest's failure for a fixture with `params`, or one that needs such a fixture."""
+_REMEDIES_FOR_PARAMS: Final = {
+    "The requested fixture has no parameter defined": "add it to the test's arguments",
+    "maybe unittest.TestCase subclass": "write a test function that has it as an argument",
+}
+"""By pytest's failure for a fixture with `params`, or for one that needs such a fixture."""
 
 
 def built_in_cluster(item: pytest.Item) -> SmallCluster:
@@ -39,25 +43,19 @@ def with_markers(cluster: SmallCluster, item: pytest.Item) -> SmallCluster:
     return cluster(**changes)
 
 
-def configured_cluster(request: pytest.FixtureRequest) -> AnyCluster:
+def configured_cluster(request: pytest.FixtureRequest) -> AnyCluster | FallbackCluster:
     """Request the `checkpoint_cluster` fixture, which a project may have overridden."""
     item = request.node
     try:
         cluster = request.getfixturevalue(FIXTURE_NAME)
     except pytest.fail.Exception as error:
-        if _NO_PARAMETER not in str(error):
-            raise
-        add_note(
-            item,
-            f"the {FIXTURE_NAME} fixture does not apply, because it has params; watch used the "
-            "default cluster with the markers; to use the fixture, add it to the test's arguments",
-        )
-        return with_markers(SmallCluster(), item)
+        for failure, remedy in _REMEDIES_FOR_PARAMS.items():
+            if failure in str(error):
+                return _fallback(item, "it has params", remedy)
+        raise
     if not isinstance(cluster, SmallCluster | Header | Cluster | str | PathLike):
         # The project uses the name for something else, which has always been allowed.
-        kind = type(cluster).__name__
-        add_note(item, f"the {FIXTURE_NAME} fixture does not apply to watch: it is a {kind}")
-        return with_markers(SmallCluster(), item)
+        return _fallback(item, f"it is a {type(cluster).__name__}", "return a SmallCluster from it")
     # A fixture that builds on ours has seen the markers, and may have changed their fields.
     if item in _WITH_APPLIED_MARKERS or not item.get_closest_marker(FIXTURE_NAME):
         return cluster
@@ -65,3 +63,12 @@ def configured_cluster(request: pytest.FixtureRequest) -> AnyCluster:
         return with_markers(cluster, item)
     add_note(item, f"the {FIXTURE_NAME} marker does not apply: the fixture is not a SmallCluster")
     return cluster
+
+
+def _fallback(item: pytest.Item, cause: str, remedy: str) -> FallbackCluster:
+    note = (
+        f"the {FIXTURE_NAME} fixture does not apply, because {cause}; watch used the default "
+        f"cluster with the markers; to use the fixture, {remedy}"
+    )
+    add_note(item, note)
+    return FallbackCluster(with_markers(SmallCluster(), item), note)

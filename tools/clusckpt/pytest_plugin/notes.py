@@ -2,9 +2,10 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from typing import Final, get_args
+from typing import Final, NamedTuple, get_args
 
 from clusckpt.files.messages import listed, quoted
+from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_model.names import FoldedPath, InvalidPath, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
@@ -14,12 +15,16 @@ from clusckpt_spec.formats.trace import Header, Trace
 _TIME_FIELDS: Final = ("skew", "capture_delay", "pending_timeout")
 
 
+class FallbackCluster(NamedTuple):
+    """The cluster that `watch` uses instead of a project's fixture, and the note that says why."""
+
+    cluster: SmallCluster
+    note: str
+
+
 def trace_notes(traces: Sequence[Trace]) -> Iterator[str]:
     """Yield the notes on all traces of one test."""
-    calls = [line.event for trace in traces for line in trace.lines]
-    writes = [call for call in calls if isinstance(call, events.RegistryWrite)]
-    if writes and not any(map(_writes_to_a_checkpoint, traces)):
-        keys = dict.fromkeys(write.key for write in writes)
+    if keys := keys_if_all_outside(traces):
         roots = dict.fromkeys(
             root.key
             for trace in traces
@@ -35,6 +40,14 @@ def trace_notes(traces: Sequence[Trace]) -> Iterator[str]:
             for name in _TIME_FIELDS:
                 if getattr(trace.header, name) is not None:
                     yield f"the header's {quoted(name)} does not apply, because no event has a time"
+
+
+def keys_if_all_outside(traces: Sequence[Trace]) -> list[str]:
+    """Return the written keys if every write was outside every checkpoint, and otherwise none."""
+    if any(map(_writes_to_a_checkpoint, traces)):
+        return []
+    calls = (line.event for trace in traces for line in trace.lines)
+    return [*dict.fromkeys(call.key for call in calls if isinstance(call, events.RegistryWrite))]
 
 
 def watch_notes(system: object, header: Header) -> Iterator[str]:

@@ -2,7 +2,7 @@
 
 import warnings
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from os import PathLike, fspath
 from typing import TYPE_CHECKING, Final, TypeVar, cast
@@ -24,7 +24,12 @@ from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import failure_message
 from clusckpt.pytest_plugin.arguments import line_fields
-from clusckpt.pytest_plugin.notes import trace_notes, watch_notes
+from clusckpt.pytest_plugin.notes import (
+    FallbackCluster,
+    keys_if_all_outside,
+    trace_notes,
+    watch_notes,
+)
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.cluster import Cluster
@@ -57,6 +62,14 @@ _NOTHING_TESTED = (
     "nothing was tested because no result was recorded; pass saw() a return value "
     "(returned=...) or an observation (states=..., registry=...)"
 )
+_NO_OPERATION = (
+    "nothing was tested because the test called no operation of the watched object; "
+    "call one, such as online(), set_value() or move()"
+)
+_UNCHECKED_CONTAINERS = (
+    "key containers are not checked, because the cluster starts with some; "
+    "start without any and create them with generate_keys(), or use saw()"
+)
 _ADVICE = "; to get a verdict, "
 _SHORTER_TEST = (
     "split the test into shorter ones, or save checkpoint_oracle.text() in a file and run "
@@ -65,7 +78,7 @@ _SHORTER_TEST = (
 
 
 class UndecidedWarning(UserWarning):
-    """A test got no verdict: it recorded no result, or too many states were possible."""
+    """A test got no verdict: what it did was not checked, or too many states were possible."""
 
 
 class CheckpointOracle:
@@ -103,7 +116,7 @@ class CheckpointOracle:
         *,
         assume_failures: bool = False,
         strict: bool = False,
-        default_cluster: Callable[[], AnyCluster] = SmallCluster,
+        default_cluster: Callable[[], AnyCluster | FallbackCluster] = SmallCluster,
     ) -> None:
         """Set the readings. Call `begin` before recording any event."""
         require_iterable(
@@ -121,7 +134,13 @@ class CheckpointOracle:
         self._default_cluster = default_cluster
         self._earlier_traces: list[Trace] = []
         self._watched_traces: list[int] = []  # indexes into `_traces`
+        self._fallback_traces: list[int] = []  # those for which `watch` ignored a fixture
+        self._fallback_note = ""
         self._has_expected_violation = False
+        self._raised: RuleBroken | None = None  # for the present trace, unless `breaks` expected it
+        self._is_ending_trace = False
+        self._open_objects = ExitStack()
+        self.event_count = 0  # in all traces
         self._unused_settings: list[str] = []
         self._earlier_assumptions: tuple[AssumptionRecord, ...] = ()
         self._live: LiveCheck | None = None
@@ -145,18 +164,21 @@ class CheckpointOracle:
             UnusableInput: if the cluster's names are inconsistent.
         """
         __tracebackhide__ = True
-        self.check()
-        self._earlier = self.verdicts()
-        self._earlier_undecided = self._earlier_undecided or self._why_undecided()
-        self._earlier_assumptions = self.all_assumptions
+        self._is_ending_trace = True
         if self._watch:
             self._watch.finish()
+        self._raise_violation()
+        self._is_ending_trace = False
         header = _header_of(cluster)
+        self._earlier = self._verdicts_by_trace()
+        self._earlier_undecided = self._earlier_undecided or self._why_undecided()
+        self._earlier_assumptions = self.all_assumptions
         self._watch = None
         self._earlier_traces = self._traces
         self._live = LiveCheck(header, self._policy_for(header), is_lazy=True)
         self._names = ClusterNames.of(header.cluster)
         self._expected = None
+        self._raised = None
 
     def watch(
         self,
@@ -171,13 +193,18 @@ class CheckpointOracle:
         """
         from clusckpt.pytest_plugin.watched import Watch  # noqa: PLC0415 - slow to import
 
-        start = _header_of(cluster or self._default_cluster())
+        chosen = cluster or self._default_cluster()
+        start = _header_of(chosen.cluster if isinstance(chosen, FallbackCluster) else chosen)
         header = system_header(start, tries_choices=not self._are_named)
         self.begin(header)
         self._watch = Watch(system, header, self.saw)
         self._watched.append(self._watch)
-        self._unused_settings += watch_notes(system, start)
+        self._open_objects.callback(self._watch.close)
+        self._unused_settings += watch_notes(type(self._watch.target), start)
         self._watched_traces.append(len(self._earlier_traces))
+        if isinstance(chosen, FallbackCluster):
+            self._fallback_traces.append(len(self._earlier_traces))
+            self._fallback_note = chosen.note
         return cast("_System", self._watch.target)
 
     @property
@@ -223,8 +250,7 @@ class CheckpointOracle:
 
     def close(self) -> None:
         """Close the objects that `watch` created."""
-        while self._watched:
-            self._watched.pop().close()
+        self._open_objects.close()
 
     def saw(
         self,
@@ -253,6 +279,7 @@ class CheckpointOracle:
         number = len(self._lines) + 2
         fields = line_fields(call, observed, keywords, FileLine(_FIXTURE_NAME, number))
         line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
+        self.event_count += 1
         live.follow(line)
         line = without_refused_write(live.header, line)
         self._has_results |= line.returned is not None or line.observed is not None
@@ -287,14 +314,24 @@ class CheckpointOracle:
         __tracebackhide__ = True
         if self._watch and self._has_gap:
             raise self._watch.error()
+        if self._raised and self.judgement.kind is JudgementKind.UNDECIDED:
+            raise self._raised  # The test caught it, and its later events have not explained it.
         report = self.judgement.deciding_report if self.is_broken else None
         if report is None or report.violation is None or report.violation.rule is self._expected:
             return
-        raise failure_of(self.judgement, report.violation.rule, self._message(report))
+        self._raised = failure_of(self.judgement, report.violation.rule, self._message(report))
+        raise self._raised
+
+    @property
+    def has_unexpected_violation(self) -> bool:
+        """Whether a violation was raised for the present trace, and `breaks` did not expect it."""
+        return self._raised is not None
 
     @contextmanager
     def breaks(self, broken: str) -> Iterator[None]:
         """Assert that the block violates a given rule. Use it to test a system with a known bug.
+
+        The violation ends the check of its trace, so later events cannot fail the test.
 
         Args:
             broken: the rule's ID. If the trace cannot distinguish two rules, either is accepted.
@@ -304,14 +341,21 @@ class CheckpointOracle:
             UnknownRule: if no rule has that ID.
         """
         expected = rule(str(broken)).id
+        earlier_events = self.event_count
+        self._is_ending_trace = False
         try:
             yield
             self.check()
         except RuleBroken as error:
+            # A block that starts with `begin` or `watch` is not about the trace before it.
+            if self._is_ending_trace and self.event_count == earlier_events:
+                raise
             violation = self.judgement.deciding_report.violation
             if expected not in {error.rule, *(violation.rules if violation else ())}:
                 raise
-            self._expected = error.rule
+            if violation:  # Otherwise the error is that of another oracle, or of a machine.
+                self._expected = error.rule
+                self._raised = None
             self._has_expected_violation = True
             return
         message = f"expected a violation of {expected}, but found none in {len(self._lines)} events"
@@ -320,10 +364,19 @@ class CheckpointOracle:
     @property
     def judgement(self) -> Judgement:
         """The verdict on the events recorded so far, with a report for each reading."""
-        if self._watch and (self._has_gap or self._watch.hides_calls):
-            report = Report(self._readings[0].name, VerdictKind.UNDECIDED, 0, (), self._watch.gap)
-            return Judgement({report.reading: report}, (report.reading,))
-        return self._live.judgement if self._live else Judgement({}, ())
+        watch = self._watch
+        if watch and (self._has_gap or watch.hides_calls):
+            return self._undecided(watch.gap)
+        judgement = self._live.judgement if self._live else Judgement({}, ())
+        if watch and watch.container_call and judgement.kind not in _REJECTED:
+            return self._undecided(
+                f"the test called {watch.container_call}(), but {_UNCHECKED_CONTAINERS}"
+            )
+        return judgement
+
+    def _undecided(self, reason: str) -> Judgement:
+        report = Report(self._readings[0].name, VerdictKind.UNDECIDED, 0, (), reason)
+        return Judgement({report.reading: report}, (report.reading,))
 
     @property
     def is_broken(self) -> bool:
@@ -349,21 +402,35 @@ class CheckpointOracle:
             AssertionError: instead of the warning, if `fail` is set.
         """
         __tracebackhide__ = True
-        message = ""
-        if undecided := self._earlier_undecided or self._why_undecided():
-            message = f"undecided: {undecided}"
-        elif not self._has_results:
-            message = _NOTHING_TESTED
-        if not message:
+        if not (reason := self.undecided_reason):
             return
-        message = f"{_FIXTURE_NAME}: {message}"
+        message = f"{_FIXTURE_NAME}: {reason}"
         if fail:
             raise AssertionError(message)
         warnings.warn(message, UndecidedWarning, stacklevel=2)
 
+    @property
+    def undecided_reason(self) -> str:
+        """Why the test has no verdict, with advice. It is empty if every trace has one."""
+        if reason := self._earlier_undecided or self._why_undecided():
+            return f"undecided: {reason}"
+        if self._is_about_another_cluster:
+            return f"undecided: no write was under a checkpoint, and {self._fallback_note}"
+        if not self._has_results:
+            return _NO_OPERATION if self._watch else _NOTHING_TESTED
+        return ""
+
+    @property
+    def _is_about_another_cluster(self) -> bool:
+        """Whether `watch` ignored the project's fixture, and every write missed the checkpoints."""
+        traces = self._traces
+        return bool(keys_if_all_outside([traces[index] for index in self._fallback_traces]))
+
     def _why_undecided(self) -> str:
-        is_undecided = self._lines and self.judgement.kind is JudgementKind.UNDECIDED
-        why = self.judgement.deciding_report.decisive if is_undecided else ""
+        # A watched test has no lines if all of its calls went unseen.
+        if not (self._lines or self._watch) or self.judgement.kind is not JudgementKind.UNDECIDED:
+            return ""
+        why = self.judgement.deciding_report.decisive or "the oracle reached no verdict"
         problem, _, advice = why.partition(_ADVICE)
         # pytest has no option for the budget, and `watch` chooses what to record.
         is_for_logs = advice and (self._watch or "--budget" in advice)
@@ -386,6 +453,15 @@ class CheckpointOracle:
 
     def verdicts(self) -> list[Verdict]:
         """Return each trace's verdict, and the rules that it tested under the first reading."""
+        unchecked = self._fallback_traces if self._is_about_another_cluster else ()
+        verdicts = self._verdicts_by_trace()
+        for index in unchecked:
+            kind, rules = verdicts[index]
+            if kind not in _REJECTED:
+                verdicts[index] = JudgementKind.UNDECIDED, rules
+        return verdicts
+
+    def _verdicts_by_trace(self) -> list[Verdict]:
         if (live := self._live) is None:
             return []
         found = next(iter(live.decision.findings.values()))
@@ -416,7 +492,12 @@ class CheckpointOracle:
         can_record = CanRecord.ANYTHING if self._watch is None else CanRecord.NOTHING
         message = failure_message(live.trace, report.violation, can_record, f" under {names}{run}")
         pointer = f'   trace    in the report section "{TRACE_SECTION}", and from text()'
-        notes = self._watch.undeclared.values() if self._watch else ()
+        notes = [*self._watch.undeclared.values()] if self._watch else []
+        if self._raised:
+            notes.append(
+                "this was raised before, and fails the test even if it is caught; to expect it, "
+                f'use `with {_FIXTURE_NAME}.breaks("{report.violation.rule}"):`'
+            )
         return "\n".join((message, *(f"   note     {note}" for note in notes), pointer))
 
 

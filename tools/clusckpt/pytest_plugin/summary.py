@@ -1,7 +1,7 @@
 """The plugin's terminal summary, built from verdicts stored as user properties of test reports."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from clusckpt.files.messages import counted
@@ -24,7 +24,22 @@ NOTE_PROPERTY: Final = "clusckpt_note"
 SURVIVAL_PROPERTY: Final = "clusckpt_no_write_had_to_survive"
 """The name of the user property that holds why no write had to survive, and the test's ID."""
 
-_MAX_NAMED_TESTS: Final = 3
+Properties = Sequence[tuple[str, object]]
+"""The user properties of one test."""
+
+_NO_SURVIVOR: Final = "no write had to survive"
+_ASSUMED: Final = "passed under an assumption"
+_KINDS: Final = {
+    "wrote only outside every checkpoint": "wrote only outside every checkpoint",
+    "extra subkeys were not checked": "extra subkeys were not checked",
+    "counts as a helper": "an undeclared method was not checked",
+    "key containers do not apply": "key containers were not checked",
+    "does not apply": "a setting does not apply",
+    "marker ignores": "a setting does not apply",
+}
+"""The short form of each kind of note, by a phrase in its text. Any other note is its own kind."""
+
+_VERBOSE_ADVICE: Final = "use -v for every test with its reason and remedy, and for the rule IDs"
 _STRICT_ADVICE: Final = "to fail a test that needs an assumption, use --clusckpt-strict"
 
 
@@ -39,7 +54,13 @@ def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
 
 def add_note(item: "pytest.Item", text: str) -> None:
     """Put a note on one test into the summary. Unlike a warning, it cannot fail the test."""
-    item.user_properties.append((NOTE_PROPERTY, f"{item.nodeid}: {text}"))
+    add_general_note(item, f"{item.nodeid}: {text}")
+
+
+def add_general_note(item: "pytest.Item", text: str) -> None:
+    """Record a note on a class or an option that a test uses. Its property names no test."""
+    if (NOTE_PROPERTY, text) not in item.user_properties:
+        item.user_properties.append((NOTE_PROPERTY, text))
 
 
 def add_survival_note(item: "pytest.Item", reason: str) -> None:
@@ -48,54 +69,74 @@ def add_survival_note(item: "pytest.Item", reason: str) -> None:
         item.user_properties.append((SURVIVAL_PROPERTY, f"{reason}: {item.nodeid}"))
 
 
-def _survival_lines(properties: Iterable[tuple[str, object]]) -> Iterator[str]:
-    """Yield one line for each reason, however many tests have it."""
-    by_reason: dict[str, list[str]] = {}
-    for note in sorted({str(value) for name, value in properties if name == SURVIVAL_PROPERTY}):
-        reason, _, test = note.partition(": ")
-        by_reason.setdefault(reason, []).append(test)
-    for reason, tests in by_reason.items():
-        names = ", ".join(tests[:_MAX_NAMED_TESTS])
-        if len(tests) > _MAX_NAMED_TESTS:
-            names += f" and {len(tests) - _MAX_NAMED_TESTS} more"
-        yield f"{names}: no write had to survive a start: {reason}"
-
-
-def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
+def summary_lines(tests: Sequence[tuple[str, Properties]], *, verbose: bool = False) -> list[str]:
     """Return the lines of the summary, or none if no test recorded a trace or ran a machine.
 
     Args:
-        properties: the user properties of all tests.
+        tests: the ID and the user properties of each test.
+        verbose: whether to list every note and the rule IDs.
 
-    >>> first = verdict_property("conforms", ["CKPT-B", "CKPT-A"])
-    >>> for line in summary_lines([first, verdict_property("violates", [])]):
+    >>> first = "test_a", [verdict_property("conforms", ["CKPT-B", "CKPT-A"])]
+    >>> second = "test_b", [verdict_property("violates", [])]
+    >>> for line in summary_lines([first, second], verbose=True):
     ...     print(line)
     2 traces checked: 1 conforms, 1 violates
     2 rules exercised: CKPT-A, CKPT-B
     """
-    properties = list(properties)
-    machines = [str(value) for name, value in properties if name == MACHINE_PROPERTY]
-    texts = [
-        value for name, value in properties if name == PROPERTY_NAME and isinstance(value, str)
+    properties = [entry for _, entries in tests for entry in entries]
+    return [
+        *_verdict_lines(properties, verbose=verbose),
+        *_note_lines(tests, verbose=verbose),
+        *_values(properties, MACHINE_PROPERTY),
     ]
-    notes = dict.fromkeys(str(value) for name, value in properties if name == NOTE_PROPERTY)
-    if not texts:
-        return [*notes, *machines]
-    split = [text.partition(": ") for text in texts]
-    verdicts = Counter(verdict for verdict, _, _ in split)
-    rules = {rule for _, _, listed in split for rule in listed.split(", ") if rule}
-    names = f": {', '.join(sorted(rules))}" if rules else ""
-    assumed = [str(value) for name, value in properties if name == ASSUMPTION_PROPERTY]
+
+
+def _values(properties: Properties, wanted: str) -> list[str]:
+    return [value for name, value in properties if name == wanted and isinstance(value, str)]
+
+
+def _verdict_lines(properties: Properties, *, verbose: bool) -> Iterator[str]:
+    traces = [text.partition(": ") for text in _values(properties, PROPERTY_NAME)]
+    if not traces:
+        return
+    verdicts = Counter(verdict for verdict, _, _ in traces)
+    assumed = _values(properties, ASSUMPTION_PROPERTY)
     but = {"conforms": f" (only under {counted(len(assumed), 'assumption')})"} if assumed else {}
     counts = ", ".join(
         f"{number} {verdict}{but.get(verdict, '')}" for verdict, number in sorted(verdicts.items())
     )
-    return [
-        f"{counted(len(texts), 'trace')} checked: {counts}",
-        f"{counted(len(rules), 'rule')} exercised{names}",
-        *notes,
-        *_survival_lines(properties),
-        *assumed,
-        *([_STRICT_ADVICE] if assumed else []),
-        *machines,
-    ]
+    yield f"{counted(len(traces), 'trace')} checked: {counts}"
+    rules = {rule for _, _, listed in traces for rule in listed.split(", ") if rule}
+    names = f": {', '.join(sorted(rules))}" if rules and verbose else ""
+    yield f"{counted(len(rules), 'rule')} exercised{names}"
+
+
+def _note_lines(tests: Sequence[tuple[str, Properties]], *, verbose: bool) -> Iterator[str]:
+    """Yield the notes by kind. A kind that several tests have takes one line, unless `verbose`."""
+    by_kind: dict[str, dict[str, list[str]]] = {}
+    for test, properties in tests:
+        for kind, text in dict.fromkeys(_notes(test, properties)):
+            by_kind.setdefault(kind, {}).setdefault(test, []).append(text)
+    is_shortened = False
+    for kind, by_test in by_kind.items():
+        if len(by_test) > 1 and not verbose:
+            is_shortened = True
+            yield f"{len(by_test)} tests: {kind} (first: {next(iter(by_test))})"
+            continue
+        for test, texts in by_test.items():
+            yield from (f"{test}: {text}" for text in texts)
+        if kind == _ASSUMED:
+            yield _STRICT_ADVICE
+    if is_shortened:
+        yield _VERBOSE_ADVICE
+
+
+def _notes(test: str, properties: Properties) -> Iterator[tuple[str, str]]:
+    """Yield the kind and the full text of each note on a test, without the test's ID."""
+    for note in _values(properties, NOTE_PROPERTY):
+        text = note.removeprefix(f"{test}: ")
+        yield next((kind for phrase, kind in _KINDS.items() if phrase in text), text), text
+    for note in _values(properties, SURVIVAL_PROPERTY):
+        yield _NO_SURVIVOR, f"{_NO_SURVIVOR} a start: {note.partition(': ')[0]}"
+    for note in _values(properties, ASSUMPTION_PROPERTY):
+        yield _ASSUMED, note.removeprefix(f"{test}: ")
