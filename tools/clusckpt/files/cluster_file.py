@@ -1,5 +1,6 @@
 """Read and write `clusckpt-cluster/1` files: a cluster design in JSON or YAML."""
 
+import sys
 from contextlib import suppress
 from pathlib import Path
 
@@ -10,16 +11,21 @@ from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.conversion import to_struct
 from clusckpt.files.design_examples import COMPLETE_DESIGN, WithExamples
 from clusckpt.files.design_shorthand import KEY_LISTS, expanded
-from clusckpt.files.documents import load_document
+from clusckpt.files.documents import Document, load_document
+from clusckpt.files.doubtful_keys import SourceDoubt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import Fault, Location, Source
-from clusckpt.files.messages import format_value, quoted
+from clusckpt.files.messages import escaped, format_value, quoted
+from clusckpt.files.unquoted_keys import source_doubts
 from clusckpt.files.written_keys import are_plain, read_key
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource
 
 
 def load_cluster(path: str | Path) -> Cluster:
     """Read and validate a cluster design.
+
+    A `Cluster` cannot record that YAML has probably split or joined a key, so that gets a warning
+    on standard error.
 
     Raises:
         UnusableInput: The file is not a valid design.
@@ -29,8 +35,27 @@ def load_cluster(path: str | Path) -> Cluster:
     >>> load_cluster(str(clusters / "page-example.yaml")).nodes
     ('node 0', 'node 1')
     """
-    document = load_document(path)
-    return parse_cluster(document.content, document)
+    cluster, doubts = parse_design(load_document(path))
+    for doubt in doubts:
+        if doubt.is_likely:
+            sys.stderr.write(f"clusckpt: warning: {escaped(str(path))}: {doubt.sentence}\n")
+    return cluster
+
+
+def parse_design(document: Document) -> tuple[Cluster, tuple[SourceDoubt, ...]]:
+    """Return the validated cluster of a file, and the doubts about its unquoted keys.
+
+    Raises:
+        UnusableInput: The file is not a valid design.
+    """
+    doubts = tuple(source_doubts(document))
+    try:
+        return parse_cluster(document.content, document), doubts
+    except UnusableInput as error:
+        # For example, two keys of "Acme, Inc." in one list have the same first fragment.
+        if likely := next((doubt for doubt in doubts if doubt.is_likely), None):
+            error.add_note(likely.sentence)
+        raise
 
 
 def parse_cluster(content: object, source: Source) -> Cluster:

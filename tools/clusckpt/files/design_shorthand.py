@@ -5,7 +5,7 @@ from copy import deepcopy
 from typing import Final
 
 from clusckpt.files.locations import Fault, Location, Source, value_at
-from clusckpt.files.messages import quoted
+from clusckpt.files.messages import invalid, quoted
 
 KEY_LISTS: Final = ("registry_checkpoints", "required_keys")
 
@@ -19,7 +19,7 @@ def expanded(content: object, source: Source) -> object:
     """Return a copy of a parsed design with an object for each group and key, and views as text.
 
     Raises:
-        UnusableInput: A string looks like a mistyped object.
+        UnusableInput: A string looks like a mistyped object, or a name is not read as a string.
 
     >>> from clusckpt.files.locations import FileLine
     >>> expanded({"groups": ["G1"]}, FileLine("a.yaml"))
@@ -27,11 +27,11 @@ def expanded(content: object, source: Source) -> object:
     """
     content = deepcopy(content)
     _expand_strings(content, ("groups",), "name", source)
-    for index in range(len(_items(content, ("resources",)))):
+    for index in range(len(items_at(content, ("resources",)))):
         for field in KEY_LISTS:
             location = ("resources", index, field)
             _expand_strings(content, location, "key", source)
-            for entry in _items(content, location):
+            for entry in items_at(content, location):
                 # YAML reads `view: 32` as a number.
                 if isinstance(entry, dict) and type(entry.get("view")) is int:
                     entry["view"] = str(entry["view"])
@@ -40,8 +40,16 @@ def expanded(content: object, source: Source) -> object:
 
 def _expand_strings(content: object, location: Location, field: str, source: Source) -> None:
     """Replace each string in the list at a location by an object with this one field."""
-    items = _items(content, location)
+    items = items_at(content, location)
     for index, item in enumerate(items):
+        if isinstance(item, bool | int | float):
+            fault = Fault(
+                invalid(item),
+                f"the {field} as text, or an object",
+                f"put the {field} in single quotes (double quotes in JSON); "
+                "unquoted numbers, yes and no are not read as text",
+            )
+            raise source.refusal((*location, index), fault)
         if not isinstance(item, str):
             continue
         if _FIELD_IN_TEXT.search(item):
@@ -57,6 +65,7 @@ def _expand_strings(content: object, location: Location, field: str, source: Sou
         parent[location[-1]] = items
 
 
-def _items(content: object, location: Location) -> list[object]:
+def items_at(content: object, location: Location) -> list[object]:
+    """Return a copy of the list at a location, or an empty list if there is none."""
     items = value_at(content, location)
     return [*items] if isinstance(items, list | tuple) else []

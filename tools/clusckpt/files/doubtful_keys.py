@@ -11,7 +11,7 @@ from difflib import get_close_matches
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from clusckpt.files.messages import quoted
+from clusckpt.files.messages import listed, quoted
 from clusckpt.files.written_keys import TOP_LEVEL_KEYS, read_key
 from clusckpt_model.names import SEPARATOR, fold
 
@@ -91,6 +91,53 @@ class Doubt(NamedTuple):
         meant = self.corrections[0]
         suggestion = "" if meant.endswith(ANY) else f"; did you mean {quoted(meant)}?"
         return f"has {' and '.join(self.causes)}{suggestion}"
+
+
+class SourceDoubt(NamedTuple):
+    """Keys in one `field` of a resource that YAML may have split or joined; see `unquoted_keys`.
+
+    Attributes:
+        written: the keys as they are read: the fragments of a split key, or one joined key.
+        meant: the keys that the author may have meant.
+        advice: how to write those. It has no name or key, so a review with pseudonyms can show it.
+        is_likely: whether the source alone suggests the mistake. If not, the doubt is reported only
+            if a key in `meant` collides with one that is written elsewhere.
+    """
+
+    resource: str
+    field: str
+    written: tuple[str, ...]
+    meant: tuple[str, ...]
+    advice: str
+    is_likely: bool
+
+    @property
+    def description(self) -> str:
+        """The rest of a sentence about the last written key."""
+        meant = listed(self.meant)
+        if len(self.written) > 1:
+            return (
+                f"may be the end of {meant}, which YAML splits at a comma; {self.advice}, "
+                "or write the full path if it is a key of its own"
+            )
+        return f"may be the keys {meant}, which YAML joins into one; {self.advice}"
+
+    @property
+    def sentence(self) -> str:
+        """The doubt, for use outside a review."""
+        return f"{quoted(self.written[-1])} of {quoted(self.resource)} {self.description}"
+
+
+def is_rooted(text: str) -> bool:
+    """Return whether text names a key below Software or System, with or without the hive."""
+    return fold(read_key(text).key).startswith(("SOFTWARE\\", "SYSTEM\\"))
+
+
+def looks_rooted(text: str) -> bool:
+    r"""Return whether text begins like a whole key, even a misspelt one such as `Sofware/Acme`."""
+    _, cleaned = _cleaned(text)
+    first, separator, _ = read_key(cleaned).key.partition(SEPARATOR)
+    return bool(separator) and (fold(first) in _PARENT_OF or bool(_similar_top_level_key(first)))
 
 
 @lru_cache(maxsize=1024)

@@ -1,13 +1,15 @@
 """Find the doubtful keys of a design that would collide if they were corrected."""
 
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from itertools import accumulate
+from itertools import accumulate, islice
+from typing import NamedTuple
 
 from clusckpt.design.collisions.hosts import Reach, reach_of_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import comparison_key
-from clusckpt.files.doubtful_keys import ANY, Doubt, doubt_about
+from clusckpt.files.doubtful_keys import ANY, Doubt, SourceDoubt, doubt_about
+from clusckpt.files.messages import listed, quoted
 from clusckpt.files.registry_links import follow_links
 from clusckpt.files.written_keys import are_plain
 from clusckpt_model.names import SEPARATOR, InvalidPath, fold, join_path, parse_path
@@ -18,7 +20,9 @@ from clusckpt_spec.formats.cluster import Cluster, Platform, RegistryCheckpoint,
 class PossibleCollision:
     """Resources whose doubtful `key` would collide with `others` if it meant `correction`.
 
-    `replicated` is true if this is the result for readings that replicate copies.
+    `replicated` is true if this is the result for readings that replicate copies. `advice` is
+    for a key that YAML has split or joined. With `collides_as_written`, it is `key` that collides
+    with `others`, and the correction may remove that finding.
     """
 
     resources: tuple[str, ...]
@@ -26,6 +30,30 @@ class PossibleCollision:
     correction: str
     others: tuple[str, ...]
     replicated: bool = False
+    advice: str = ""
+    collides_as_written: bool = False
+
+    @property
+    def description(self) -> str:
+        """What a review needs to know."""
+        effect = "it can collide with a key of"
+        if self.collides_as_written:
+            effect = "that changes its collision with"
+        advice = f"; {self.advice}" if self.advice else ""
+        return (
+            f"the intended key of {listed(self.resources)}: if {quoted(self.key)} means "
+            f"{quoted(self.correction)}, {effect} {listed(self.others)}{advice}"
+        )
+
+
+class _DoubtfulKey(NamedTuple):
+    """A checkpoint with the keys that may have been meant. `SourceDoubt` explains the rest."""
+
+    entry: RegistryCheckpoint
+    corrections: tuple[str, ...]
+    advice: str = ""
+    is_likely: bool = True
+    is_start: bool = True  # Of the fragments of a key, only the first is searched as the whole key.
 
 
 def doubtful_entries(
@@ -37,65 +65,98 @@ def doubtful_entries(
 
 
 def possible_collisions(
-    cluster: Cluster, *, replicates: bool = False
+    cluster: Cluster, from_source: Iterable[SourceDoubt] = (), *, replicates: bool = False
 ) -> tuple[PossibleCollision, ...]:
-    """Return each correction of a doubtful key that would add a collision."""
+    """Return each correction that would add a collision, or change that of a misread key."""
     doubtful = [
-        (resource, entry, doubt)
+        (resource, _DoubtfulKey(entry, doubt.corrections))
         for resource in cluster.resources
         for entry, doubt in doubtful_entries(resource.registry_checkpoints)
     ]
+    doubtful += _split_or_joined(cluster, from_source)
     if not doubtful:
         return ()
     reach = reach_of_resources(with_current_owners(cluster), replicates=replicates)
     index = _KeyIndex(cluster, doubtful)
     # Thousands of instances can have the same key, so those with the same hosts share one search.
-    alike: dict[tuple[RegistryCheckpoint, Doubt, Reach], list[str]] = {}
-    for resource, entry, doubt in doubtful:
-        alike.setdefault((entry, doubt, reach[fold(resource.name)]), []).append(resource.name)
+    alike: dict[tuple[_DoubtfulKey, Reach], list[str]] = {}
+    for resource, doubt in doubtful:
+        alike.setdefault((doubt, reach[fold(resource.name)]), []).append(resource.name)
     collisions = []
-    for (entry, doubt, own), names in alike.items():
+    for (doubt, own), names in alike.items():
         reported = set(names) if len(names) == 1 else set()
-        for correction in doubt.corrections:
-            others = [
+        for correction, overlapping, as_written in index.searches(doubt):
+            meeting = (
                 name
-                for name in dict.fromkeys(index.new_overlaps(entry, correction))
+                for name in overlapping
                 if name not in reported and not own.shared_with(reach[fold(name)]).nowhere
-            ]
+            )
+            # Those others have a finding already, so one of them is enough.
+            others = tuple(islice(meeting, 1) if as_written else dict.fromkeys(meeting))
             reported.update(others)
             if others:
-                collisions.append(
-                    PossibleCollision((*names,), entry.key, correction, (*others,), replicates)
-                )
+                fields = tuple(names), doubt.entry.key, correction, others
+                collisions.append(PossibleCollision(*fields, replicates, doubt.advice, as_written))
     return tuple(collisions)
+
+
+def _split_or_joined(
+    cluster: Cluster, doubts: Iterable[SourceDoubt]
+) -> Iterator[tuple[Resource, _DoubtfulKey]]:
+    """Yield the checkpoints that YAML may have misread, each with its resource."""
+    resources = {fold(resource.name): resource for resource in cluster.resources}
+    for doubt in doubts:
+        resource = resources.get(fold(doubt.resource))  # A script may have removed it.
+        if resource is None or doubt.field != "registry_checkpoints":
+            continue
+        corrections = [*doubt.meant]
+        for misspelt in filter(None, map(doubt_about, doubt.meant)):
+            corrections += misspelt.corrections
+        first, *rest = map(RegistryCheckpoint, doubt.written)
+        start = _DoubtfulKey(first, tuple(corrections), doubt.advice, doubt.is_likely)
+        yield resource, start
+        for entry in rest:
+            yield resource, start._replace(entry=entry, is_start=False)
 
 
 class _KeyIndex:
     """The keys of a design and the corrections of its doubtful keys, sorted for prefix search."""
 
-    def __init__(
-        self, cluster: Cluster, doubtful: list[tuple[Resource, RegistryCheckpoint, Doubt]]
-    ) -> None:
+    def __init__(self, cluster: Cluster, doubtful: list[tuple[Resource, _DoubtfulKey]]) -> None:
         self._platform = cluster.platform
         self._holders: dict[str, dict[str, list[str]]] = {}
         for resource in cluster.resources:
             for entry in resource.registry_checkpoints:
                 self._add(resource, entry, _physical(entry, self._platform) + SEPARATOR)
-        for resource, entry, doubt in doubtful:
-            for correction in doubt.corrections:
-                for prefix in self._prefixes(entry, correction):
-                    self._add(resource, entry, prefix)
+        for resource, doubt in doubtful:
+            # Two long keys that are folded at the same word must not seem to share their start.
+            for correction in doubt.corrections if doubt.is_likely and doubt.is_start else ():
+                for prefix in self._prefixes(doubt.entry, correction):
+                    self._add(resource, doubt.entry, prefix)
         self._sorted = sorted(self._holders)
 
-    def new_overlaps(self, entry: RegistryCheckpoint, correction: str) -> Iterator[str]:
-        """Yield the resources with a key that overlaps the correction but not the written key."""
+    def searches(self, doubt: _DoubtfulKey) -> Iterator[tuple[str, Iterator[str], bool]]:
+        """Yield corrections, the resources that each affects, and whether they overlap already."""
+        entry = doubt.entry
+        if doubt.advice and doubt.is_likely:
+            yield doubt.corrections[0], self._overlaps(entry, entry.key, as_written=True), True
+        for correction in doubt.corrections if doubt.is_start else ():
+            yield correction, self._overlaps(entry, correction, as_written=False), False
+
+    def _overlaps(
+        self, entry: RegistryCheckpoint, spelling: str, *, as_written: bool
+    ) -> Iterator[str]:
+        """Yield the resources with a key that overlaps a spelling of an entry.
+
+        `as_written` selects those whose key overlaps the written entry too, or else the others.
+        """
         written = comparison_key(entry, self._platform) + SEPARATOR
-        for prefix in self._prefixes(entry, correction):
+        for prefix in self._prefixes(entry, spelling):
             above = accumulate(part + SEPARATOR for part in prefix.split(SEPARATOR)[:-1])
             below = (bisect_left(self._sorted, prefix + last) for last in ("", "\U0010ffff"))
             for key in (*above, *self._sorted[slice(*below)]):
                 for other, names in self._holders.get(key, {}).items():
-                    if not other.startswith(written) and not written.startswith(other):
+                    if (other.startswith(written) or written.startswith(other)) == as_written:
                         yield from names
 
     def _add(self, resource: Resource, entry: RegistryCheckpoint, key: str) -> None:

@@ -1,0 +1,160 @@
+r"""Find the keys of a YAML design that a comma may have split, or a line break may have joined.
+
+    registry_checkpoints: [Software\Acme, Inc.\Core]    # two keys, where one was meant
+    registry_checkpoints:
+      - Software\Acme\Log                               # one key, where two were meant
+        Software\Acme\Core
+
+Only the source shows this. As for any doubtful key, the design is read as it is written.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from typing import Final, NamedTuple
+
+from clusckpt.files.design_shorthand import KEY_LISTS, items_at
+from clusckpt.files.documents import Document, is_json
+from clusckpt.files.doubtful_keys import SourceDoubt, doubt_about, is_rooted, looks_rooted
+from clusckpt.files.locations import Location, scalars, value_at
+from clusckpt.files.syntax import Token
+from clusckpt.files.written_keys import read_key
+from clusckpt.files.yaml_text import yaml_tokens
+from clusckpt_model.names import SEPARATOR
+
+FOLD_COLUMN: Final = 80
+"""YAML writers fold long text at the first space after this column, or at the last one before."""
+
+_MAX_COMMAS: Final = 4
+"""In one key. It keeps the number of spellings linear in the length of a list."""
+
+_LINE_BREAK: Final = re.compile(r"\r\n|[\r\n]")
+_COMPANY_SUFFIX: Final = re.compile(
+    r"(?:Inc|Ltd|LLC|LLP|Corp|Co|GmbH|L\.?P|S\.?A|N\.?V|B\.?V)\.?(?:\\|\Z)", re.IGNORECASE
+)
+
+
+class _KeyList(NamedTuple):
+    """One list of keys: the text of its file, the name of its resource, and its field."""
+
+    text: str
+    resource: str
+    field: str
+
+
+def source_doubts(document: Document) -> Iterator[SourceDoubt]:
+    """Yield the doubts about the unquoted keys of a design, which need not be valid."""
+    text = document.text
+    if is_json(text):
+        return
+    lists: dict[Location, list[Token]] = {place: [] for place in _suspect_lists(document.content)}
+    if not lists:  # Most designs need no second pass over their text.
+        return
+    for location, token in scalars(yaml_tokens(text, document.path)):
+        is_key = location[:-1] in lists and isinstance(token.value, str)
+        if is_key and text[token.start] not in "'\"|>":
+            lists[location[:-1]].append(token)
+    for location, tokens in lists.items():
+        resource = value_at(document.content, (*location[:-1], "name"))
+        key_list = _KeyList(text, str(resource), str(location[-1]))
+        for index, token in enumerate(tokens):
+            yield from _joined(key_list, token)
+            yield from _split(key_list, tokens[index : index + _MAX_COMMAS + 1])
+
+
+def _suspect_lists(content: object) -> Iterator[Location]:
+    """Yield the lists with a string that may have had a line break, or may be a fragment."""
+    for index in range(len(items_at(content, ("resources",)))):
+        for field in KEY_LISTS:
+            location = ("resources", index, field)
+            keys = (item for item in items_at(content, location) if isinstance(item, str))
+            if any(len(key.split()) > 1 or not is_rooted(key) for key in keys):
+                yield location
+
+
+def _split(key_list: _KeyList, tokens: Sequence[Token]) -> Iterator[SourceDoubt]:
+    r"""Yield each key that the first token may begin: `A, B` and `A, B, C` for `[A, B, C]`.
+
+    Such a key is likely only if its fragments look like fragments. `[App, Data]` and
+    `[Software\A, Sofware\B]` are two keys, unless another resource has the key with the comma.
+    """
+    whole = str(tokens[0].value)
+    fragments = [read_key(whole).key]
+    is_likely = True
+    for before, token in pairwise(tokens):
+        comma = key_list.text[before.end : token.start]
+        fragment = str(token.value)
+        if comma.strip() != "," or is_rooted(fragment):
+            return
+        ends_line = bool(_LINE_BREAK.search(comma))
+        has_suffix = bool(_COMPANY_SUFFIX.match(fragment))
+        lacks_root = bool(doubt_about(fragment)) and not looks_rooted(fragment)
+        is_likely &= has_suffix or (is_rooted(whole) and lacks_root and not ends_line)
+        whole += (", " if ends_line else comma) + fragment
+        fragments.append(read_key(fragment).key)
+        yield SourceDoubt(
+            key_list.resource,
+            key_list.field,
+            written=tuple(fragments),
+            meant=(read_key(whole).key,),
+            advice=f"put single quotes around the whole key on line {tokens[0].line}",
+            is_likely=is_likely,
+        )
+
+
+def _joined(key_list: _KeyList, token: Token) -> Iterator[SourceDoubt]:
+    """Yield the doubt about a string on several lines, unless each of its breaks is a fold."""
+    text = key_list.text
+    first, *lines = _LINE_BREAK.split(text[token.start : token.end])
+    if not lines:
+        return
+    before = text[max(0, token.start - FOLD_COLUMN) : token.start]
+    is_block = before.rstrip().endswith("-")
+    column = len(_LINE_BREAK.split(before)[-1] + first.rstrip())
+    keys = [first.strip()]
+    remedies = []
+    is_likely = False
+    for number, line in enumerate(lines, token.line + 1):
+        if not (rest := line.strip()):
+            continue
+        key = rest.removeprefix("-").lstrip()
+        has_dash = key != rest
+        # Some writers fold before a word that would not fit, so such a break needs more evidence.
+        had_room = column + len(" ") + len(rest.split()[0]) <= FOLD_COLUMN
+        if column > FOLD_COLUMN or not (had_room or looks_rooted(key)):
+            keys[-1] += f" {rest}"
+        else:
+            is_likely |= _is_likely_join(keys[-1], key, had_room=had_room, has_dash=has_dash)
+            keys.append(key)
+            remedies.append(_remedy(number, is_block=is_block, has_dash=has_dash))
+        column = len(line.rstrip())
+    if remedies:
+        yield SourceDoubt(
+            key_list.resource,
+            key_list.field,
+            written=(read_key(str(token.value)).key,),
+            meant=tuple(read_key(key.removesuffix(",")).key for key in keys),
+            advice=f"{', '.join(remedies)}, or put single quotes around the text if it is one key",
+            is_likely=is_likely,
+        )
+
+
+def _is_likely_join(above: str, below: str, *, had_room: bool, has_dash: bool) -> bool:
+    r"""Return whether two lines are more probably two keys than one that is wrapped.
+
+    `Software\Acme` above `Tools\App` is probably wrapped, because only one line has a root. So is
+    a full line that ends within a name of several words, above `Software\App`.
+    """
+    if has_dash:
+        return True
+    if not looks_rooted(below):
+        return not looks_rooted(above)
+    return had_room or " " not in above.rpartition(SEPARATOR)[2]
+
+
+def _remedy(line: int, *, is_block: bool, has_dash: bool) -> str:
+    if not is_block:
+        return f"add a comma before the key on line {line}"
+    if has_dash:
+        return f"align the dash on line {line} with the one above"
+    return f"add a dash before the key on line {line}"
