@@ -8,21 +8,31 @@ This cannot change a verdict. It has two steps:
 2. `causes.with_causes` reads the lines again (`seen_trees`), and compares the whole observed tree
    with the earlier ones (`wrong_trees`). A table in `wording` has the first sentence of a report
    and the possible causes for each kind of tree, and those give the final rule.
-   `database_changes` adds the backups, database restores and deletions that can explain the data.
+   `database_changes` adds the backups, database restores and deletions that can explain the data,
+   and `wrong_trees` a start that did not overwrite the data of another instance.
 """
 
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.rules import blame_substitutes, reportable_rules
-from clusckpt.oracle.blame.seen_trees import SeenTrees, data_at, node_slots, versions_after
+from clusckpt.oracle.blame.seen_trees import (
+    CheckpointHistory,
+    SeenTrees,
+    data_at,
+    node_slots,
+    stored_slots,
+    versions_after,
+)
 from clusckpt.oracle.blame.violations import report_of
 
 __all__ = [
+    "CheckpointHistory",
     "SeenTrees",
     "blame_substitutes",
     "data_at",
     "node_slots",
     "report_of",
     "reportable_rules",
+    "stored_slots",
     "versions_after",
     "with_causes",
 ]
