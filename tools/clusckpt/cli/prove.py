@@ -39,6 +39,13 @@ from clusckpt_spec.register import RuleID, rule
 _MAX_COMPARED_LENGTH = 200
 """How many characters of an unknown obligation name are used to suggest similar names."""
 
+_QUERY_LIMITS = ("--scope", "--steps", "--timeout")
+_OPTIONS_OF_TASK = {
+    "--invariant": ("--counterexamples", "--format", *_QUERY_LIMITS),
+    "--explain": ("--format",),
+    "--counterexamples": (),
+}
+"""The options that replace the proofs with another task, by precedence, and what that task uses."""
 
 _RESULTS = "Explanations and evidence"
 _QUERIES = "Your own invariants"
@@ -56,8 +63,8 @@ Readings = Annotated[
     typer.Option(
         "--reading",
         metavar="NAME",
-        help="The built-in reading (interpretation of the sources) to prove under. Can be "
-        "repeated. Default: all, or windows-observed with --invariant.",
+        help="The built-in reading (interpretation of the sources) to prove under. Repeatable.",
+        show_default="all, or windows-observed with --invariant",
     ),
 ]
 Summary = Annotated[
@@ -98,8 +105,8 @@ Counterexamples = Annotated[
     typer.Option(
         "--counterexamples",
         metavar="FOLDER",
-        help="Write a counterexample trace for each mscs-page invariant that a reading does not "
-        "guarantee. With --invariant, write the traces of your queries here (default: "
+        help="Instead of proving, write a trace for each mscs-page invariant that a reading does "
+        "not guarantee. With --invariant, write the traces of your queries here (default: "
         "counterexamples).",
         rich_help_panel=_RESULTS,
     ),
@@ -138,8 +145,8 @@ Without = Annotated[
     typer.Option(
         "--without",
         metavar="ACTION",
-        help="Assume that this action, such as lose_copy, never happens. Can be repeated. "
-        "`faults` selects all faults.",
+        help="Assume that this action, such as lose_copy, never happens; `faults` selects all "
+        "faults. Repeatable.",
         rich_help_panel=_QUERIES,
     ),
 ]
@@ -157,8 +164,9 @@ Resources = Annotated[
     typer.Option(
         "--resource",
         metavar="NAME",
-        help="Restrict the parameters of each query to this resource of the design. Inner "
-        "quantifiers range over all resources. Can be repeated. Default: all.",
+        help="Restrict the parameters of each query, but not its inner quantifiers, to this "
+        "resource of the design. Repeatable.",
+        show_default="all",
         rich_help_panel=_QUERIES,
     ),
 ]
@@ -209,6 +217,20 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
     Exit status: 0 all obligations hold (even if a rule is false under a reading), 1 an obligation
     fails, 2 invalid input, 3 undecided.
     """
+    given = {
+        "--only": only,
+        "--summary": summary or None,
+        "--jobs": jobs,
+        "--certificates": certificates,
+        "--explain": explain,
+        "--counterexamples": counterexamples,
+        "--format": None if form is Format.TEXT else form,
+        "--invariant": invariant,
+        "--scope": scope,
+        "--steps": steps,
+        "--timeout": timeout,
+    }
+    named = [option for option, value in given.items() if value is not None]
     if invariant is not None:
         if only or certificates or explain:
             message = "cannot be combined with --only, --certificates or --explain"
@@ -216,6 +238,7 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
         readings = [resolve_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
         folder = counterexamples or Path("counterexamples")
         options = QueryOptions(scope, steps, timeout, without or (), design, resource or ())
+        _warn_of_unused(named)
         with open_report(output) as console:
             status = check_queries(console, invariant, readings, options, folder, form)
         raise typer.Exit(status)
@@ -225,6 +248,7 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
             raise typer.BadParameter(message, param_hint=option)
     chosen = None if only is None else rule(only).id
     readings = [resolve_reading(name) for name in reading or _default_readings()]
+    _warn_of_unused(named)
     with open_report(output) as console:
         if explain is not None:
             status = _explain(console, readings, explain, form)
@@ -234,6 +258,21 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
         else:
             status = _prove(console, readings, chosen, jobs, certificates, form, summary=summary)
     raise typer.Exit(status)
+
+
+def _warn_of_unused(given: Sequence[str]) -> None:
+    """Name the options that have no effect. They are no error, because scripts may pass them."""
+    task = next((option for option in _OPTIONS_OF_TASK if option in given), None)
+    if task:
+        used = (task, *_OPTIONS_OF_TASK[task])
+        unused = {f"with {task}": [option for option in given if option not in used]}
+    else:
+        unused = {"without --invariant": [option for option in given if option in _QUERY_LIMITS]}
+        if "--summary" in given and "--format" in given:
+            unused["with --format json"] = ["--summary"]
+    for condition, options in unused.items():
+        if options:
+            stderr_console().print(f"warning: not used {condition}: {', '.join(options)}")
 
 
 def _prove(
