@@ -52,6 +52,32 @@ def test_help_shows_metavars_and_choices():
         assert part in words
 
 
+@pytest.mark.parametrize("command", SUMMARIES)
+def test_descriptions_get_45_of_80_columns(command, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+
+    rows = re.findall(r"^│ (.{76}) │$", run(command, "--help").stdout, re.MULTILINE)
+
+    descriptions = [found[1] for row in rows if (found := re.search(r"  (\S.*)", row))]
+    assert min(map(len, descriptions)) >= 45
+
+
+@pytest.mark.parametrize(
+    ("command", "first"),
+    [("check", ["--strict", "--reading"]), ("conform", ["--budget", "--rules"])],
+)
+def test_the_common_options_come_first(command, first):
+    assert re.findall(r"^│ (--\S+)", run(command, "--help").stdout, re.MULTILINE)[:2] == first
+
+
+def test_help_shows_defaults_and_limits():
+    words = " ".join(run("conform", "--help").stdout.replace("│", "").split())
+
+    for part in ("[default: text]", "[default: 0]", "[default: 100]", "[maximum: 3600]"):
+        assert part in words
+    assert "violations of other rules are still reported" in words
+
+
 def test_commands_are_grouped_by_task():
     """Each heading is followed by its commands."""
     shown = re.findall(r"^╭─ (.+?) ─|^│ (\w+) ", run("--help").stdout, re.MULTILINE)

@@ -23,7 +23,7 @@ from clusckpt.cli.errors import (
     is_out_of_memory,
     print_error,
 )
-from clusckpt.cli.help import unpadded_stdout, with_metavar
+from clusckpt.cli.help import print_panels, unpadded_stdout, with_metavar
 from clusckpt.cli.streams import OutputClosed, standard_streams
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.interrupts import interruptible
@@ -99,16 +99,11 @@ def _usage_message(error: Any) -> str:  # noqa: ANN401 - typer's own type
 
 
 class _HelpMixin:
-    """Mixin that removes Python type names and trailing spaces from the help."""
+    """Mixin that removes Python type names from the help."""
 
     def get_params(self, ctx: Any) -> list[Any]:  # noqa: ANN401 - typer's own types
         """Return the parameters, including `--help`, each with a metavar."""
         return [with_metavar(param, ctx) for param in super().get_params(ctx)]  # type: ignore[misc]
-
-    def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - typer's own types
-        """Print the help."""
-        with unpadded_stdout():
-            super().format_help(ctx, formatter)  # type: ignore[misc]
 
 
 class LazyGroup(_HelpMixin, TyperGroup):
@@ -142,11 +137,26 @@ class LazyGroup(_HelpMixin, TyperGroup):
             for task, commands in TASKS.items()
             for name, text in commands.items()
         }
-        super().format_help(ctx, formatter)
+        with unpadded_stdout():
+            super().format_help(ctx, formatter)
 
 
 class Command(_HelpMixin, TyperCommand):
     """A command that first checks that it can write its output without overwriting its input."""
+
+    def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - typer's own types
+        """Let Typer print the usage and the description, and add our own panels."""
+        usage = " ".join(self.collect_usage_pieces(ctx))
+        introduction = TyperCommand(
+            self.name,
+            help=self.help,
+            options_metavar=usage,
+            add_help_option=False,
+            rich_markup_mode="rich",
+        )
+        with unpadded_stdout():
+            introduction.format_help(ctx, formatter)
+            print_panels([param for param in self.get_params(ctx) if not param.hidden])
 
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
         """Run the command. If a requested output is missing, only a violation keeps its status."""

@@ -42,6 +42,8 @@ class CheckFormat(StrEnum):
     HTML = "html"
 
 
+_ADVANCED = "Advanced"
+
 FormatOption = Annotated[
     CheckFormat,
     typer.Option(
@@ -69,7 +71,9 @@ ReadingOption = Annotated[
 WithEvidence = Annotated[
     bool,
     typer.Option(
-        "--evidence", help="Show which choices for ambiguous rules each trace supports or refutes."
+        "--evidence",
+        help="Show which choices for ambiguous rules each trace supports or refutes.",
+        rich_help_panel=_ADVANCED,
     ),
 ]
 
@@ -78,33 +82,35 @@ AssumeFailures = Annotated[
     bool,
     typer.Option(
         "--assume-failures",
-        help="Assume that a resource failed for a reason of its own if a line that starts it does "
-        "not return 0 and observes it as Failed. This is the default under windows-observed only, "
-        "and not with --strict or for a trace that conform saved. A later poll of Failed needs a "
-        'timed log (one with "done"), and no assumption.',
+        help="If a start shows its resource as Failed, assume that it failed for a reason of its "
+        "own. This is the default under windows-observed, except with --strict.",
+        rich_help_panel=_ADVANCED,
     ),
 ]
 NoAssumeFailures = Annotated[
     bool,
     typer.Option(
         "--no-assume-failures",
-        help="Never assume that, nor that a request was refused for an outside cause, and reject "
-        "a failure that a timed log only shows. "
-        "This overrides the other option.",
+        help="Reject every failure or refused request that the trace does not explain. This "
+        "overrides --assume-failures.",
+        rich_help_panel=_ADVANCED,
     ),
 ]
 Strict = Annotated[
     bool,
     typer.Option(
         "--strict",
-        help="Check only the ordinary run, in which the cluster finishes each line's work before "
-        "the next line and nothing happens unseen. A pass that needs an assumption then fails.",
+        help="Fail a trace that needs an assumption, such as a start that was still pending. Use "
+        "this if you waited for each operation and logged every event.",
     ),
 ]
 BudgetFactor = Annotated[
     float,
     typer.Option(
-        "--budget", metavar="FACTOR", help="Multiply the work after which a trace is undecided."
+        "--budget",
+        metavar="FACTOR",
+        help="Multiply the work after which a trace is undecided.",
+        rich_help_panel=_ADVANCED,
     ),
 ]
 Diagnose = Annotated[
@@ -125,18 +131,18 @@ SliceFolder = Annotated[
 
 def check(  # noqa: PLR0913 - each parameter is an option
     traces: Traces,
+    *,
+    strict: Strict = False,
     reading: ReadingOption = None,
+    diagnose: Diagnose = False,
     form: FormatOption = CheckFormat.TEXT,
     output: OutputOption = None,
-    *,
+    slices: SliceFolder = None,
+    stand_ins: PseudonymsOption = None,
     assume_failures: AssumeFailures = False,
     no_assume_failures: NoAssumeFailures = False,
     with_evidence: WithEvidence = False,
-    slices: SliceFolder = None,
-    stand_ins: PseudonymsOption = None,
-    strict: Strict = False,
     budget: BudgetFactor = 1,
-    diagnose: Diagnose = False,
 ) -> None:
     """Check traces against the reference model and report rule violations.
 

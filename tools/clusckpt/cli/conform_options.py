@@ -31,7 +31,6 @@ class Disruption(StrEnum):
 _implementation_option = partial(
     typer.Option, rich_help_panel="Implementation (instead of COMMAND)"
 )
-_rule_option = partial(typer.Option, rich_help_panel="Rules")
 _program_option = partial(typer.Option, rich_help_panel="Test programs")
 _safety_option = partial(typer.Option, rich_help_panel="Real clusters")
 _result_option = partial(typer.Option, rich_help_panel="Results")
@@ -39,7 +38,10 @@ _result_option = partial(typer.Option, rich_help_panel="Results")
 
 @dataclass(frozen=True, slots=True)
 class ConformOptions:
-    """The parsed command line. One of the first three fields names the implementation."""
+    """The parsed command line. The help lists the options in this order.
+
+    One of `command`, `model` and `console` names the implementation.
+    """
 
     command: Annotated[
         list[str] | None,
@@ -49,24 +51,36 @@ class ConformOptions:
             show_default=False,
         ),
     ] = None
-    model: Annotated[
-        str | None,
-        _implementation_option(
-            "--model", metavar="READING", help="Test the reference model under this reading."
+    _: KW_ONLY
+    budgets: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--budget",
+            metavar="LIMIT",
+            help="Limit in programs (200) or seconds (60s). Repeat to set both.",
+            show_default="200 programs; at most 12 with --console",
         ),
     ] = None
-    console: Annotated[
-        Path | None,
-        _implementation_option(
-            "--console",
-            metavar="FILE",
-            help="Test a cluster manually: you run each command and enter the result (about 65 "
-            "questions). FILE saves your answers so that you can resume.",
+    rules: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--rules",
+            metavar="RULE",
+            help="Choose the programs for this rule; violations of other rules are still reported. "
+            "Repeatable.",
+        ),
+    ] = None
+    require: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--require",
+            metavar="RULE",
+            help="Exit with status 3 if this rule was not tested. Repeatable.",
         ),
     ] = None
     reading: Annotated[
         list[str] | None,
-        _rule_option(
+        typer.Option(
             "--reading",
             metavar="NAME",
             help=f"Interpretation of the documents to test against: {', '.join(READINGS)}, or a "
@@ -75,23 +89,44 @@ class ConformOptions:
             show_default="mscs-page, kb174070, windows-observed",
         ),
     ] = None
-    rules: Annotated[
-        list[str] | None,
-        _rule_option("--rules", metavar="RULE", help="Test only this rule. Repeatable."),
-    ] = None
-    budgets: Annotated[
-        list[str] | None,
-        _program_option(
-            "--budget",
-            metavar="LIMIT",
-            help="Limit in programs (200) or seconds (60s). Repeat to set both.",
-            show_default="200 programs; at most 12 with --console",
+    artifacts: Annotated[
+        Path | None,
+        typer.Option(
+            "--artifacts",
+            metavar="FOLDER",
+            help="Write each violation here as a trace, replay script, minimized trace and vector.",
         ),
     ] = None
-    seed: Annotated[
-        int,
-        _program_option("--seed", min=0, metavar="N", help="Random seed for generating programs."),
-    ] = 0
+    keep_going: Annotated[
+        bool,
+        typer.Option("--keep-going", help="After a violation, continue testing the other rules."),
+    ] = False
+    form: Annotated[ReportFormat, typer.Option("--format", help="Report format.")] = (
+        ReportFormat.TEXT
+    )
+    output: OutputOption = None
+    dry_run: Annotated[
+        bool,
+        _safety_option(
+            "--dry-run", help="List what a run may change, without starting the adapter."
+        ),
+    ] = False
+    suite: Annotated[
+        Suite,
+        _safety_option(
+            "--suite",
+            metavar="NAME",
+            help="Run generated programs (random), or fixed test cases for slow systems (quick). "
+            "The quick suite saves its progress in --artifacts, or else in clusckpt-quick, and "
+            "resumes from there.",
+        ),
+    ] = Suite.RANDOM
+    key_prefix: Annotated[
+        str | None,
+        _safety_option(
+            "--key-prefix", metavar="KEY", help="Put all test keys under this subkey of Software."
+        ),
+    ] = None
     timeout: Annotated[
         float,
         _safety_option(
@@ -102,51 +137,41 @@ class ConformOptions:
             help="Time to wait for each adapter response.",
         ),
     ] = 60.0
-    database: Annotated[
-        Path | None,
-        _program_option(
-            "--database",
-            metavar="FOLDER",
-            help="Save failing programs here and replay them first on the next run.",
-        ),
-    ] = None
-    artifacts: Annotated[
-        Path | None,
-        _result_option(
-            "--artifacts",
-            metavar="FOLDER",
-            help="Write each violation here as a trace, replay script, minimized trace and vector.",
-        ),
-    ] = None
-    diff: Annotated[
-        tuple[Path, Path] | None,
-        _result_option("--diff", metavar="OLD NEW", help="Compare two JSON reports rule by rule."),
-    ] = None
-    form: Annotated[ReportFormat, typer.Option("--format", help="Report format.")] = (
-        ReportFormat.TEXT
-    )
-    output: OutputOption = None
-    _: KW_ONLY
-    keep_going: Annotated[
-        bool,
-        _rule_option("--keep-going", help="After a violation, continue testing the other rules."),
-    ] = False
-    suite: Annotated[
-        Suite,
-        _program_option(
-            "--suite",
-            metavar="NAME",
-            help="random: generated programs. quick: fixed test cases for slow systems; --dry-run "
-            "prints their resets and moves. The quick suite saves its traces and progress in "
-            "--artifacts (default: clusckpt-quick) and resumes after an interruption.",
-        ),
-    ] = Suite.RANDOM
     allow: Annotated[
         list[Disruption] | None,
         _safety_option(
             "--allow",
             metavar="NAME",
             help=f"Add a disruptive case to the quick suite: {', '.join(Disruption)}. Repeatable.",
+        ),
+    ] = None
+    case: Annotated[
+        list[str] | None,
+        _safety_option(
+            "--case",
+            metavar="NAME",
+            help="Run only this case of the quick suite; --dry-run lists the cases. Repeatable.",
+        ),
+    ] = None
+    skip: Annotated[
+        list[str] | None,
+        _safety_option(
+            "--skip",
+            metavar="NAME",
+            help="Leave out this case of the quick suite, which then cannot pass. Repeatable.",
+        ),
+    ] = None
+    seed: Annotated[
+        int,
+        _program_option("--seed", min=0, metavar="N", help="Random seed for generating programs."),
+    ] = 0
+    exclude: Annotated[
+        list[str] | None,
+        _program_option(
+            "--exclude",
+            metavar="KIND",
+            help="Leave out a kind of input to get past a known defect, such as non-ascii-names, "
+            "nuls or large-trees. Repeatable.",
         ),
     ] = None
     shrink: Annotated[
@@ -168,49 +193,12 @@ class ConformOptions:
             show_default="100",
         ),
     ] = None
-    case: Annotated[
-        list[str] | None,
+    database: Annotated[
+        Path | None,
         _program_option(
-            "--case",
-            metavar="NAME",
-            help="Run only this case of the quick suite; --dry-run lists the cases. Repeatable.",
-        ),
-    ] = None
-    skip: Annotated[
-        list[str] | None,
-        _program_option(
-            "--skip",
-            metavar="NAME",
-            help="Leave out this case of the quick suite, which then cannot pass. Repeatable.",
-        ),
-    ] = None
-    exclude: Annotated[
-        list[str] | None,
-        _program_option(
-            "--exclude",
-            metavar="KIND",
-            help="Leave out a kind of input to get past a known defect, such as non-ascii-names, "
-            "nuls or large-trees. Repeatable.",
-        ),
-    ] = None
-    key_prefix: Annotated[
-        str | None,
-        _safety_option(
-            "--key-prefix", metavar="KEY", help="Put all test keys under this subkey of Software."
-        ),
-    ] = None
-    dry_run: Annotated[
-        bool,
-        _safety_option(
-            "--dry-run", help="List what a run may change, without starting the adapter."
-        ),
-    ] = False
-    require: Annotated[
-        list[str] | None,
-        _rule_option(
-            "--require",
-            metavar="RULE",
-            help="Exit with status 3 if this rule was not tested. Repeatable.",
+            "--database",
+            metavar="FOLDER",
+            help="Save failing programs here and replay them first on the next run.",
         ),
     ] = None
     coverage: Annotated[
@@ -220,3 +208,22 @@ class ConformOptions:
             help="List the rules, data and calls that were and were not tested in the text report.",
         ),
     ] = False
+    diff: Annotated[
+        tuple[Path, Path] | None,
+        _result_option("--diff", metavar="OLD NEW", help="Compare two JSON reports rule by rule."),
+    ] = None
+    model: Annotated[
+        str | None,
+        _implementation_option(
+            "--model", metavar="READING", help="Test the reference model under this reading."
+        ),
+    ] = None
+    console: Annotated[
+        Path | None,
+        _implementation_option(
+            "--console",
+            metavar="FILE",
+            help="Test a cluster manually: you run each command and enter the result (about 65 "
+            "questions). FILE saves your answers so that you can resume.",
+        ),
+    ] = None

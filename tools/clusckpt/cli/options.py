@@ -66,8 +66,8 @@ PseudonymsOption = Annotated[
     typer.Option(
         "--stand-ins",
         metavar="FILE",
-        help="Replace node, domain, group, resource and key names with pseudonyms. FILE stores "
-        "the pseudonym mapping and is reused on later runs. Keep it private.",
+        help="Replace node, domain, group, resource and key names with pseudonyms. Keep FILE "
+        "private: it stores the mapping for later runs.",
     ),
 ]
 
