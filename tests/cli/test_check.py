@@ -167,6 +167,7 @@ def test_conforming_verdict_lists_the_rules_tested() -> None:
         f"conforms {MOVED} (4 events, windows-observed)\n"
         "  rules tested   CKPT-KB-RESTORE-AT-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES,\n"
         "                 CKPT-RESTORE-BEFORE-ONLINE\n"
+        "  Microsoft's rules tested: restore (rule 3)\n"
     )
 
 
@@ -218,9 +219,10 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
     path = _written(tmp_path, {**ONLINE, "observed": None}, WRITE, MOVE)
     (document,) = json.loads(_run(path, "--format", "json").stdout)["traces"]
 
-    verdict, tested, unobserved = _run(path).stdout.splitlines()
+    verdict, tested, unobserved, by_number = _run(path).stdout.splitlines()
     assert verdict == f"conforms {path} (3 events, windows-observed), but no rule was tested"
     assert_facts(tested, "  rules tested   none", "no line", "return value or observation")
+    assert by_number == "  Microsoft's rules tested: none"
     assert_facts(
         unobserved, "  not observed   SOFTWARE\\Probe", "NODE-C", "service wrote", "line 4"
     )

@@ -7,6 +7,7 @@ from typing import Final
 
 from clusckpt.checking.line_names import describe_line, locate
 from clusckpt.oracle import WINDOWS_READINGS
+from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
     InferenceRecord,
@@ -17,6 +18,7 @@ from clusckpt_spec.formats.check import (
     SliceRecord,
     TraceReport,
 )
+from clusckpt_spec.register import RuleID
 
 MAX_UNOBSERVED: Final = 3
 """The maximum number of unobserved roots that a report names."""
@@ -92,7 +94,7 @@ def qualification(trace: TraceReport) -> str:
     limits = []
     if count := len(trace.assumptions):
         limits.append(f"only under {'an assumption' if count == 1 else f'{count} assumptions'}")
-    if trace.rests_on is not None and _tested_nothing(trace.rests_on):
+    if trace.verdict == "conforms" and trace.rests_on and _tested_nothing(trace.rests_on):
         limits.append("no rule was tested")
     if trace.errors:
         limits.append("an internal error left the report incomplete")
@@ -111,6 +113,8 @@ def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
         yield "to decide", f"record {advice}"
     if (more := len(trace.assumptions) - MAX_ASSUMPTIONS) > 0:
         yield "assumed", f"{more} more; use --format json to list all"
+    if trace.assumptions and not trace.strict:
+        yield "to reject", "use --strict, which fails a trace that needs an assumption"
     for found in trace.inferred[:MAX_INFERRED]:
         yield "inferred", f"{_lines_around(found, trace.files)}: {found.text}"
     if (more := len(trace.inferred) - MAX_INFERRED) > 0:
@@ -139,9 +143,8 @@ def describe_coverage(
     """
     if basis is None:
         return
-    part = "" if basis.first_lines is None else f" (the first {basis.first_lines} lines)"
     nothing = "none; no line has a return value or observation that a rule constrains"
-    tested = f"{', '.join(basis.rules) or 'none'}{part}"
+    tested = f"{', '.join(basis.rules) or 'none'}{_examined_part(basis)}"
     yield "rules tested", nothing if _tested_nothing(basis) else tested
     places = [
         f"{tree.root} on {tree.node}, which the cluster service wrote at "
@@ -151,6 +154,24 @@ def describe_coverage(
     more = len(basis.not_looked_at) - MAX_UNOBSERVED
     if places:
         yield "not observed", "; ".join([*places, *([f"and {more} more"] if more > 0 else [])])
+
+
+def microsoft_rules(basis: RestsOn | None) -> Iterator[str]:
+    """Yield the lines that list the tested rules of Microsoft's page, by their numbers.
+
+    >>> print(*microsoft_rules(RestsOn(("CKPT-IN-BACKUP", "CKPT-MOVE-GROUP"), ())))
+    Microsoft's rules tested: backup (rule 5)
+    """
+    if basis is None:
+        return
+    names = [name for rule, name in SUBJECTS.items() if rule in basis.rules]
+    yield f"Microsoft's rules tested: {', '.join(names) or 'none'}{_examined_part(basis)}"
+    if RuleID.NOT_PASSED_TO_DLL in basis.rules:
+        yield "rule 7 was tested only through the resource's state after a control code"
+
+
+def _examined_part(basis: RestsOn) -> str:
+    return "" if basis.first_lines is None else f" (the first {basis.first_lines} lines)"
 
 
 def question_of(silence: SilenceRecord) -> str:

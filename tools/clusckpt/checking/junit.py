@@ -10,6 +10,7 @@ from clusckpt.checking.descriptions import (
     describe_counterexample,
     describe_coverage,
     describe_warnings,
+    microsoft_rules,
     qualification,
     reading_reports,
 )
@@ -85,4 +86,5 @@ def _output(trace: TraceReport) -> Iterator[str]:
         yield f"{report.reading}: {report.verdict}{where}"
     for heading, text in describe_coverage(trace.rests_on, trace.files):
         yield f"{heading}: {text}"
+    yield from microsoft_rules(trace.rests_on)
     yield from trace.advice

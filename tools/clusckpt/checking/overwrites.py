@@ -1,7 +1,7 @@
 """Report where one instance's restore has overwritten another's data, which the rules allow."""
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
 
 from msgspec.structs import replace
@@ -26,6 +26,13 @@ from clusckpt_spec.formats.values import WrittenValue
 
 MAX_OVERWRITES: Final = 3
 MAX_NAMED_VALUES: Final = 3
+
+_MAY_BRING_BACK: Final = (
+    events.CryptGenKey,
+    events.FailClusterResource,
+    events.RestoreClusterDatabase,
+)
+"""Events that can change the data of a resource that is online both before and after them."""
 
 _Data = dict[tuple[FoldedPath, Folded], tuple[object, str]]
 """The data and the description of each value, by key and name. A container has an empty key."""
@@ -63,7 +70,8 @@ class _Start:
 
     A run can have many writes between the first step of a start and the last. `undisturbed` is the
     data that the running resource would have without the start: its earlier data, with those
-    writes. So a value that a write has replaced is not `lost`.
+    writes. So a value that a write has replaced is not `lost`. `missing` is the part of that
+    which no later write or start can have brought back.
     """
 
     parties: _Parties
@@ -72,6 +80,7 @@ class _Start:
     undisturbed: _Data
     is_logged: bool = False
     lost: tuple[str, ...] = ()
+    missing: _Data = field(default_factory=dict)
 
     def apply(self, write: events.RegistryWrite, path: FoldedPath) -> None:
         if isinstance(write, events.RegDeleteTree):
@@ -83,6 +92,7 @@ class _Start:
         elif isinstance(write, events.RegSetValueEx) and any(
             lies_under(root, path) for root in self.roots
         ):
+            self.missing.pop((path, fold(write.name)), None)
             self.undisturbed[path, fold(write.name)] = _item(write.key, write.name, write.value)
 
     def describe(self, trace: TraceFile) -> str:
@@ -120,6 +130,34 @@ class _OverwriteWatcher:
             for (*_, node), start in self._latest.items():
                 if fold(node) == fold(event.node):
                     start.apply(event, key_path(event.key, event.view, self._platform))
+        if line.observed or not isinstance(event, events.RegistryWrite):
+            self._drop_refuted(position)
+
+    def _drop_refuted(self, position: Position) -> None:
+        """Drop each overwrite whose lost data is back, although nothing has written it.
+
+        A sample is the most advanced of the possible states. After a crash, B has therefore started
+        on the node of A. If the next line reads the data of A there, B had not started after all.
+        """
+        event = position.line.event
+        for start in [start for start in self.found if start.missing]:
+            victim, _, node = map(fold, start.parties)
+            state = position.sample()
+            if victim not in state.resources or start.line == position.line.number:
+                continue
+            has_stayed = _is_online(victim, state) and state.owner_of(victim) == node
+            if not has_stayed or isinstance(event, _MAY_BRING_BACK):
+                start.missing = {}
+                continue
+            now = _data(state, node, state.resources[victim].checkpoints.values())
+            if all(at in now and now[at][0] == item[0] for at, item in start.missing.items()):
+                self.found.remove(start)
+
+    def _forget_missing(self, victim: str) -> None:
+        """Note that another start can bring back what a resource has lost."""
+        for start in self.found:
+            if start.parties[0] == victim:
+                start.missing = {}
 
     def finish(self, _follower: ProductFollower, /) -> None:
         pass
@@ -136,9 +174,11 @@ class _OverwriteWatcher:
                 roots = [entry.folded_root for entry in entries if entry.root]
                 start = _Start(parties, line.number, roots, _data(before, node, entries))
             kept = {(at, item[0]) for at, item in _data(after, node, entries).items()}
-            start.lost = tuple(
-                text for at, (data, text) in start.undisturbed.items() if (at, data) not in kept
-            )
+            self._forget_missing(parties[0])
+            start.missing = {
+                at: item for at, item in start.undisturbed.items() if (at, item[0]) not in kept
+            }
+            start.lost = tuple(text for _, text in start.missing.values())
             start.line = line.number
             start.is_logged = start.is_logged or is_logged
             self._latest[parties] = start

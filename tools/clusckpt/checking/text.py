@@ -14,6 +14,7 @@ from clusckpt.checking.descriptions import (
     describe_counterexample,
     describe_coverage,
     describe_warnings,
+    microsoft_rules,
     other_readings_note,
     qualification,
     question_of,
@@ -61,7 +62,7 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
         coverage = describe_coverage(trace.rests_on, trace.files)
         for heading, text in (*describe_assumptions(trace), *coverage):
             _print(console, f"  {heading:<13}  {text}")
-        for text in trace.advice:
+        for text in (*microsoft_rules(trace.rests_on), *trace.advice):
             _print(console, f"  {text}")
         if by_several:
             _print_readings(console, trace)

@@ -51,6 +51,15 @@ class WriteCoverage:
 
     def advice(self) -> list[str]:
         """Return the sentences for the report."""
+        scan = self._whole_scan()
+        return [*scan.advice()] if scan else []
+
+    def has_stored_copies(self) -> bool:
+        """Return whether any line observes a stored copy."""
+        scan = self._whole_scan()
+        return bool(scan and scan.has_stored_copies)
+
+    def _whole_scan(self) -> "_Scan | None":
         if self._finished is None:
             lines = self._given
             is_timed = self._header.skew is not None or any(map(orders_by_time, lines))
@@ -58,7 +67,7 @@ class WriteCoverage:
                 lines = sorted(lines, key=_time)
             for _ in self._scanned(lines):
                 pass
-        return [*self._finished.advice()] if self._finished else []
+        return self._finished
 
 
 def _time(line: TraceLine) -> float:
@@ -91,6 +100,7 @@ class _Scan:
         self._restores: dict[tuple[str, str], list[int]] = defaultdict(list)
         self._started: dict[Folded, int] = {}
         self._failures = self._first_failure = 0
+        self.has_stored_copies = False
 
     def read(self, index: int, line: TraceLine) -> None:
         event = line.event
@@ -127,6 +137,7 @@ class _Scan:
             self._created[path] = index, SEPARATOR.join(native)
 
     def _observe(self, index: int, seen: Observation) -> None:
+        self.has_stored_copies |= bool(seen.stored)
         for tree in seen.registry.values():
             for key, values in tree.items():
                 is_whole = seen.whole_tree or values is None

@@ -7,6 +7,7 @@ from typing import Final
 
 from clusckpt.checking import additions
 from clusckpt.checking.decision import decision_for, with_missed_choices
+from clusckpt.checking.lagging_copies import lag_advice
 from clusckpt.checking.log_advice import state_advice, undecided_advice
 from clusckpt.checking.log_defects import has_failure, log_defects
 from clusckpt.checking.lost_writes import loss_advice
@@ -19,7 +20,7 @@ from clusckpt.checking.unseen_events import unseen_event_advice
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle import JudgementKind, VerdictKind
+from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
 from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_after_stop, longer_time
 from clusckpt.oracle.explanation import header_hint, verdict_basis
@@ -62,7 +63,7 @@ def check_trace(
         done = done or decision_for(trace.header, lines, options)
         if (header := with_missed_choices(trace.header, lines, done, options)) != trace.header:
             trace, done = replace(trace, header=header), decision_for(header, lines, options)
-        checked = _Additions(trace, lines, done, options).added(progress)
+        checked = _Additions(trace, lines, done, options, coverage).added(progress)
         if done.has_passed and not is_from_system(trace.header):
             with secondary_output(f"list the untested writes of {trace.path}", requested=False):
                 checked = replace(checked, advice=(*checked.advice, *coverage.advice()))
@@ -73,12 +74,18 @@ class _Additions:
     """Adds the parts of a report that follow the verdict."""
 
     def __init__(
-        self, trace: TraceFile, lines: BudgetedLines, done: Decision, options: CheckOptions
+        self,
+        trace: TraceFile,
+        lines: BudgetedLines,
+        done: Decision,
+        options: CheckOptions,
+        coverage: WriteCoverage,
     ) -> None:
         self._trace = trace
         self._lines = lines
         self._done = done
         self._options = options
+        self._coverage = coverage
 
     @contextmanager
     def _part(self, action: str, *, requested: bool = False) -> Iterator[None]:
@@ -114,7 +121,7 @@ class _Additions:
         if options.evidence:
             with self._part("collect the evidence", requested=True):
                 checked = replace(checked, evidence=additions.collect_evidence(checked))
-        if checked.judgement.kind is JudgementKind.CONFORMS:
+        if done.has_passed and done.deciding.report.kind is VerdictKind.CONFORMS:
             with self._part("list the tested rules"):
                 found = done.deciding
                 basis = verdict_basis(trace.header, found.lines, checked.rules, found.follower)
@@ -141,12 +148,7 @@ class _Additions:
                     "FailClusterResource, or use --assume-failures"
                 )
         if self._done.has_passed and not is_from_system(trace.header):
-            found = self._done.deciding
-            with self._part("look for overwritten instances"):
-                advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
-            if found.report.inferred or has_failure(trace):
-                with self._part("look for lost writes"):
-                    advice += loss_advice(trace, found.lines, found.report.inferred)
+            advice += self._allowed_losses(checked)
         advice += tolerance_notes(trace.header, report.reading)
         with self._part("look for a recreated key"):
             if additions.loses_recreated_key(trace, checked):
@@ -165,6 +167,21 @@ class _Additions:
         if (found := self._done.deciding).is_strict and found.ordinary.violation:
             with self._part("look for a cause"):
                 advice += filter(None, [causes.suggestion(found)])
+        return advice
+
+    def _allowed_losses(self, checked: CheckedTrace) -> list[str]:
+        """Describe what a passing trace shows, and a reader may expect to be a violation."""
+        trace = self._trace
+        found = self._done.deciding
+        advice = []
+        with self._part("look for overwritten instances"):
+            advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
+        if found.report.inferred or has_failure(trace):
+            with self._part("look for lost writes"):
+                advice += loss_advice(trace, found.lines, found.report.inferred)
+        with self._part("look for a lagging stored copy"):
+            if self._coverage.has_stored_copies():
+                advice += lag_advice(trace, found.lines, checked.rules, found.follower)
         return advice
 
     def _rejected_failure(self) -> int | None:

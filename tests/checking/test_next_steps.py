@@ -1,0 +1,119 @@
+"""A pass says which of Microsoft's rules it tested, and which option would be stricter."""
+
+import json
+from html import unescape
+from pathlib import Path
+
+import pytest
+
+from tests.support.checking.ordinary_traces import KEY, OFFLINE, online, only, trace_file
+from tests.support.commands import run, unwrapped
+from tests.support.documents import DOCS
+from tests.support.messages import assert_facts
+
+DATA = Path(__file__).parents[1] / "data" / "seven-rules"
+CORRECT = DOCS / "examples" / "seven-rules" / "correct"
+FORMATS = pytest.mark.parametrize("form", ["text", "junit", "html"])
+
+
+def passing_report(*arguments):
+    done = run("check", *arguments)
+    assert done.returncode == 0
+    return unwrapped(unescape(done.stdout))
+
+
+@FORMATS
+def test_a_pass_under_an_assumption_names_strict(form):
+    text = passing_report(DATA / "no-restore.jsonl", "--format", form)
+
+    assert_facts(text, "use --strict", "Microsoft's rules tested: none")
+
+
+def test_an_outright_pass_lists_the_rules_by_number_and_needs_no_option():
+    text = passing_report(CORRECT / "3-restore.jsonl")
+
+    assert "restore (rule 3)" in text
+    assert " --" not in text
+
+
+def test_a_pass_says_how_rule_7_was_tested():
+    text = passing_report(CORRECT / "7-control-codes.jsonl")
+
+    assert_facts(text, "control codes (rule 7)", "only through the resource's state")
+
+
+def test_a_pass_under_some_readings_lists_the_rules_too():
+    assert "Microsoft's rules" in passing_report(DATA / "stale-copy.jsonl", "--reading", "all")
+
+
+def test_a_lagging_copy_gets_a_remark_and_the_same_verdict_line():
+    path = DATA / "stale-copy.jsonl"
+    text = passing_report("--strict", path)
+
+    assert text.startswith(f"conforms {path} (3 events, windows-observed) ")
+    assert_facts(text, f"write at {path}:3", "default reading allows", "--reading mscs-page")
+
+
+def write(value, key=KEY, node="N1"):
+    return {"call": "RegSetValueEx", "node": node, "key": key, "name": "v", "value": value}
+
+
+def stored(value, key=KEY):
+    return {"call": "Observe", "observed": {"stored": {"R": {key: {key: {"v": value}}}}}}
+
+
+NEW = "Software\\New"
+ADD = {
+    "call": "ClusterResourceControl",
+    "resource": "R",
+    "code": "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT",
+    "input": NEW,
+}
+
+
+@pytest.mark.parametrize(
+    ("lines", "lags"),
+    [
+        ((write(2), write(3), stored(2)), True),
+        (({"call": "RegDeleteValue", "node": "N1", "key": KEY, "name": "v"}, stored(1)), True),
+        ((write(2), {"call": "NodeCrash", "node": "N1"}, stored(1)), True),
+        ((write(1, NEW), ADD, write(2, NEW), stored(1, NEW)), True),
+        ((write(2), stored(2)), False),
+        ((write(2), write(1), stored(1)), False),
+        ((write(2, node="N2"), stored(1)), False),
+        ((OFFLINE, write(2), stored(1)), False),
+    ],
+)
+def test_the_remark_appears_if_the_named_reading_rejects_the_copy(tmp_path, lines, lags):
+    path = trace_file(tmp_path, online(), *lines)
+
+    assert ("--reading mscs-page" in passing_report("--strict", path)) is lags
+    assert run("check", "--strict", "--reading", "mscs-page", path).returncode == int(lags)
+
+
+MAIL = "Software\\Contoso\\Mail"
+
+
+def read(value):
+    return {"call": "Observe", "observed": {"registry": {"n0": {MAIL: {"v": value}}}}}
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_lost"),
+    [
+        ([read(1)], False),
+        ([{"call": "CaptureDelayPasses"}, read(1)], False),
+        ([read(100)], True),
+        ([read(1), read(100)], True),
+        ([read(100), write(1, MAIL, "n0"), read(1)], True),
+    ],
+)
+def test_no_loss_is_claimed_that_a_later_read_refutes(tmp_path, lines, is_lost):
+    *until_the_crash, _ = (DATA / "no-overwrite.jsonl").read_text("utf-8").splitlines()
+    path = tmp_path / "trace.jsonl"
+    path.write_text("\n".join([*until_the_crash, *map(json.dumps, lines)]), "utf-8")
+
+    trace = only(path)
+
+    assert trace.verdict == "conforms"
+    assert sum("A0 lost v = 1 " in text for text in trace.advice) == int(is_lost)
