@@ -7,7 +7,7 @@ from typing import Final
 
 from clusckpt.checking.line_names import describe_line, locate
 from clusckpt.oracle import WINDOWS_READINGS
-from clusckpt.pages.seven_rules import SUBJECTS
+from clusckpt.pages.seven_rules import RULE_7_NOTE, SUBJECTS
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
     InferenceRecord,
@@ -167,7 +167,7 @@ def microsoft_rules(basis: RestsOn | None) -> Iterator[str]:
     names = [name for rule, name in SUBJECTS.items() if rule in basis.rules]
     yield f"Microsoft's rules tested: {', '.join(names) or 'none'}{_examined_part(basis)}"
     if RuleID.NOT_PASSED_TO_DLL in basis.rules:
-        yield "rule 7 was tested only through the resource's state after a control code"
+        yield RULE_7_NOTE
 
 
 def _examined_part(basis: RestsOn) -> str:

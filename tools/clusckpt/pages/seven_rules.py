@@ -14,3 +14,7 @@ SUBJECTS: Final = {
     RuleID.NOT_PASSED_TO_DLL: "control codes (rule 7)",
     RuleID.CRYPTO_CONTAINERS: "key containers",
 }
+
+RULE_7_NOTE: Final = (
+    "rule 7 was tested only through the resource's state: it stayed online after a control code"
+)
