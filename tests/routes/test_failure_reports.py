@@ -248,7 +248,7 @@ def test_a_pass_of_a_class_mentions_no_refusal():
 
 
 def test_a_pass_says_if_no_small_history_ran():
-    assert "passed without any small history" in str(clusckpt.conform(Correct, budget=2))
+    assert "passed without the tests that return a key" in str(clusckpt.conform(Correct, budget=2))
 
 
 def test_more_examples_are_advised_only_if_the_cluster_allows_the_situation():

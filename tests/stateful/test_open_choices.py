@@ -6,11 +6,16 @@ import pytest
 from hypothesis.stateful import rule
 
 from clusckpt.stateful import RuleBroken, Unspecified
+from clusckpt.stateful.failures import Artifacts, Failure
+from clusckpt.stateful.reduction import Case
+from clusckpt.stateful.shrinking import Shrinking
+from clusckpt.stateful.starts import DEFAULT_CLUSTER
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
+from clusckpt.testkit.systems.methods import event_of
+from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Trace, TraceLine
+from clusckpt_spec.register import RuleID
 from tests.support.stateful.machine_runs import machine_summary
 from tests.support.stateful.replicators import NeverSaves, Replicator
-
-ROOT = "Software\\App"
 
 
 class RestoresAtMove(Replicator):
@@ -37,7 +42,31 @@ def test_a_violation_takes_one_search(own):
     assert spy.call_count == 1
 
 
-@pytest.mark.parametrize("limit", [0, 100])
+@pytest.mark.parametrize("limit", [pytest.param(0, marks=pytest.mark.repeated), 100])
 def test_a_valid_variant_is_unspecified(limit):
     with pytest.raises(Unspecified, match="A30"):
         machine_summary(create_system=RestoresAtMove, examples=50, max_shrinks=limit)
+
+
+def test_shrinking_does_not_turn_a_violation_into_something_that_a_choice_explains():
+    """Every case with the move fails, but only one that also has the start is a violation."""
+    start = event_of("online", "R1")
+    move = event_of("move", "G1", "N2")
+    wait = event_of("wait")
+
+    def replay(case):
+        if move not in case.events:
+            return None
+        lines = tuple(TraceLine(0, call) for call in case.events)
+        trace = Trace(Header(TRACE_FORMAT, case.cluster), lines)
+        kind = RuleBroken if start in case.events else Unspecified
+        error = RuleBroken(RuleID.CAPTURE_ONLINE, "")
+        return Failure(error, trace, case, (), decide=lambda: kind(error.rule, ""))
+
+    first = replay(Case(DEFAULT_CLUSTER, {}, (wait, start, wait, wait, move)))
+    shrunk = Shrinking("Machine", 100, Artifacts(None)).reduced(
+        first, replay, DEFAULT_CLUSTER, None
+    )
+
+    assert type(shrunk.error) is RuleBroken
+    assert shrunk.case.events == (start, move)

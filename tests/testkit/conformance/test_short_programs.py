@@ -220,7 +220,7 @@ def test_a_machine_keeps_to_the_users_own_clusters():
 def test_a_pass_says_that_no_history_ran():
     text = run_machine(create_system=Replicator)
 
-    assert "Passed without any small history: they come late in a run." in text
+    assert "return a key to an earlier state: a longer run includes them." in text
 
 
 def advice_after_shrinking(root, needs):

@@ -61,7 +61,9 @@ class Coverage:
     needs: Mapping[RuleID, str] = field(default_factory=dict)
     refused_starts: list[str] = field(default_factory=list)  # the error of each skipped program
     lists_subkeys: bool = True
+    can_reset: bool = True
     has_checkpoint: bool = False
+    has_instances: bool = False
     has_failed: bool = False
     warned: set[str] = field(default_factory=set)
 
@@ -78,6 +80,7 @@ class Coverage:
         writes = (events.RegCreateKeyEx(node, key) for node in cluster.nodes for key in keys)
         self.possible.update(situations(cluster, [*starts, *writes]))
         self.has_checkpoint |= any(resource.registry_checkpoints for resource in cluster.resources)
+        self.has_instances = self.has_instances or _has_instances(cluster)
 
     def add_program(self, run: CheckedRun) -> None:
         """Record the rules and the operations of a program that passed, fixed or random."""
@@ -85,7 +88,7 @@ class Coverage:
         self.reached.update(method_of(line.event) for line in run.lines)
 
     def _reason(self, rule: RuleID) -> str:
-        is_shared = rule is RuleID.INSTANCES and "shared roots" in self.possible
+        is_shared = rule is RuleID.INSTANCES and self.has_instances
         return self.advice() if is_shared else self.needs.get(rule, self.advice())
 
     def advice(self) -> str:
@@ -127,7 +130,11 @@ class Coverage:
         }
         for line in tested_lines(self.rules, {rule: self._reason(rule) for rule in SUBJECTS}):
             first += f"\n  {line[0].upper()}{line[1:]}."
-        first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
+        if self.can_reset:
+            first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
+        else:
+            first += "\n  Passed without the fixed programs: "
+            first += "the machine overrides `__init__` or `reset`."
         if self.refused_starts:
             first += (
                 f"\n  Note: skipped {counted(len(self.refused_starts), 'fixed program')} with "
@@ -142,6 +149,15 @@ class Coverage:
             for remedy, names in remedies.items()
             if (gaps := [name for name in names if name not in self.reached])
         )
+
+
+def _has_instances(cluster: Cluster) -> bool:
+    """Return whether two resources with overlapping roots can run on different nodes."""
+    roots = [(r.group, root.key) for r in cluster.resources for root in r.registry_checkpoints]
+    return len(cluster.nodes) > 1 and any(
+        fold(group) != fold(other_group) and is_under(key, other_key)
+        for (group, key), (other_group, other_key) in permutations(roots, 2)
+    )
 
 
 def situations(cluster: Cluster, calls: Sequence[events.AnyEvent]) -> Iterator[str]:

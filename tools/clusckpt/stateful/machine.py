@@ -360,6 +360,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             needs[RuleID.CAPTURE_ONLINE] = f"the system needs {missing}"
             coverage.warn("capture", needs[RuleID.CAPTURE_ONLINE])
         coverage.needs = needs
+        coverage.can_reset = self._can_reset()
 
     def _try_fixed(self, examples: Examples, drawn: Case) -> bool:
         """Run the fixed programs that are due. Return whether any ran."""

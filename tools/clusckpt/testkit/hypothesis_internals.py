@@ -215,6 +215,7 @@ class Engine:
             exit_with = self._runner.exit_with
 
             def leave(*_: object) -> None:
+                __tracebackhide__ = True
                 self.has_stopped = not self.is_explaining
                 exit_with(reason)
 
