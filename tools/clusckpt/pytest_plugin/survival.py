@@ -9,9 +9,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import Enum
 from typing import NamedTuple
 
+from clusckpt.files.trace_line import has_succeeded
 from clusckpt.pytest_plugin.notes import checkpoint_roots
-from clusckpt.pytest_plugin.placement import Placement
 from clusckpt.testkit.systems.methods import method_of
+from clusckpt.testkit.systems.placement import Placement
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
@@ -90,8 +91,6 @@ class _Writes:
         self._backups: dict[Folded, _Copies] = {}
         self._dirty: set[_Checkpoint] = set()
         self._unmonitored: set[_Checkpoint] = set()  # The root was deleted while online (A45).
-        self._opened = defaultdict[Folded, set[FoldedPath]](set)
-        self._denied = defaultdict[Folded, set[FoldedPath]](set)
         self._reasons: dict[_Write, Reason] = {}
         self._survivors: set[_Write] = set()
 
@@ -99,7 +98,7 @@ class _Writes:
         cluster = self._trace.header.cluster
         for resource in cluster.resources:
             name = fold(resource.name)
-            keys = [*map(key_path, self._trees[self._placement.owner(name)])]
+            keys = [*map(key_path, self._trees[self._placement.usual_owner(name)])]
             for entry in resource.registry_checkpoints:
                 root = key_path(entry.key, entry.view, cluster.platform)
                 exists = any(lies_under(root, key) for key in keys)
@@ -126,8 +125,11 @@ class _Writes:
             is_same = _is_unchanged(trees.get(node), self._trees.get(node))
             self._write(line.number, event, is_same=is_same)
             return
-        self._placement.follow(line)
-        running = self._placement.running()
+        if has_succeeded(line):
+            self._placement.follow(event)
+        if line.observed:
+            self._placement.observe(line.observed)
+        running = self._placement.usually_running()
         stopped = self._running - running
         if isinstance(event, events.FailClusterResource):  # It may have restarted at once.
             stopped |= {pair for pair in self._running if pair[0] == fold(event.resource)}
@@ -135,10 +137,9 @@ class _Writes:
             stopped |= self._running
         self._stop(stopped, event)
         self._follow_database(event)
-        self._follow_blocks(event)
         if isinstance(event, events.CaptureDelayPasses) and not self._reading.may_skip_capture:
             for checkpoint in self._dirty - self._unmonitored:
-                self._capture(checkpoint, self._placement.owner(checkpoint.resource))
+                self._capture(checkpoint, self._placement.usual_owner(checkpoint.resource))
         started = running - self._running
         self._running = running
         for node in {node for _, node in started}:
@@ -208,7 +209,7 @@ class _Writes:
     def _restore(self, checkpoints: Iterable[_Checkpoint], node: Folded) -> None:
         """Restore copies in an unknown order. Where roots overlap, each must have the write."""
         before = self._on_node[node]
-        blocked = self._opened[node] | self._denied[node]
+        blocked = [*map(key_path, self._placement.blocked_keys(node))]
         if not self._reading.failed_restore_is_survived:
             blocked.clear()  # The resource is online, so its restores have succeeded.
         copies = [(entry.root, self._copies[entry]) for entry in checkpoints]
@@ -252,7 +253,7 @@ class _Writes:
     def _add(self, checkpoint: _Checkpoint) -> None:
         self._copies[checkpoint] = set()
         if self._reading.captures_at_add:
-            self._capture(checkpoint, self._placement.owner(checkpoint.resource))
+            self._capture(checkpoint, self._placement.usual_owner(checkpoint.resource))
 
     def _remove(self, checkpoints: Iterable[_Checkpoint]) -> None:
         for checkpoint in checkpoints:
@@ -260,19 +261,6 @@ class _Writes:
             self._dirty.discard(checkpoint)
             self._unmonitored.discard(checkpoint)
             self._lose(_under(checkpoint.root, self._reasons), Reason.DISCARDED)
-
-    def _follow_blocks(self, event: events.Event) -> None:
-        match event:
-            case events.RegOpenKeyEx(node=node, key=key):
-                self._opened[fold(node)].add(key_path(key))
-            case events.RegCloseKey(node=node, key=key):
-                self._opened[fold(node)].discard(key_path(key))
-            case events.NodeCrash(node=node):
-                self._opened[fold(node)].clear()
-            case events.RegSetKeySecurity(node=node, key=key, writable=False):
-                self._denied[fold(node)].add(key_path(key))
-            case events.RegSetKeySecurity(node=node, key=key):
-                self._denied[fold(node)].discard(key_path(key))
 
 
 def _under(root: FoldedPath, writes: Iterable[_Write]) -> set[_Write]:

@@ -30,6 +30,7 @@ from clusckpt.testkit.systems.methods import (
     method_of,
 )
 from clusckpt.testkit.systems.mistakes import reject_wrong_factory
+from clusckpt.testkit.systems.placement import Placement
 from clusckpt.testkit.systems.preconditions import Preconditions
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.names import fold
@@ -51,7 +52,12 @@ from clusckpt_spec.formats.adapter import (
     ResetParams,
 )
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
-from clusckpt_spec.formats.events import AnyEvent, BackupClusterDatabase, DeleteClusterResource
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    BackupClusterDatabase,
+    ClusterResourceControl,
+    DeleteClusterResource,
+)
 from clusckpt_spec.formats.trace import Observation, ObservedKey
 from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
 from clusckpt_spec.signatures import signature
@@ -162,9 +168,13 @@ class ObjectSystem:
         self.declared: frozenset[str] = frozenset()
         self.features: frozenset[str] = frozenset()
         self._predicates: tuple[Predicate, ...] = ()
-        self._preconditions = Preconditions(_PROBE, None)
+        self._placement = Placement(_PROBE)
         self._initial_resources: set[str] = set()
         self._listed: dict[str, tuple[str, ...]] = {}  # the containers that the last call listed
+
+    @property
+    def _preconditions(self) -> Preconditions:
+        return Preconditions(self._placement, self.target)
 
     def has(self, method: str) -> bool:
         """Return whether the object has a method that tests may call."""
@@ -190,7 +200,7 @@ class ObjectSystem:
     @property
     def resources(self) -> list[str]:
         """The resources that exist after the calls so far."""
-        return [resource.name for resource in self._preconditions.resources.values()]
+        return [resource.name for resource in self._placement.resources.values()]
 
     def initialize(self) -> Capabilities:
         """Derive the capabilities from the object's methods."""
@@ -236,7 +246,7 @@ class ObjectSystem:
             reject_wrong_factory(self._factory)
             raise
         self.kind = type(self.target)
-        self._preconditions = Preconditions(start.cluster, self.target)
+        self._placement = Placement(start.cluster)
         self._listed = {}
         self._initial_resources = {fold(resource.name) for resource in resources}
         self.declared = declared_features(self.target)
@@ -250,7 +260,7 @@ class ObjectSystem:
 
     def call(self, event: AnyEvent) -> Answer:
         """Call the event's method. Its result is ignored, and its exceptions propagate."""
-        self.require_valid(event)
+        self._require_method(event)
         if not self._preconditions.can_be_generated(event):
             _refuse(type(event).__name__, _ONLY_PLAIN_CALLS)
         name = method_of(event)
@@ -269,44 +279,51 @@ class ObjectSystem:
 
         A class has no statuses. But the rules let a cluster refuse every backup (A43), and the
         deletion of a failed resource. Without a status, a method that does nothing would pass.
+        The same goes for a new checkpoint whose key is missing on one of the possible owners.
         """
+        if isinstance(event, ClusterResourceControl):
+            return 0 if self._preconditions.is_doubtful(event) else None
         if isinstance(event, DeleteClusterResource):
             return None if self._preconditions.can_be_generated(event) else 0
         return 0 if isinstance(event, BackupClusterDatabase) else None
 
     def require_valid(self, event: AnyEvent) -> None:
-        """Refuse a call that the object lacks, or that would have to fail."""
+        """Refuse a call that the object lacks, or that is invalid in every possible state."""
+        self._require_method(event)
+        if reason := self._preconditions.why_invalid(event):
+            _refuse(type(event).__name__, f"{method_of(event)}() is invalid here: {reason}")
+
+    def _require_method(self, event: AnyEvent) -> None:
         name = method_of(event)
         if not self.can_receive(name):
             lacking = f"without {name}() " if name and name not in FEATURE_OF else ""
             _refuse(type(event).__name__, f"a Python class {lacking}cannot receive it")
-        if not self._preconditions.are_met(event):
-            _refuse(type(event).__name__, _ONLY_PLAIN_CALLS)
 
     def record(self, event: AnyEvent) -> None:
         """Note how a call that has been made changes which calls are valid."""
-        self._preconditions.record(event)
+        self._placement.follow(event)
 
     def observe(self, wanted: ObserveParams) -> Observation:
         """Read the wanted data on the nodes that are up, and the resources that exist now."""
-        is_up = self._preconditions.is_up
         with_state = self._observable(wanted.states)
         with_list = self._observable(wanted.checkpoints)
-        return Observation(
+        seen = Observation(
             states={name: _encodable(self.target.state(name)) for name in with_state},
             owners={name: _encodable(self.target.owner(name)) for name in wanted.owners},
             registry={
                 node: {key: self._read(node, key, names) for key, names in keys.items()}
                 for node, keys in wanted.registry.items()
-                if is_up(node)
+                if fold(node) in self._placement.up
             },
             containers={
                 node: {name: self._read_container(node, name) for name in names}
                 for node, names in wanted.containers.items()
-                if is_up(node)
+                if fold(node) in self._placement.up
             },
             checkpoints=self._listed or {name: self.checkpoints(name).roots for name in with_list},
         )
+        self._placement.observe(seen)
+        return seen
 
     def _observable(self, wanted: tuple[str, ...]) -> list[str]:
         """A request names initial resources. Leave out the deleted ones, and add created ones."""
@@ -315,7 +332,7 @@ class ObjectSystem:
 
     def checkpoints(self, resource: str) -> Checkpoints:
         """Return what the object lists for a resource, spelled as it was added."""
-        added = self._preconditions.resources[fold(resource)]
+        added = self._placement.resources[fold(resource)]
         roots = []
         containers = []
         for name in sorted(_names("checkpoints", self.target.checkpoints(resource))):
@@ -327,7 +344,7 @@ class ObjectSystem:
 
     def added_containers(self, resource: str) -> list[str]:
         """Return the containers that the calls so far have given to a resource."""
-        return [*self._preconditions.resources[fold(resource)].containers.values()]
+        return [*self._placement.resources[fold(resource)].containers.values()]
 
     def _read_container(self, node: str, container: str) -> str | None:
         keys = self.target.read_container(node, container)

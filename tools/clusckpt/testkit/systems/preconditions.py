@@ -1,126 +1,42 @@
 """Which calls must succeed on a Python object, which has no status to refuse one with."""
 
-from copy import deepcopy
-from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any, Final
 
 from clusckpt.files.key_checks import container_fault
+from clusckpt.files.messages import quoted
 from clusckpt.testkit.systems.methods import BACKUP, event_of, method_of
+from clusckpt.testkit.systems.placement import ConfiguredResource, Placement
 from clusckpt_model.containers import container_id, parse_container
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 
-
-@dataclass
-class ConfiguredResource:
-    """A resource as the calls so far have left it, with the spelling of each checkpoint.
-
-    `state` is what the last request led to. It is used only if the object cannot be asked.
-    """
-
-    name: str
-    group: str
-    providers: frozenset[Folded] = frozenset()
-    roots: dict[Folded, str] = field(default_factory=dict)
-    containers: dict[Folded, str] = field(default_factory=dict)
-    state: Literal["Offline", "Online", "Failed", "Unknown"] = "Offline"
+_NOT_PLAIN: Final = "the event has a field that the method does not take"
 
 
 class Preconditions:
-    """Follows the calls on one object. It only selects calls, and decides no verdict."""
+    """Checks a call in each state that an object may be in. It decides no verdict."""
 
-    def __init__(self, cluster: Cluster, target: Any) -> None:  # noqa: ANN401 - the user's class
-        """Start with the state of a new object."""
+    def __init__(self, placement: Placement, target: Any) -> None:  # noqa: ANN401 - the user's class
+        """Use the placement wherever the object has no `state` or `owner` to ask."""
+        self._placement = placement
         self._target = target
-        self._nodes = cluster.nodes
-        self._down: set[Folded] = set()
-        self._backups: dict[Folded, dict[Folded, ConfiguredResource]] = {}
-        self.resources = {
-            fold(resource.name): ConfiguredResource(
-                resource.name,
-                resource.group,
-                frozenset(map(fold, resource.dependencies)),
-                {fold(root.key): root.key for root in resource.registry_checkpoints},
-            )
-            for resource in cluster.resources
-        }
 
-    def is_up(self, node: str) -> bool:
-        """Return whether a node is a member of the cluster."""
-        return fold(node) not in self._down
-
-    def record(self, event: AnyEvent) -> None:
-        """Note the effect of a valid call that has been made."""
-        match event:
-            case events.NodeCrash(node=node) | events.NodeJoin(node=node):
-                self._down ^= {fold(node)}
-            case events.OnlineClusterResource():
-                self._start(fold(event.resource))
-            case events.OfflineClusterResource():
-                self._stop(fold(event.resource))
-            case events.FailClusterResource():
-                self.resources[fold(event.resource)].state = "Failed"
-            case events.ClusterResourceControl(input=str(name)):
-                self._add_or_remove(event, name)
-            case events.CreateClusterResource(resource=name, group=group):
-                self.resources[fold(name)] = ConfiguredResource(name, group)
-            case events.DeleteClusterResource():
-                del self.resources[fold(event.resource)]
-            case events.BackupClusterDatabase():
-                self._backups[fold(event.path)] = deepcopy(self.resources)
-            case events.RestoreClusterDatabase():
-                self._restore(event)
-
-    def _start(self, name: Folded) -> None:
-        self.resources[name].state = "Online"
-        for provider in self.resources[name].providers:
-            if self.resources[provider].state in {"Offline", "Unknown"}:
-                self._start(provider)
-
-    def _stop(self, name: Folded) -> None:
-        self.resources[name].state = "Offline"
-        for dependent in self._dependents(name):
-            if self.resources[dependent].state == "Online":
-                self._stop(dependent)
-
-    def _dependents(self, name: Folded) -> list[Folded]:
-        return [other for other, resource in self.resources.items() if name in resource.providers]
-
-    def _add_or_remove(self, event: events.ClusterResourceControl, name: str) -> None:
-        resource = self.resources[fold(event.resource)]
-        checkpoints = resource.containers if "crypto" in method_of(event) else resource.roots
-        if fold(name) in checkpoints:
-            del checkpoints[fold(name)]
-        else:
-            checkpoints[fold(name)] = name
-
-    def _restore(self, event: events.RestoreClusterDatabase) -> None:
-        self._down = set(map(fold, self._nodes)) - {fold(event.node)}
-        self.resources = deepcopy(self._backups[fold(event.path)])
-        for resource in self.resources.values():
-            if resource.state != "Offline":
-                resource.state = "Unknown"  # The cluster may start it again.
-
-    def are_met(self, event: AnyEvent) -> bool:
-        """Return whether a call can succeed, and has only the fields that its method takes."""
-        if hasattr(event, "resource"):
-            return self._suits_resource(event, fold(event.resource))
-        node = getattr(event, "node", "")
-        if isinstance(event, events.NodeJoin):
-            return not self.is_up(node)
-        is_native = getattr(event, "view", "native") == "native"
-        return is_native and node is not None and self.is_up(node) and self._suits_node(event)
+    def why_invalid(self, event: AnyEvent) -> str:
+        """Return why a call is invalid in every possible state, or else an empty string."""
+        problems = self._problems(event)
+        return ", or ".join(problems) if all(problems) else ""
 
     def can_be_generated(self, event: AnyEvent) -> bool:
-        """Return whether every class must accept a call whose preconditions are met.
+        """Return whether every class must accept a call, in every possible state.
 
         A test of the user's own may do more, because its author knows the class.
         """
+        if self.is_doubtful(event):
+            return False
         match event:
             case events.DeleteClusterResource():  # The sources differ on a failed resource.
-                return self._state(fold(event.resource)) == "Offline"
+                return self._states(fold(event.resource)) == ("Offline",)
             case events.BackupClusterDatabase() | events.RestoreClusterDatabase():
                 return event.path == BACKUP  # A class keeps one backup.
             case events.ClusterResourceControl(input=str(name)) if "crypto" in method_of(event):
@@ -128,66 +44,107 @@ class Preconditions:
             case _:
                 return True
 
-    def _suits_node(self, event: AnyEvent) -> bool:
+    def is_doubtful(self, event: AnyEvent) -> bool:
+        """Return whether a call is invalid in some possible state."""
+        return any(self._problems(event))
+
+    def _problems(self, event: AnyEvent) -> list[str]:
+        """Return a call's problem in each state that matters, or "" where it has none."""
+        if not hasattr(event, "resource"):
+            return [self._node_problem(event) or self._cluster_problem(event)]
+        resource = self._placement.resources.get(fold(event.resource))
+        if isinstance(event, events.CreateClusterResource):
+            if resource:
+                return [f"{quoted(event.resource)} exists already"]
+            return [*map(self._owner_problem, self._owners(event.group))]
+        if resource is None:
+            return [f"the cluster no longer has {quoted(event.resource)}"]
+        if isinstance(event, events.ClusterResourceControl):
+            return self._checkpoint_problems(event, resource)
+        return self._state_problems(event, resource.name)
+
+    def _node_problem(self, event: AnyEvent) -> str:
+        node = getattr(event, "node", "")
+        if node is None or getattr(event, "view", "native") != "native":
+            return _NOT_PLAIN
+        is_up = not node or fold(node) in self._placement.up
+        if isinstance(event, events.NodeJoin):
+            return f"{node} is up already" if is_up else ""
+        return "" if is_up else f"{node} is down; call join() first"
+
+    def _cluster_problem(self, event: AnyEvent) -> str:
         match event:
-            case events.NodeCrash():
-                return len(self._down) + 1 < len(self._nodes)
-            case events.RestoreClusterDatabase():
-                return event.force and fold(event.path) in self._backups
-            case events.CryptGenKey():
-                return event.exportable
+            case events.NodeCrash() if len(self._placement.up) == 1:
+                return f"{event.node} is the last node that is up"
+            case events.RestoreClusterDatabase(force=False) | events.CryptGenKey(exportable=False):
+                return _NOT_PLAIN
+            case events.RestoreClusterDatabase() if fold(event.path) not in self._placement.backups:
+                return "there is no such backup; call back_up() first"
             case events.RegOpenKeyEx() | events.RegSetKeySecurity():
-                return self._target.read_key(event.node, event.key) is not None
-            case _:
-                return True
+                if self._target.read_key(event.node, event.key) is None:
+                    return f"{quoted(event.key)} does not exist on {event.node}"
+        return ""
 
-    def _suits_resource(self, event: AnyEvent, name: Folded) -> bool:
-        if name not in self.resources:
-            return isinstance(event, events.CreateClusterResource)
-        match event:
-            case events.CreateClusterResource():
-                return False
-            case events.DeleteClusterResource():
-                return self._state(name) != "Online" and not self._dependents(name)
-            case events.OfflineClusterResource():
-                return self._state(name) != "Failed"
-            case events.ClusterResourceControl():
-                return self._suits_checkpoints(event, self.resources[name])
-            case _:
-                return True
+    def _state_problems(self, event: AnyEvent, resource: str) -> list[str]:
+        if isinstance(event, events.OfflineClusterResource):
+            invalid = "Failed"
+            problem = f"{quoted(resource)} has failed; call online() or move() first"
+        elif isinstance(event, events.DeleteClusterResource):
+            if self._placement.dependents(fold(resource)):
+                return [f"another resource depends on {quoted(resource)}"]
+            invalid = "Online"
+            problem = f"{quoted(resource)} is online; call offline() first"
+        else:
+            return [""]
+        return [problem if state == invalid else "" for state in self._states(fold(resource))]
 
-    def _suits_checkpoints(
+    def _checkpoint_problems(
         self, event: events.ClusterResourceControl, resource: ConfiguredResource
-    ) -> bool:
+    ) -> list[str]:
         method = method_of(event)
         name = event.input
         if method == "checkpoints":
-            return event == event_of(method, event.resource)
-        if not name or event != type(event)(event.resource, event.code, name):
-            return False
-        if method == "remove_checkpoint":
-            return fold(name) in resource.roots
-        if method == "remove_crypto_checkpoint":
-            return fold(name) in resource.containers
-        if method == "add_checkpoint":
-            is_well_formed = "" not in name.split(SEPARATOR)
-            is_listed = fold(name) in resource.roots
-            read = self._target.read_key
-        else:
-            is_well_formed = not container_fault(name)
-            is_listed = container_id(name) in map(container_id, resource.containers)
-            read = self._target.read_container
-        if is_listed or not is_well_formed:
-            return False
-        return all(read(node, name) is not None for node in self._possible_owners(resource))
+            return ["" if event == event_of(method, event.resource) else _NOT_PLAIN]
+        if name is None or event != type(event)(event.resource, event.code, name):
+            return [_NOT_PLAIN]
+        if problem := _list_problem(method, resource, name):
+            return [problem]
+        return [
+            self._owner_problem(node) or self._source_problem(method, node, name)
+            for node in self._owners(resource.group)
+        ]
 
-    def _state(self, name: Folded) -> object:
-        resource = self.resources[name]
+    def _owner_problem(self, node: str) -> str:
+        return "" if fold(node) in self._placement.up else f"the owner {node} is down"
+
+    def _source_problem(self, method: str, owner: str, name: str) -> str:
+        if not method.startswith("add"):
+            return ""
+        read = self._target.read_container if "crypto" in method else self._target.read_key
+        is_missing = read(owner, name) is None
+        return f"{quoted(name)} does not exist on the owner {owner}" if is_missing else ""
+
+    def _states(self, name: Folded) -> tuple[str, ...]:
         if callable(getattr(self._target, "state", None)):
-            return self._target.state(resource.name)
-        return resource.state
+            return (self._target.state(self._placement.resources[name].name),)
+        return self._placement.states(name)
 
-    def _possible_owners(self, resource: ConfiguredResource) -> list[str]:
+    def _owners(self, group: str) -> list[str]:
         if callable(getattr(self._target, "owner", None)):
-            return [self._target.owner(resource.group)]
-        return [*filter(self.is_up, self._nodes)]
+            return [self._target.owner(group)]
+        return self._placement.owners(group)
+
+
+def _list_problem(method: str, resource: ConfiguredResource, name: str) -> str:
+    """Return why a name cannot be added to the checkpoints of a resource, or removed from them."""
+    checkpoint = f"a checkpoint of {quoted(resource.name)}"
+    is_listed = fold(name) in (resource.containers if "crypto" in method else resource.roots)
+    if method.startswith("remove"):
+        return "" if is_listed else f"{quoted(name)} is not {checkpoint}"
+    if "crypto" in method:
+        if fault := container_fault(name):
+            return fault.came
+        is_listed = container_id(name) in map(container_id, resource.containers)
+    elif "" in name.split(SEPARATOR):
+        return f"empty component in key {quoted(name)}"
+    return f"{quoted(name)} is already {checkpoint}" if is_listed else ""
