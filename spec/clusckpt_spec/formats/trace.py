@@ -78,12 +78,15 @@ class ConformSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True, o
     `all_choices` is true if the run ruled out every further choice. Releases up to 0.6.0 could miss
     one, so `clusckpt check` completes their lists.
     `tries_choices` is true if the run adopted no choices, and reported one as `unspecified`.
+    `is_class` is true if the system was a Python class. Its restore of the database moves every
+    group that the node can host, and nothing starts or moves unseen between its calls.
     """
 
     own_choices: dict[str, tuple[OwnChoice, ...]] = {}
     settled: bool = False
     all_choices: bool = False
     tries_choices: bool = False
+    is_class: bool = False
 
 
 class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

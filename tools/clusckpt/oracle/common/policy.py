@@ -25,6 +25,7 @@ class Policy:
         rulebooks: the trace passes if one of these explains it.
         reported: the rulebooks to report on, in order, if they are more than those.
         calls_finish: whether each call has finished by the end of its line.
+        is_class: whether the system is a Python class, which promises more than an adapter.
         tries_open_choices: whether a violation that an open choice avoids is `unspecified`.
         strict: whether only the ordinary run may explain the trace.
         assumes_failures: whether a resource may have failed for a reason of its own.
@@ -41,6 +42,7 @@ class Policy:
     assumes_failures: bool = False
     allows_outside_causes: bool = False
     budget: float | None = None
+    is_class: bool = False
 
     @classmethod
     def for_trace(
@@ -71,13 +73,14 @@ class Policy:
             strict=strict,
             assumes_failures=assume_failures,
             budget=budget,
+            is_class=is_from_class(header),
         )
 
     def header(self, header: Header) -> Header:
         """Return the header that records this policy, unless it has a record already."""
         if header.conform or not self.calls_finish:
             return header
-        return system_header(header, tries_choices=self.tries_open_choices)
+        return system_header(header, tries_choices=self.tries_open_choices, is_class=self.is_class)
 
 
 def system_header(
@@ -85,6 +88,7 @@ def system_header(
     own_choices: Mapping[str, Mapping[AmbiguityID, str]] | None = None,
     *,
     tries_choices: bool = False,
+    is_class: bool = False,
 ) -> Header:
     """Return the header for a test of a class or an adapter, with its choices by reading."""
     written = {
@@ -93,6 +97,7 @@ def system_header(
         if choices
     }
     fields = {"own_choices": written, "settled": True, "all_choices": bool(written)}
+    fields["is_class"] = is_class or is_from_class(header)
     settings = msgspec.convert(fields | {"tries_choices": tries_choices}, ConformSettings)
     return msgspec.structs.replace(header, conform=settings)
 
@@ -100,6 +105,11 @@ def system_header(
 def is_from_system(header: Header) -> bool:
     """Return whether a trace was recorded from a class or an adapter, and is not a log."""
     return header.conform is not None
+
+
+def is_from_class(header: Header) -> bool:
+    """Return whether a trace must also keep the promises of docs/reference/classes.md."""
+    return header.conform is not None and header.conform.is_class
 
 
 def is_settled(header: Header) -> bool:

@@ -10,7 +10,7 @@ from typing import Final
 
 from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.common.calls import call_failed
-from clusckpt.oracle.common.policy import is_from_system
+from clusckpt.oracle.common.policy import is_from_class, is_from_system
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import Report, Violation
@@ -39,6 +39,9 @@ _LASTING: Final = (
     (events.DeleteClusterResource, (A.A42,)),
 )
 """Events after which an ambiguity can show at any later line."""
+
+_ONLY_DATA: Final = frozenset({A.A30, A.A31, A.A33, A.A39})
+"""The ambiguities that only decide when data is copied or dropped."""
 
 
 def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
@@ -83,7 +86,19 @@ def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
     is_busy = (
         trace.history and trace.history.is_long_with_shared_keys and places.is_in_use(violation)
     )
-    return found | {*(() if is_busy else places.early_restores(violation, seen))}
+    found.update(() if is_busy else places.early_restores(violation, seen))
+    return found if _may_depend_on_data(trace.header, last, part) else found - _ONLY_DATA
+
+
+def _may_depend_on_data(header: Header, line: TraceLine, part: Part | None) -> bool:
+    """Return whether other data could explain a mismatch.
+
+    In a log, an early restore can create the key that lets an add succeed. A class gets only calls
+    that succeed, so these alone decide its lists, and its states and owners after a backup call.
+    """
+    is_backup_call = isinstance(line.event, _BACKUP)
+    is_fixed = part is Part.LIST or (is_backup_call and part in {Part.STATE, Part.OWNER, None})
+    return not (is_fixed and is_from_class(header))
 
 
 def _about_call(line: TraceLine, places: "_Places") -> Iterator[A]:
@@ -99,7 +114,7 @@ def _about_call(line: TraceLine, places: "_Places") -> Iterator[A]:
     parse = registry_path if is_key else container_text
     is_malformed = parse(MSCS_PAGE_RULES, input_bytes(event)) is None
     may_have_failed = line.returned is None or call_failed(line)
-    may_be_missing = is_add and not places.shows_key(line, event)
+    may_be_missing = is_add and not (places.is_class or places.shows_key(line, event))
     applies = {
         A.A6: may_be_missing and is_key,
         A.A8: is_malformed,
@@ -128,6 +143,7 @@ class _Places:
         # Normally a start overwrites an earlier restore, and the header has all roots.
         self._is_plain = True
         self._is_settled = is_from_system(header)
+        self.is_class = is_from_class(header)  # It is never asked to add a missing key.
         self._has_moved = self._may_be_pending = self.had_blocked_start = False
         self._blocked: set[Folded] = set()
         self.has_views = any(

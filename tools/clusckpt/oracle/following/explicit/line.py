@@ -222,14 +222,22 @@ def is_pending_move(line: TraceLine) -> bool:
     return is_move and has_status(line, Status.ERROR_IO_PENDING)
 
 
-def has_finished(candidate: Candidate, event: AnyEvent) -> bool:
+def has_finished(candidate: Candidate, event: AnyEvent, *, is_class: bool = False) -> bool:
     """Return whether a call that promises to finish can have returned in this state.
 
     No resource is starting or stopping, unless it waits for a dependency that has failed. No group
     is left on the node that has just crashed, and one that changed its owner has started there.
     After a restore of the database, no start is due: the cluster forms with every resource offline.
+    In a class, its node has also taken over every group that it can host.
     """
     state = candidate.state
+    if is_class and isinstance(event, events.RestoreClusterDatabase | events.NodeCrash):
+        for group, entry in state.groups.items():  # An empty group can get a resource later.
+            is_left = isinstance(event, events.RestoreClusterDatabase) or entry.owner == fold(
+                event.node
+            )
+            if is_left and failover_targets(state, group):
+                return False
     crashed = fold(event.node) if isinstance(event, events.NodeCrash) else None
     for name, resource in state.resources.items():
         match resource.state:

@@ -43,6 +43,7 @@ from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import ClusterState
 from clusckpt_model.steps import Outcome
+from clusckpt_model.steps.dependencies import in_dependency_order
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
@@ -169,6 +170,8 @@ class Component(Struct, frozen=True):
         *,
         with_log: bool = False,
         max_controls: int = MAX_PRODUCTS,
+        excluded: tuple[type[AnyEvent], ...] = (),
+        failover_restarts: bool = False,
     ) -> "Component":
         """Add every state that the cluster service can reach by itself.
 
@@ -178,6 +181,8 @@ class Component(Struct, frozen=True):
             online: resources that were seen online; states in which they are not may be left out.
             with_log: whether states that differ only in their log entries are kept apart.
             max_controls: with more control states than this, `TooManyControls` is raised.
+            excluded: the kinds of step that the service does not take.
+            failover_restarts: whether a failed resource leaves a running node only to restart.
         """
         if max_controls < MAX_PRODUCTS and self.precision < Precision.SAMPLED:
             weight = max(map(shared_weight, self.products), default=0)
@@ -187,6 +192,7 @@ class Component(Struct, frozen=True):
             return replace(self, products=[*map(self.with_closed_cells, self.products)])
         known: dict[object, list[Product]] = defaultdict(list)
         waiting = deque(self.products)
+        take_step = self._after_restarting_step if failover_restarts else self.after_internal
         count = 0
         while waiting:
             product = self.with_closed_cells(waiting.popleft())
@@ -195,6 +201,8 @@ class Component(Struct, frozen=True):
                 continue
             state = product.control.state
             possible = self.model.control_events(state)
+            if excluded:
+                possible = tuple(event for event in possible if not isinstance(event, excluded))
             possible = _ample(product, possible, online, self.model.rules) or possible
             # Each subset of the resources that can start or stop leads to another control state.
             starting = sum(isinstance(event, _START | events.TakeOffline) for event in possible)
@@ -204,7 +212,7 @@ class Component(Struct, frozen=True):
                 after
                 for event in possible
                 if not (self.precision and isinstance(event, events.TakeSnapshot))
-                for after in self.after_internal(product, event)
+                for after in take_step(product, event)
             ]
             # Steps of a large control state are slow, so fewer of them are explored.
             resources = product.control.state.resources.values()
@@ -218,13 +226,34 @@ class Component(Struct, frozen=True):
             waiting += successors
         return self.with_products([product for similar in known.values() for product in similar])
 
-    def settled(self, event: AnyEvent, *, is_partial: bool) -> "Component":
+    def _after_restarting_step(self, product: Product, event: InternalEvent) -> list[Product]:
+        """Take a step. After a failover from a node that is up, begin the starts of the group."""
+        products = [*self.after_internal(product, event)]
+        state = product.control.state
+        if not isinstance(event, events.FailoverClusterGroup):
+            return products
+        group = fold(event.group)
+        if state.nodes[state.groups[group].owner].up:
+            for name in in_dependency_order(state, group):
+                start = events.BringOnline(state.resources[name].name)
+                products = [
+                    after
+                    for before in products
+                    for after in [*self.after_internal(before, start)] or [before]
+                ]
+        return products
+
+    def settled(self, event: AnyEvent, *, is_partial: bool, is_class: bool) -> "Component":
         """Keep the states in which a call has finished, or all if it cannot finish.
 
         Raises:
             NoLikelyState: if there is none, but the states are only a part of the possible ones.
         """
-        products = [product for product in self.products if has_finished(product.control, event)]
+        products = [
+            product
+            for product in self.products
+            if has_finished(product.control, event, is_class=is_class)
+        ]
         if self.products and not products and (is_partial or self.is_sample):
             raise NoLikelyState
         return self.with_products(products) if products else self

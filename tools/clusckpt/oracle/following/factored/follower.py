@@ -28,6 +28,7 @@ from clusckpt.oracle.common.candidates import (
     Candidate,
     NoLikelyState,
 )
+from clusckpt.oracle.common.policy import is_from_class
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.factored.bursts import Bursts
 from clusckpt.oracle.following.factored.cell import place_of
@@ -108,6 +109,7 @@ class ProductFollower(BaseFollower[FactoredStates]):
         model = transitions_for(rules, restores_succeed=restores_succeed)
         with without_budget():  # The first line reports that an earlier pass has used it up.
             states = initial_states(start, model, keeps_going=keep_going, settled=settled)
+        states.is_class = is_from_class(header)
         now = self._record(states, IncompleteLog(header, model.rules))
         super().__init__(header, model.rules, now, keep_going=keep_going)
         self._may_guess = False

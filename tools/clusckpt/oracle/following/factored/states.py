@@ -67,6 +67,7 @@ class FactoredStates:
     `keeps_unfinished` makes a sample keep states in which the cluster service is behind.
     With a `pace`, only the ordinary run is followed.
     `is_trial` is set after a guess, when nobody reads the description of a violation.
+    `is_class` adds the promises of a Python class to those of `settled`.
     """
 
     components: dict[int, Component]
@@ -79,6 +80,7 @@ class FactoredStates:
     keeps_unfinished: bool = True
     pace: LineTiming | None = None
     is_trial: bool = False
+    is_class: bool = False
 
     def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
         """Return a copy with some components replaced."""
@@ -93,6 +95,7 @@ class FactoredStates:
             self.keeps_unfinished,
             self.pace,
             self.is_trial,
+            self.is_class,
         )
 
     def route(self, line: TraceLine) -> Route:
@@ -190,6 +193,17 @@ def _needs_snapshots(traits: events.Traits) -> bool:
     return traits.reach == "checkpoint" or traits.can_change("copies", "quorum", "backups")
 
 
+def _never_between_calls(seen: Observation) -> tuple[type[events.AnyEvent], ...]:
+    """Return the steps that a class is not assumed to have taken, because it would not show them.
+
+    For example, a class without `state` restores nothing when it moves a failed resource. An unseen
+    failover just before the call would excuse that, because the move would have nothing to do.
+    """
+    if seen.states and seen.owners:
+        return ()
+    return events.BringOnline, events.FailoverClusterGroup, events.FailbackClusterGroup
+
+
 _Stage = tuple[FactoredStates, Checks, ClusterState | None]
 """States, checks to apply to them, and data from other cells that the checks need."""
 
@@ -215,7 +229,9 @@ class LineApplier:
             if states.pace:
                 return self._advanced(component.begin_line(), states.pace, PointInLine.BEFORE_EVENT)
             return component.begin_line().closed(
-                with_log=self._with_log, max_controls=states.max_controls
+                with_log=self._with_log,
+                max_controls=states.max_controls,
+                excluded=_never_between_calls(self._seen) if states.is_class else (),
             )
 
         before = states.mapped(self._route.components, begun)
@@ -387,10 +403,16 @@ class LineApplier:
                 online,
                 with_log=self._with_log,
                 max_controls=states.max_controls,
+                failover_restarts=states.is_class and not self._seen.owners,
             )
 
         states = states.mapped(self._route.components, closed)
-        settled = partial(Component.settled, event=self._line.event, is_partial=bool(states.pace))
+        settled = partial(
+            Component.settled,
+            event=self._line.event,
+            is_partial=bool(states.pace),
+            is_class=states.is_class,
+        )
         return states.mapped(self._route.components if states.settled else (), settled)
 
     def _stages(self) -> Iterator[Callable[[FactoredStates], _Stage]]:
