@@ -22,7 +22,9 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation, ObservedTree, Trace, TraceLine
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
-_HIVES = ("HKLM", "HKEY_")
+DEFAULT_BACKUP = "Backup"
+
+_HIVES = ("HKLM", "HKEY_", "COMPUTER\\HK", "MY COMPUTER\\HK")
 
 
 class CallRefused(RuntimeError):
@@ -172,11 +174,11 @@ class ModelCluster:
         """Delete a resource that is offline or failed."""
         self._require(events.DeleteClusterResource(resource))
 
-    def back_up(self, path: str = "Backup") -> None:
+    def back_up(self, path: str = DEFAULT_BACKUP) -> None:
         """Back up the cluster database. No file is written."""
         self._require(events.BackupClusterDatabase(path))
 
-    def restore_backup(self, node: str, path: str = "Backup") -> None:
+    def restore_backup(self, node: str, path: str = DEFAULT_BACKUP) -> None:
         """Restore the cluster database on a node. The other nodes are down until they `join`."""
         self._require(events.RestoreClusterDatabase(path, node, force=True))
 

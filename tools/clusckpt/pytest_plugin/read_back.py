@@ -23,7 +23,8 @@ class ExpectedTrees:
 
     def __init__(self, seen: Observation, read_key: ReadKey) -> None:
         """Start from an observation of every key."""
-        self._read_key = read_key
+        self._read_system = read_key
+        self._error: Exception | None = None
         self._trees = {
             fold(node): tree_from_written(
                 {
@@ -37,10 +38,10 @@ class ExpectedTrees:
 
     def match(self, write: events.RegistryWrite) -> bool:
         """Return whether the system has the expected data wherever a write changes something."""
-        with suppress(Exception):  # Reading everything raises it again, with a better message.
+        with suppress(Exception):  # An invalid key or result is reported by the full read.
             path = parse_path(write.key)
             return self._key_matches(write, path, find(self._trees[fold(write.node)], path))
-        return False
+        return self._mismatch()
 
     def match_after(self, write: events.RegistryWrite) -> bool:
         """Apply a write that `match` has accepted, and return whether the system has done so."""
@@ -59,7 +60,22 @@ class ExpectedTrees:
                     self._trees[fold(write.node)] = delete_key(tree, path)
                     return self._is_gone(write.node, path, key)
             self._trees[fold(write.node)] = tree
-            return self.match(write)
+            return self._key_matches(write, path, find(tree, path))
+        return self._mismatch()
+
+    def _read_key(self, node: str, key: str) -> Mapping[str, WrittenValue] | None:
+        try:
+            return self._read_system(node, key)
+        except Exception as error:
+            self._error = error
+            raise
+
+    def _mismatch(self) -> bool:
+        """Raise the system's own exception, if any, because the next read may not repeat it."""
+        error = self._error
+        self._error = None
+        if error:
+            raise error
         return False
 
     def _key_matches(
