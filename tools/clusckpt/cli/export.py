@@ -103,6 +103,8 @@ def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: Pseudo
         console.print(f"{_location(entry.path, entry.line)}: not read: {escaped(entry.reason)}")
     for assumed in (entry for facts in given.facts for entry in facts.assumed):
         console.print(f"assumed: {assumed}")
+    for doubt in (doubt for facts in given.facts for doubt in facts.doubts if doubt.is_likely):
+        console.print(f"warning: {doubt.sentence}")
     if to is Target.CLUSTER:
         cluster = given.with_open_lists()
         return dump_cluster(pseudonyms.cluster(cluster) if pseudonyms else cluster)

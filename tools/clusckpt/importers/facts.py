@@ -13,6 +13,7 @@ from datetime import datetime
 from enum import Enum, StrEnum, auto
 from typing import Final, Literal, NamedTuple
 
+from clusckpt.files.doubtful_keys import SourceDoubt
 from clusckpt.importers.effects import Effect
 from clusckpt_model.names import Path
 from clusckpt_model.registry import RegistryKey
@@ -298,7 +299,7 @@ class Facts:
     the checkpoint kinds that are listed completely for every resource of the file, or with
     `is_unfiltered`, for any resource. `created` names new resources. `assumed` holds a message
     for each assumption that the reader had to make. `guessed_words` holds the bytes and the line of
-    each word that was read as Windows-1252.
+    each word that was read as Windows-1252. `doubts` are about the unquoted keys of a design.
 
     `changes` are those of a script, in order. If there are any, `resources` only summarizes them.
     `is_design` is true if the file says what someone believes, and not what the cluster reported.
@@ -322,6 +323,7 @@ class Facts:
     early_edits: tuple[EarlyEdit, ...] = ()
     changes: tuple[Change, ...] = field(default=(), compare=False)
     script: ScriptNotes | None = field(default=None, compare=False)
+    doubts: tuple[SourceDoubt, ...] = field(default=(), compare=False, kw_only=True)
     guessed_words: tuple[tuple[bytes, int], ...] = field(default=(), compare=False)
     is_design: bool = field(default=False, compare=False)
     is_unfiltered: bool = field(default=False, compare=False)

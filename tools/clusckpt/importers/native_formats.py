@@ -4,7 +4,7 @@ import re
 from dataclasses import replace
 from itertools import chain
 
-from clusckpt.files.cluster_file import parse_cluster
+from clusckpt.files.cluster_file import parse_design
 from clusckpt.files.documents import Document, parse_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import escaped, quoted
@@ -106,7 +106,8 @@ def _read(contents: FileContents) -> Facts:
 
 def _parse(text: str, path: str) -> tuple[Facts, Document]:
     document = parse_document(text, path)
-    return facts_of_cluster(parse_cluster(document.content, document)), document
+    cluster, doubts = parse_design(document)
+    return replace(facts_of_cluster(cluster), doubts=doubts), document
 
 
 def _with_plain_names(facts: Facts, document: Document) -> Facts:
@@ -147,7 +148,10 @@ def _with_plain_names(facts: Facts, document: Document) -> Facts:
         resources.append(
             replace(resource, registry_checkpoints=checkpoints, crypto_checkpoints=containers)
         )
-    return replace(facts, resources=tuple(resources), assumed=tuple(assumed))
+    doubts = tuple(
+        doubt._replace(written=tuple(map(normalize_text, doubt.written))) for doubt in facts.doubts
+    )
+    return replace(facts, resources=tuple(resources), assumed=tuple(assumed), doubts=doubts)
 
 
 CLUSTER = Reader(f"a cluster ({CLUSTER_FORMAT}, JSON or YAML)", _recognises, _read)

@@ -22,6 +22,7 @@ from clusckpt.design.repairs import Repair, repair_design
 from clusckpt.design.review.descriptions import abbreviated_list, natural_key
 from clusckpt.design.review.evidence import EVIDENCE_ADVICE, evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.misread_keys import reasons_not_to_repair, with_source_doubts
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.importers.facts import Action, Change
@@ -127,6 +128,7 @@ def with_uncounted(finding: Finding, given: ReviewInput) -> Finding:
     """Withdraw the repair of a finding that a script may remove itself, and name that removal.
 
     The cluster after the script may then differ from the design that the repair was made for.
+    The same holds for a key that YAML has probably split or joined.
     """
     entries = [entry for _, pair in finding.conflicts for entry in (pair.first, pair.second)]
     reasons = dict.fromkeys(
@@ -134,6 +136,7 @@ def with_uncounted(finding: Finding, given: ReviewInput) -> Finding:
         for path, change, group, reason in given.uncounted
         if any(_may_repair(change, group, entry) for entry in entries)
     )
+    reasons |= dict.fromkeys(reasons_not_to_repair(finding.cause.conflicts, given.if_corrected))
     if not reasons:
         return finding
     withdrawn = Repair(refusal="; ".join(reasons))
@@ -181,9 +184,11 @@ def advice_places(
         warning.id: [(fold(text), text) for text in where]
         for warning, where in evidence_warnings(given, failovers)
     }
+    doubts = (doubt for facts in given.facts for doubt in facts.doubts)
+    found = places_of_advice(given.exported(), whole=whole)
     from_design: AdvicePlaces = {
         name: [((fold(p.resource.name), fold(p.checkpoint)), str(p)) for p in places]
-        for name, places in places_of_advice(given.exported(), whole=whole).items()
+        for name, places in with_source_doubts(found, given.cluster, doubts).items()
     }
     return {**from_evidence, **from_design}
 

@@ -223,6 +223,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     cluster = with_links_resolved(cluster)
     keys = [key for facts in files.values() for key in facts.keys]
     exports = dict(exported_registries(keys, cluster.nodes))
+    doubts = [doubt for facts in files.values() for doubt in facts.doubts]
     saved = predict_restores(files.values())
     unreadable = [*merging.unreadable, *map(_as_unreadable, refused)]
     unreadable.sort(key=lambda part: not (part.next_step and mentions_checkpoint(part.text)))
@@ -263,8 +264,8 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         unused=tuple(_unused(saved.uncompared, keys, exports, cluster.nodes)),
         # The reading is chosen later, when the keys may already be pseudonyms.
         if_corrected=(
-            *possible_collisions(cluster),
-            *possible_collisions(cluster, replicates=True),
+            *possible_collisions(cluster, doubts),
+            *possible_collisions(cluster, doubts, replicates=True),
         ),
         hand_written={_is_hand_written(facts) for facts in files.values() if facts.resources}
         == {True}
@@ -311,7 +312,8 @@ def _movable(files: Mapping[str, Facts]) -> frozenset[str]:
         free = find_conflicts(anywhere).free
     except TooManyOverlaps:
         return every
-    if_corrected = possible_collisions(anywhere)
+    doubts = (doubt for facts in files.values() for doubt in facts.doubts)
+    if_corrected = possible_collisions(anywhere, doubts)
     return every.difference(free).union(
         *((*doubt.resources, *doubt.others) for doubt in if_corrected)
     )

@@ -19,7 +19,7 @@ from clusckpt.design.collisions.hosts import stranded_resources, with_current_ow
 from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.collisions.pairs import ONE_KEY_FOLDER, PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.files.messages import listed, quoted
+from clusckpt.files.messages import quoted
 from clusckpt.importers.missing_format import ADD_FORMAT
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_GROUPS, LIST_OWNERS
 from clusckpt_model.names import Folded, fold
@@ -123,12 +123,8 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
         yield NotKnown(others, missing, command)
     unaffected = {*analysis.free, *analysis.not_known}
     for doubt in (doubt for doubt in given.if_corrected if doubt.replicated == analysis.replicates):
-        missing = (
-            f"the intended key of {listed(doubt.resources)}: if {quoted(doubt.key)} means "
-            f"{quoted(doubt.correction)}, it can collide with a key of {listed(doubt.others)}"
-        )
         names = dict.fromkeys((*doubt.resources, *doubt.others))
-        yield NotKnown(tuple(name for name in names if name in unaffected), missing, "")
+        yield NotKnown(tuple(name for name in names if name in unaffected), doubt.description, "")
     if deciding := [part for part in given.unreadable if part.decides]:
         affected = given.movable
         if not all(part.moves for part in deciding):

@@ -136,7 +136,7 @@ class _Pseudonyms:
             for names in (doubt.resources, doubt.others)
         )
         key, correction = map(self.stand_ins.key, (doubt.key, doubt.correction))
-        return PossibleCollision(resources, key, correction, others, doubt.replicated)
+        return replace(doubt, resources=resources, key=key, correction=correction, others=others)
 
     def sighting(self, seen: Sighting) -> Sighting:
         return replace(
