@@ -47,5 +47,5 @@ def pytest_runtest_makereport(
 def _failed_machine(error: BaseException) -> object:
     """Return the machine that raised an error at the end of an example, or None."""
     frames = (frame for frame, _ in walk_tb(error.__traceback__))
-    ours = (frame for frame in frames if frame.f_code.co_qualname == "CheckpointMachine.teardown")
+    ours = (frame for frame in frames if frame.f_code.co_qualname == "Ending.teardown")
     return next((frame.f_locals.get("self") for frame in ours), None)
