@@ -153,3 +153,20 @@ def test_a_failed_test_opens_with_the_call_and_quotes_its_rule(steps, broken, wo
     assert rule(broken).sentence in unwrapped(text)
     assert f"clusckpt rules {broken}" in text
     assert failure.value.rule != broken
+
+
+@pytest.mark.parametrize(
+    ("steps", "broken"),
+    [
+        (roll_back, RuleID.IN_BACKUP),
+        (roll_back, RuleID.RESTORE_DATABASE),
+        (delete_a_neighbour, RuleID.DELETED_WITH_RESOURCE),
+    ],
+)
+def test_breaks_accepts_the_rules_of_the_first_cause(steps, broken):
+    oracle = CheckpointOracle(default_cluster=lambda: TWO_RESOURCES)
+
+    with oracle.breaks(broken):
+        steps(oracle)
+
+    assert oracle.is_broken

@@ -112,9 +112,8 @@ FormatOption = Annotated[
         "--format",
         metavar="FORMAT",
         help=(
-            f"Output format: {', '.join(ReviewFormat)}. html is a self-contained report. "
-            "powershell is a script that repairs the cluster. diff is a patch for the design file: "
-            "apply it with patch -p0 in the current folder, or with patch FILE DIFF."
+            f"Output format: {', '.join(ReviewFormat)}. html is a self-contained report, "
+            "powershell a script that repairs the cluster, and diff a patch for the design file."
         ),
     ),
 ]

@@ -335,6 +335,7 @@ class CheckpointOracle:
 
         Args:
             broken: the rule's ID. If the trace cannot distinguish two rules, either is accepted.
+                So are the rules of the first cause that the report lists.
 
         Raises:
             AssertionError: if no rule is violated, or a different one is.
@@ -351,7 +352,8 @@ class CheckpointOracle:
             if self._is_ending_trace and self.event_count == earlier_events:
                 raise
             violation = self.judgement.deciding_report.violation
-            if expected not in {error.rule, *(violation.rules if violation else ())}:
+            others = (*violation.rules, *violation.first_cause_rules) if violation else ()
+            if expected not in {error.rule, *others}:
                 raise
             if violation:  # Otherwise the error is that of another oracle, or of a machine.
                 self._expected = error.rule
