@@ -16,8 +16,10 @@ from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation
 
-HIVE: Final = re.compile(r"(?:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)", re.IGNORECASE)
-"""Matches the hive at the start of a key, or the hive alone."""
+HIVE: Final = re.compile(
+    r"(?:(?:My )?Computer\\)?(?:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)", re.IGNORECASE
+)
+"""Matches the hive at the start of a key, or the hive alone. "Computer" is from regedit."""
 
 Value = TypeVar("Value")
 

@@ -217,10 +217,12 @@ class Pseudonyms:
         >>> print(*(Pseudonyms().key(key) for key in keys))
         SOFTWARE\Key1\Key2 HKLM\Software\Key1
         """
-        levels = key.split(SEPARATOR)
-        first = 1 if HIVE.match(key) else 0
-        return SEPARATOR.join(
-            self._level(SEPARATOR.join(levels[min(first, index) : index + 1]), level)
+        hive = match[0] if (match := HIVE.match(key)) else ""
+        if hive and key == hive:
+            return key
+        levels = key.removeprefix(hive).split(SEPARATOR)
+        return hive + SEPARATOR.join(
+            self._level(SEPARATOR.join(levels[: index + 1]), level)
             for index, level in enumerate(levels)
         )
 

@@ -195,7 +195,7 @@ class CheckpointOracle:
 
         chosen = cluster or self._default_cluster()
         start = _header_of(chosen.cluster if isinstance(chosen, FallbackCluster) else chosen)
-        header = system_header(start, tries_choices=not self._are_named)
+        header = system_header(start, tries_choices=not self._are_named, is_class=True)
         self.begin(header)
         self._watch = Watch(system, header, self.saw)
         self._watched.append(self._watch)

@@ -217,6 +217,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             [self._rules],
             tries_open_choices=not self._names_a_reading(),
             predicates=predicates,
+            is_class=isinstance(adapter, ObjectSystem),
         )
         self._walk: Walk | None = None
         self._has_large_tree = False

@@ -230,6 +230,8 @@ def rule_that_applies(
         return RuleID.CRYPTO_CONTAINERS
     if mismatch.part is Part.OWNER and isinstance(event, events.NodeCrash):
         return RuleID.FAILOVER
+    if mismatch.part is Part.OWNER and isinstance(event, events.RestoreClusterDatabase):
+        return RuleID.RESTORE_DATABASE
     is_copy = mismatch.part is Part.COPY
     return _copy_rule_that_applies(rule, candidate, mismatch, event) if is_copy else rule
 

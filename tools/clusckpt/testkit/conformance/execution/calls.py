@@ -24,6 +24,7 @@ from clusckpt.testkit.exclusions import (
     start_without,
 )
 from clusckpt.testkit.progress import progress_lines
+from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.system import (
     Fault,
     FaultKind,
@@ -81,6 +82,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
         reconsider=reconsider,
         predicates=predicates,
         noted_calls=Counter() if noted_calls is None else noted_calls,
+        is_class=isinstance(system, ObjectSystem),
     )
     excluded = (*capabilities.excluded_inputs, *predicates) if reset else ()
     program = Program(start_without(excluded, program.start), program.events)

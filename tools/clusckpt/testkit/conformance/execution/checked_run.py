@@ -90,13 +90,19 @@ class CheckedRun(LiveCheck):
         tries_open_choices: bool = False,
         predicates: Sequence[Predicate] = (),
         noted_calls: Counter[object] | None = None,
+        is_class: bool = False,
     ) -> None:
         """Start from the initial state of a program, with one rulebook per reading.
 
         `predicates` exclude values. `noted_calls` counts the programs that have recorded the
         actions of each kind of call; without it, no action is recorded.
         """
-        policy = Policy(tuple(rulebooks), calls_finish=True, tries_open_choices=tries_open_choices)
+        policy = Policy(
+            tuple(rulebooks),
+            calls_finish=True,
+            tries_open_choices=tries_open_choices,
+            is_class=is_class,
+        )
         super().__init__(program.header, policy, reconsider)
         self.program = program
         self.predicates = predicates
@@ -183,7 +189,9 @@ class CheckedRun(LiveCheck):
 
     def execution(self, fault: Fault | None) -> Execution:
         """Return the result of the run so far."""
-        trace = Trace(self.program.header, tuple(self.lines))
+        # Whoever checks the trace again must know that it is from a class.
+        header = self.header if self.policy.is_class else self.program.header
+        trace = Trace(header, tuple(self.lines))
         actions = frozenset(self.actions)
         return Execution(
             program=self.program,
