@@ -33,6 +33,7 @@ class Package:
 
 
 SPEC_LAYERS = (
+    "signatures",
     "sources",
     "ambiguities",
     "readings",
