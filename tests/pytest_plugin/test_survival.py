@@ -159,4 +159,4 @@ def test_many_tests_share_one_line_and_none_gets_a_warning(pytester):
     (line,) = (line for line in result.outlines if NOTE in line)
 
     result.assert_outcomes(passed=6)
-    assert_facts(line, "test_crash[0]", "5 tests")
+    assert_facts(line, "5 tests", "test_crash[0]")

@@ -23,7 +23,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Generator, Sequence
 from contextlib import suppress
-from functools import partial
+from functools import cache, partial
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Final
 
@@ -126,7 +126,8 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
         _selected_readings(request.config) or DEFAULT_READINGS,
         assume_failures=_is_on(request.config, "clusckpt_assume_failures"),
         strict=_is_on(request.config, "clusckpt_strict"),
-        default_cluster=partial(configured_cluster, request),
+        # If a request has failed, pytest 7 gives the next one our fixture instead of the project's.
+        default_cluster=cache(partial(configured_cluster, request)),
     )
     fail_undecided = _is_on(request.config, "clusckpt_fail_undecided")
     test = CheckedTest(request.node, oracle, fail_undecided=fail_undecided)
