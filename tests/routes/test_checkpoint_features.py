@@ -171,7 +171,7 @@ def test_an_error_after_an_undeclared_deletion_names_the_attribute(oracle):
     [
         ({"checkpoint_features": ["backup"]}, 'unknown feature "backup"'),
         ({"checkpoint_features": "backups"}, "a list with some of"),
-        ({"restore_backup": None}, "no method restore_backup"),
+        ({"checkpoint_features": ["backups"], "restore_backup": None}, "no method restore_backup"),
     ],
 )
 def test_a_wrong_declaration_is_an_error_on_every_route(oracle, members, words):
