@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.checking.ordinary_traces import KEY, OFFLINE, online, only, trace_file
+from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, only, trace_file
 from tests.support.commands import run, unwrapped
 from tests.support.documents import DOCS
 from tests.support.messages import assert_facts
@@ -89,6 +89,13 @@ def test_the_remark_appears_if_the_named_reading_rejects_the_copy(tmp_path, line
 
     assert ("--reading mscs-page" in passing_report("--strict", path)) is lags
     assert run("check", "--strict", "--reading", "mscs-page", path).returncode == int(lags)
+
+
+def test_an_overdue_copy_is_excused_by_the_assumption_and_not_by_the_reading(tmp_path):
+    text = passing_report(trace_file(tmp_path, online(997), write(2), DELAY, stored(1)))
+
+    assert "--strict" in text
+    assert "--reading" not in text
 
 
 MAIL = "Software\\Contoso\\Mail"

@@ -5,6 +5,7 @@ reading: it compares the copy with the versions that its tree has had.
 """
 
 from collections.abc import Iterable, Iterator
+from itertools import takewhile
 
 from msgspec.structs import replace
 
@@ -38,7 +39,7 @@ def lag_advice(
     for line in lines:
         trees.apply(line)
         trees.accept(line)
-        for resource, history, write in _lags(trees, line):
+        for resource, history, write in _lags(trees, line, rules):
             remark = (
                 f"the stored copy of {history.entry.given} of {resource} at "
                 f"{locate(trace.path, trace.files, line.number)} lags behind the write at "
@@ -51,17 +52,26 @@ def lag_advice(
     return []
 
 
-def _lags(trees: SeenTrees, line: TraceLine) -> Iterator[tuple[str, CheckpointHistory, TraceLine]]:
-    """Yield each resource and checkpoint whose copy a line shows, with the write that it lacks."""
+def _lags(
+    trees: SeenTrees, line: TraceLine, rules: Rulebook
+) -> Iterator[tuple[str, CheckpointHistory, TraceLine]]:
+    """Yield each resource and checkpoint whose copy a line shows, with the write that it lacks.
+
+    Once the write had to be stored, it is not the reading's delay that excuses the copy, but an
+    assumption or a fault. Such a copy is left out.
+    """
     seen = line.observed
     if seen is None or not seen.stored:
         return
+    storing = {"wait", "stop"} if rules.reading.saves_at_offline else {"wait"}
     names = {fold(name): name for name in seen.stored}
     for history in trees.histories:
         stored = stored_slots(seen, history) if history.is_listed else {}
         later = versions_after([*history.versions], stored) if stored else ()
         write = later[0].line if later and later[0].kind == "write" else None
-        if write and not _overlap(source_of(write), source_of(line)):
+        lifetime = takewhile(lambda version: version.kind != "failure", later)
+        was_due = any(version.kind in storing for version in lifetime)
+        if write and not was_due and not _overlap(source_of(write), source_of(line)):
             yield names[history.resource], history, write
 
 
