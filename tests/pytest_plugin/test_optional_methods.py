@@ -13,7 +13,13 @@ from clusckpt.oracle.decision import open_choices
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt.stateful import CheckpointMachine
 from clusckpt.testkit.systems.system import SystemFault
-from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
+from clusckpt_spec.formats.cluster import (
+    CLUSTER_FORMAT,
+    Cluster,
+    Group,
+    RegistryCheckpoint,
+    Resource,
+)
 from tests.support import contract_tests
 from tests.support.commands import run
 from tests.support.selection import REPOSITORY
@@ -148,6 +154,18 @@ def test_no_unseen_step_excuses_a_move_that_restores_nothing(oracle, hidden):
 
     with patch.object(system, "_restore"), pytest.raises(RuleBroken):
         system.move("G", "N2")
+
+
+def test_no_unseen_restart_follows_the_stop_of_a_provider(oracle):
+    provider = Resource("SQL", "G", registry_checkpoints=(RegistryCheckpoint(KEY),))
+    resources = (provider, Resource("Web", "G", dependencies=("SQL",)))
+    cluster = Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G", "N1"),), resources)
+    system = oracle.watch(Bare, cluster)
+    make([("online", "Web"), ("set_value", "N1", KEY, "Port", 1), ("offline", "SQL")], system)
+    make([("wait",), ("crash", "N2"), ("set_value", "N1", KEY, "Port", 2)], system)
+
+    with patch.object(system, "_restore"), pytest.raises(RuleBroken):
+        system.online("SQL")
 
 
 @pytest.mark.parametrize("hosts", [("N1",), ("N1", "N2")])

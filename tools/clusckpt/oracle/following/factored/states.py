@@ -22,6 +22,11 @@ from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.explicit.line import force_event, is_pending_move
 from clusckpt.oracle.following.explicit.observation import ObservationComparer
 from clusckpt.oracle.following.factored.cell import CellStates, observed_keys, place_of
+from clusckpt.oracle.following.factored.class_steps import (
+    excluded_before_call,
+    excluded_in_call,
+    shows_placement,
+)
 from clusckpt.oracle.following.factored.component import (
     MAX_PRODUCTS,
     Component,
@@ -193,17 +198,6 @@ def _needs_snapshots(traits: events.Traits) -> bool:
     return traits.reach == "checkpoint" or traits.can_change("copies", "quorum", "backups")
 
 
-def _never_between_calls(seen: Observation) -> tuple[type[events.AnyEvent], ...]:
-    """Return the steps that a class is not assumed to have taken, because it would not show them.
-
-    For example, a class without `state` restores nothing when it moves a failed resource. An unseen
-    failover just before the call would excuse that, because the move would have nothing to do.
-    """
-    if seen.states and seen.owners:
-        return ()
-    return events.BringOnline, events.FailoverClusterGroup, events.FailbackClusterGroup
-
-
 _Stage = tuple[FactoredStates, Checks, ClusterState | None]
 """States, checks to apply to them, and data from other cells that the checks need."""
 
@@ -231,7 +225,7 @@ class LineApplier:
             return component.begin_line().closed(
                 with_log=self._with_log,
                 max_controls=states.max_controls,
-                excluded=_never_between_calls(self._seen) if states.is_class else (),
+                excluded=excluded_before_call(self._seen) if states.is_class else (),
             )
 
         before = states.mapped(self._route.components, begun)
@@ -399,11 +393,14 @@ class LineApplier:
             if component.is_sample:
                 keeps_unfinished = states.keeps_unfinished or is_recent
                 return sampled(component, self._seen, keeps_unfinished=keeps_unfinished)
+            controls = (product.control.state for product in component.products)
+            event = self._line.event
             return component.closed(
                 online,
                 with_log=self._with_log,
                 max_controls=states.max_controls,
-                failover_restarts=states.is_class and not self._seen.owners,
+                excluded=excluded_in_call(event, self._seen, controls) if states.is_class else (),
+                failover_restarts=states.is_class and not shows_placement(self._seen),
             )
 
         states = states.mapped(self._route.components, closed)

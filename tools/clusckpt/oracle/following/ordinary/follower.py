@@ -146,5 +146,6 @@ class OrdinaryFollower(ProductFollower):
             for resource in self._header.cluster.resources:
                 if fold(resource.group) == fold(event.group):
                     kept_offline.pop(fold(resource.name), None)
-        elif event.traits.starts != "none":
+        elif event.traits.starts != "none" and not self._now.states.is_class:
+            # A class must not start them at any later line; the full search finds its restarts.
             kept_offline |= dict.fromkeys(kept_offline, False)
