@@ -6,7 +6,8 @@ import pytest
 
 from tests.support.powershell.__main__ import main
 from tests.support.powershell.check import faults
-from tests.support.powershell.harness import HERE, mock_functions, mocked_cmdlets
+from tests.support.powershell.harness import HERE, mock_functions, mocked_cmdlets, run
+from tests.support.powershell.repairs import APART, ran
 
 
 def syntax_errors(source: str) -> list[str]:
@@ -30,6 +31,19 @@ def test_mock_cmdlets_have_the_published_parameters() -> None:
     assert source.count("\nfunction ") == len(mocked_cmdlets()) - 1 > 20
     assert "[Parameter()] [switch] $RegistryCheckpoint" in source
     assert "[Parameter()] [string] $RegistryCheckpoint" in source
+
+
+def test_a_runspace_gives_the_result_of_a_process_whatever_ran_before() -> None:
+    steps = (
+        'Write-Host "é $global:Left $env:COMPUTERNAME"',
+        "(Get-ClusterResource B).State",
+        "exit 3",
+    )
+    ran(APART, "$global:Left = $env:COMPUTERNAME = 'N2'", "Stop-ClusterResource B")
+    result = ran(APART, *steps)
+
+    assert (result.status, result.output.split()) == (3, ["é", "N1", "Online"])
+    assert result == ran(APART, *steps, runner=run)
 
 
 def test_missing_powershell_is_reported_as_a_failure(

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import read_design
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
-from tests.support.powershell.harness import FinalResource, RunResult, run
+from tests.support.powershell.harness import FinalResource, RunResult
 from tests.support.powershell.repairs import (
     PRODUCTION,
     PRODUCTION_KEY,
@@ -20,6 +20,7 @@ from tests.support.powershell.repairs import (
     production_cluster,
     script_for,
 )
+from tests.support.powershell.runspaces import run_in_runspace
 
 GROUP, SERVICE, FIRST = "Billing [2]", "Billing service [2]", "Billing service [1]"
 OWN = f"{PRODUCTION_KEY} ({SERVICE})"
@@ -49,7 +50,7 @@ def ran(
         )
     )
     online = [one.name for one in there.resources]
-    return run(
+    return run_in_runspace(
         text, there, PRODUCTION_REGISTRY, online=online, answers=answers, wildcards=wildcards
     )
 

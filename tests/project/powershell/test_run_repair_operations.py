@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource
-from tests.support.powershell.harness import ENVIRONMENT, HERE, SHORT_RUN, prepare
+from tests.support.powershell.harness import ENVIRONMENT, HERE, SHORT_RUN, prepare, run
 from tests.support.powershell.repairs import (
     APART,
     NODES,
@@ -71,7 +71,7 @@ def test_the_exit_status_of_a_script_file(tmp_path, action, status, printed):
 
 def test_a_failure_does_not_end_the_calling_session():
     """SetShouldExit would close the window that shows the next command."""
-    result = ran(APART, INTERRUPTED)
+    result = ran(APART, INTERRUPTED, runner=run)
 
     assert (result.status, result.resources["B"].state) == (0, "Offline")
 
@@ -81,7 +81,7 @@ def test_an_incomplete_review_is_not_a_complete_repair(has_finding):
     """The script names what is missing, and still repairs the known collisions."""
     known = APART if has_finding else with_keys(APART, A=())
     unknown = Resource("Other", "GA", possible_owners=NODES, not_known=("registry_checkpoints",))
-    result = ran(replace(known, resources=(*known.resources, unknown)), APPLY)
+    result = ran(replace(known, resources=(*known.resources, unknown)), APPLY, runner=run)
 
     assert (result.status, result.errors) == (3, "")
     assert "checkpoints" in result.output.partition("NOT KNOWN: ")[2].splitlines()[0]

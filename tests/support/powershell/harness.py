@@ -50,6 +50,9 @@ TYPES: Final = {
 }
 """The parameter types in the mock functions."""
 
+PWSH_FILE: Final = ("pwsh", "-NoProfile", "-NonInteractive", "-InputFormat", "None", "-File")
+"""Without -InputFormat None, PowerShell would read standard input itself."""
+
 ENVIRONMENT: Final = {
     "NO_COLOR": "1",
     "POWERSHELL_TELEMETRY_OPTOUT": "1",
@@ -160,9 +163,7 @@ def prepare(  # noqa: PLR0913
     script = script.replace("[Microsoft.Win32.RegistryKey]", "$StandInKey")
     (folder / "script.ps1").write_text(script, encoding="utf-8")
     (folder / "start.json").write_bytes(msgspec.json.encode(start))
-    # Without -InputFormat None, PowerShell would read standard input itself.
-    options = ["-NoProfile", "-NonInteractive", "-InputFormat", "None"]
-    return ["pwsh", *options, "-File", str(HERE / "run.ps1"), str(folder)]
+    return [*PWSH_FILE, str(HERE / "run.ps1"), str(folder)]
 
 
 def final_state(folder: Path) -> FinalState:

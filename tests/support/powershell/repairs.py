@@ -17,7 +17,8 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from clusckpt_spec.formats.review import ReviewDocument
-from tests.support.powershell.harness import Registry, run
+from tests.support.powershell.harness import Registry
+from tests.support.powershell.runspaces import run_in_runspace
 
 
 def review_of(design: Cluster, strategy: RepairStrategy) -> ReviewDocument:
@@ -85,7 +86,23 @@ def ran(cluster, *steps, answers=("yes",) * 9, strategy=RepairStrategy.NAMES, **
     defaults = {"registry": REGISTRY, "online": [resource.name for resource in cluster.resources]}
     arguments = {"Script": script_for(options.pop("reviewed", cluster), strategy)}
     text = "\n".join((PRELUDE, *steps))
-    return run(text, cluster, answers=answers, arguments=arguments, **defaults | options)
+    runner = options.pop("runner", run_in_runspace)
+    return runner(text, cluster, answers=answers, arguments=arguments, **defaults | options)
+
+
+def applied_on(nodes, script, cluster):
+    """Run a repair script on each of some nodes. Everything is online, and every key exists."""
+    keys = {e.key: {"Account": "data"} for r in cluster.resources for e in r.registry_checkpoints}
+    *first, last = (f"$env:COMPUTERNAME = $global:StandIn.Here = '{node}'" for node in nodes)
+    steps = [*(f"{log_on}; Invoke-Ignoring" for log_on in first), f"{last}; & $repair -Apply"]
+    return run_in_runspace(
+        "\n".join((PRELUDE, *steps)),
+        cluster,
+        dict.fromkeys(cluster.nodes, keys),
+        online=[resource.name for resource in cluster.resources],
+        answers=["yes"] * 20,
+        arguments={"Script": for_mock(script)},
+    )
 
 
 def with_keys(cluster, **keys):
