@@ -173,7 +173,8 @@ class Difference(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
 
     `subject` is the resource, or for preferred owners the group. `in_design` and `in_output` are
     the two values. For a checkpoint or a resource, one is its name and the other is empty. `view`
-    is that of a registry checkpoint.
+    is that of a registry checkpoint. With `rests_on_design`, a script changes something that the
+    output does not show, and `output_file` is the design that gives the present value.
     """
 
     kind: DifferenceKind
@@ -183,6 +184,7 @@ class Difference(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_d
     in_design: tuple[str, ...] = ()
     in_output: tuple[str, ...] = ()
     view: Literal["native", "32"] = "native"
+    rests_on_design: bool = False
 
 
 class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -203,6 +205,9 @@ class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     the checkpoints of "all listings" that disagree. `severity_if_applied` is then that of the
     applied design, if that collides and differs from the cluster. With a `condition` but no
     `severity_in_cluster`, the output does not show whether the cluster has the collision.
+
+    If the output is given with a design or a script, `in_cluster` is true if the cluster has some
+    of the collision, and `rests_on_design` if only facts from the design rule that out.
     """
 
     fingerprint: str
@@ -226,6 +231,8 @@ class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     condition: Condition | None = None
     severity_if_applied: Severity | None = None
     resources_in_cluster: tuple[str, ...] = ()
+    in_cluster: bool = False
+    rests_on_design: bool = False
 
 
 class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -417,7 +424,7 @@ class ReviewDocument(Result, frozen=True):
     messages about the baseline. `since` compares this review with an earlier one. `failovers` lists
     the values that each possible move changes, given registry contents per node. `errors` lists
     the outputs that are missing because of an error. `differences` lists where a design and the
-    cluster's own output differ.
+    cluster's own output differ. `cautions` are about collisions that the verdict does not show.
     """
 
     format: Literal["clusckpt-review/1"]
@@ -441,5 +448,6 @@ class ReviewDocument(Result, frozen=True):
     failovers: tuple[Failover, ...] = ()
     errors: tuple[str, ...] = ()
     differences: tuple[Difference, ...] = ()
+    cautions: tuple[str, ...] = ()
 
     _renderer: ClassVar[str] = "clusckpt.design.review.text:as_text"

@@ -69,6 +69,7 @@ WITNESS = r"""  Witness: B overwrites the data of A in Software\X
   value to which each resource writes its own name."""
 
 OPEN = r"""Review of Example: 1 pair undecided, 1 part unreadable
+A and B share Software\X, so they collide unless possible owners keep them apart.
 
 Undecided
   A and B at Software\X: the possible owners of "B" are unknown

@@ -4,17 +4,17 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt.design.review import read_design
-from tests.support.design.review.design_and_output import sample, script_of
+from tests.support.design.review.design_and_output import LEFT_OUT, left_out, sample, script_of
 from tests.support.messages import assert_facts
-from tests.support.powershell.harness import run
-from tests.support.powershell.repairs import PRELUDE, for_mock
+from tests.support.powershell.repairs import PRELUDE, applied_on, for_mock
+from tests.support.powershell.runspaces import run_in_runspace
 
 CORE = r"SOFTWARE\Litware\Core"
 RENAMED = f"{CORE} (Quote)"
 
 
 def applied(script, cluster, key=CORE, times=1):
-    return run(
+    return run_in_runspace(
         PRELUDE + "& $repair -Apply\n" * times,
         cluster,
         {"A1": {key: {"Account": "Quote"}}},
@@ -67,11 +67,11 @@ def test_wrong_facts_from_the_design_stop_the_script_before_any_change(files):
     designed = read_design(files[:1]).cluster
     quote, pick, web = designed.resources
     sales, depot = designed.groups
-    pick = replace(pick, possible_owners=("B1", "B2"), registry_checkpoints=())
+    pick = replace(pick, group="Other", possible_owners=("B1", "B2"), registry_checkpoints=())
     cluster = replace(
         designed,
         nodes=(*designed.nodes, "C1"),
-        groups=(sales, replace(depot, owner="B2")),
+        groups=(sales, replace(depot, owner="B2"), replace(depot, name="Other")),
         resources=(quote, pick, replace(web, group="Depot", dependencies=())),
     )
     result = applied(script_of(*files), cluster, r"SOFTWARE\Wow6432Node\Litware\Core")
@@ -79,11 +79,73 @@ def test_wrong_facts_from_the_design_stop_the_script_before_any_change(files):
     assert (result.status, result.done) == (1, [])
     assert_facts(
         result.errors,
-        "also has C1",
         "other registry view",
+        "Pick is not in Depot",
         "Pick lacks A1",
         "Pick does not checkpoint",
-        "Web is not in Sales",
-        "Web does not depend on Quote",
         "Depot is not on B1",
     )
+    # The repair depends neither on a node that its resources cannot use, nor on another member.
+    assert [name for name in ("C1", "Web is", "Web does") if name in result.errors] == []
+
+
+def whole_cluster(name):
+    return read_design([LEFT_OUT / name / "whole-cluster.txt"]).cluster
+
+
+@pytest.mark.parametrize(
+    ("name", "count", "strategy", "facts"),
+    [
+        ("unseen-disks", 2, "names", ["share no node", "Disk P", "Disk S allows only {HV1, HV2}"]),
+        ("unseen-disks", 1, "owners", ["share no node", "Disk P", "Disk S"]),
+        ("last-node", 2, "owners", ["Scanning would keep fewer than two nodes", "Disk S"]),
+    ],
+    ids=["unseen-disks", "design-alone", "last-node"],
+)
+def test_members_that_no_file_shows_stop_the_script(name, count, strategy, facts):
+    script = script_of(*left_out(name)[:count], "--repair", strategy)
+    result = applied_on(["HV1"], script, whole_cluster(name))
+
+    assert (result.status, result.done, result.asked) == (1, [], [])
+    assert_facts(result.errors, *facts)
+
+
+@pytest.mark.parametrize(
+    ("design", "output", "strategy"),
+    [
+        ("proposed-member", "proposed-member", "names"),
+        ("last-node", "last-node", "names"),
+        ("full-names", "full-names", "names"),
+        ("full-names", "proposed-member", "owners"),
+    ],
+)
+def test_a_difference_that_does_not_matter_allows_the_repair(design, output, strategy):
+    """The second run, on another node, finds the repair complete."""
+    script = script_of(left_out(design)[0], left_out(output)[1], "--repair", strategy)
+    result = applied_on(["HV1", "HV3"], script, whole_cluster(design))
+    scan, post = result.resources["Scan"], result.resources["Post"]
+
+    assert result.output.count("every step as complete") == 2, result.errors
+    assert scan.checkpoints != post.checkpoints or not {*scan.owners} & {*post.owners}
+
+
+def test_a_repair_that_needs_a_proposed_disk_is_refused(tmp_path):
+    original, output = left_out("unseen-disks")
+    disk = "  - {name: Disk P, group: Posting, possible_owners: [HV3, HV4]}\n"
+    design = tmp_path / "design.yaml"
+    design.write_text(original.read_text(encoding="utf-8") + disk, encoding="utf-8")
+    script = script_of(design, output, "--repair", "owners")
+    result = applied_on(["HV1"], script, whole_cluster("full-names"))
+
+    assert (result.status, result.done) == (1, [])
+    assert "would still share HV1, HV2" in result.errors
+
+
+def test_a_collision_that_is_only_proposed_is_a_note():
+    files = left_out("diff-advice")
+    result = applied_on(
+        ["HV1"], script_of(*files), read_design(left_out("unseen-role")[:1]).cluster
+    )
+
+    assert (result.status, result.done) == (0, [])
+    assert_facts(result.output, "NOTE", "not in the cluster yet")

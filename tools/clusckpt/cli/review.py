@@ -335,7 +335,9 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
         ReviewFormat.SVG: lambda: svg(document, given.cluster),
         ReviewFormat.DOT: lambda: dot(document, given.cluster),
         ReviewFormat.GRAPHML: lambda: graphml(document, given.cluster),
-        ReviewFormat.DIFF: lambda: diff(document, given.files),
+        ReviewFormat.DIFF: lambda: diff(
+            document, given.files, given.outputs() if given.versions else ()
+        ),
         ReviewFormat.POWERSHELL: lambda: repair_script(reviewed, document),
     }
     if form is ReviewFormat.DIFF:

@@ -27,6 +27,9 @@ NO_KINDS: Final[Kinds] = frozenset()
 ALL_KINDS: Final[Kinds] = frozenset(CheckpointKind)
 
 
+TableEnd = Literal["ended", "may be cut"]
+"""The last rows of a table may not have been copied, unless a prompt follows it."""
+
 Shown = Literal["checkpoint", "owners", "group", "owner", "name"]
 """What a row shows: a checkpoint, the owners or group of a resource, a group's node, or a name."""
 
@@ -70,13 +73,15 @@ class Unread:
 class GroupFacts:
     """The facts about a group. At least one of `name` and `id` is set.
 
-    `owner` is the current owner node. `preferred_owners` is in order of preference.
+    `owner` is the current owner node. `preferred_owners` is in order of preference. `is_core` is
+    true if a property shows that the group is the cluster's own, and not a role.
     """
 
     name: str = ""
     id: str = ""
     owner: str | None = None
     preferred_owners: tuple[str, ...] | None = None
+    is_core: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -304,6 +309,9 @@ class Facts:
     `changes` are those of a script, in order. If there are any, `resources` only summarizes them.
     `is_design` is true if the file says what someone believes, and not what the cluster reported.
     `is_native` is true if it is in our own format.
+
+    `owner_table` is set if an undamaged table has the owners of all resources, and so names them.
+    `queried_groups` are the groups for which a command has listed something.
     """
 
     cluster: str = ""
@@ -329,3 +337,5 @@ class Facts:
     is_unfiltered: bool = field(default=False, compare=False)
     created: tuple[str, ...] = field(default=(), compare=False)
     is_native: bool = field(default=False, compare=False)
+    owner_table: TableEnd | None = field(default=None, compare=False)
+    queried_groups: tuple[str, ...] = field(default=(), compare=False)

@@ -7,10 +7,10 @@ formats only print the result, in the words of `difference_text`.
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import cached_property
 from typing import Final
 
-from clusckpt.design.collisions import Analysis, CheckpointedRoot, Conflict, find_conflicts
-from clusckpt.design.collisions.conflicts import has_complete_lists
+from clusckpt.design.collisions import Analysis, Conflict, find_conflicts
 from clusckpt.design.repairs import Repair
 from clusckpt.design.review.design_repairs import DesignRepairs
 from clusckpt.design.review.finding_differences import CausingDifferences
@@ -25,7 +25,6 @@ from clusckpt.design.review.version_collisions import (
 from clusckpt.design.review.versions import Versions
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.importers.powershell.columns import LIST_OWNERS
-from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import SEVERITIES, Condition
 
@@ -56,7 +55,10 @@ class Attribution:
         self._listings = [*map(self._collisions, versions.listings)]
         self._has_only_listings = bool(versions.listings) and not given.differences
         self._causes = CausingDifferences(given.cluster, versions, given.differences)
-        self._is_complete = {fold(r.name): has_complete_lists(r) for r in versions.real.resources}
+
+    @cached_property
+    def _shown(self) -> VersionCollisions:
+        return self._collisions(self._versions.shown)
 
     def _collisions(self, cluster: Cluster) -> VersionCollisions:
         replicates = self._options.rules.spreads_copies
@@ -144,18 +146,26 @@ class Attribution:
             return replace(finding, severity_in_cluster=SEVERITIES[today])
         if self._may_be_real(finding.cause.conflicts):
             return finding
-        return replace(finding, severity_in_cluster="none", needs_both=alone is None)
+        return replace(
+            finding,
+            severity_in_cluster="none",
+            needs_both=alone is None,
+            rests_on_design=self._only_design_rules_out(finding.cause.conflicts),
+        )
 
     def _may_be_real(self, conflicts: Sequence[Conflict]) -> bool:
         """Return whether the output is too incomplete to rule out some conflicts."""
-        entries = (entry for pair in conflicts for entry in (pair.first, pair.second))
         pairs = [*map(pair_id, conflicts)]
         is_open = any(each.leaves_open(pairs) for each in self._listings or [self._real])
-        return is_open or any(map(self._is_unlisted, entries))
+        return is_open or self._real.lacks_lists(pairs)
 
-    def _is_unlisted(self, entry: CheckpointedRoot) -> bool:
-        has_every_resource = "resources" not in self._versions.real.not_known
-        return not self._is_complete.get(fold(entry.resource), has_every_resource)
+    def _only_design_rules_out(self, conflicts: Sequence[Conflict]) -> bool:
+        """Return whether the output alone allows conflicts that the real cluster does not have."""
+        if not self._versions.from_design or self._listings:
+            return False
+        pairs = [*map(pair_id, conflicts)]
+        shown = self._shown
+        return any(map(shown.has, pairs)) or shown.leaves_open(pairs) or shown.lacks_lists(pairs)
 
     def _with_design_repairs(self, findings: Sequence[Finding]) -> Iterator[Finding]:
         """Add to each repair the changes to the design that the proposed conflicts need."""

@@ -48,7 +48,8 @@ def standing(finding: Finding) -> Standing:
     today = finding.severity_in_cluster
     if today is None and finding.condition is None:
         text = SEVERITY_TEXT[finding.severity]
-        return Standing(text, text, "cluster" if finding.differences else "design")
+        is_real = finding.in_cluster or finding.differences
+        return Standing(text, text, "cluster" if is_real else "design")
     # A stored review of an earlier release has no condition.
     worst = _conditional(finding.condition or "applied", finding.severity)
     risks = [worst]
@@ -91,6 +92,11 @@ def cluster_sentences(finding: Finding) -> Iterator[str]:
         yield "The output is too incomplete to show whether the cluster has this collision."
     elif label and finding.condition == "all listings":
         yield "The listings of the cluster disagree, and none has this collision alone."
+    elif label and finding.rests_on_design:
+        yield (
+            "According to the design, this collision is not in the cluster yet. The output is too "
+            "incomplete to confirm that."
+        )
     elif label:
         yield (
             "The cluster does not have this collision and needs no repair for it. "
@@ -145,7 +151,7 @@ def difference_text(difference: Difference, checkpoints: Sequence[str] = ()) -> 
                 what += f" (which checkpoints {abbreviated_list(checkpoints)})"
             if difference.in_design:
                 where = f"it is in {design}, but not in {output}"
-                return f"The cluster does not have {what} yet: {where}."
+                return f"{_the_cluster(difference)} does not have {what} yet: {where}."
             return f"The design does not have {what}: it is in {output}, but not in {design}."
         case "possible owners":
             return " ".join(_owner_sentences(difference))
@@ -156,6 +162,10 @@ def difference_text(difference: Difference, checkpoints: Sequence[str] = ()) -> 
                 f"The {difference.kind} of {difference.subject}: {designed} in {design}, "
                 f"but {reported} in {output}."
             )
+
+
+def _the_cluster(difference: Difference) -> str:
+    return "According to the design, the cluster" if difference.rests_on_design else "The cluster"
 
 
 def _object_name(difference: Difference) -> str:
@@ -171,8 +181,8 @@ def _owner_sentences(difference: Difference) -> Iterator[str]:
     subject = difference.subject
     if proposed := _only_in(difference.in_design, difference.in_output):
         yield (
-            f"The cluster does not allow {subject} on {proposed} yet: {design} allows that, "
-            f"but {output} does not."
+            f"{_the_cluster(difference)} does not allow {subject} on {proposed} yet: "
+            f"{design} allows that, but {output} does not."
         )
     if actual := _only_in(difference.in_output, difference.in_design):
         yield (

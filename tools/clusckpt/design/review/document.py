@@ -98,6 +98,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         failovers=review.failovers,
         errors=errors_so_far(),
         differences=review.given.differences,
+        cautions=review.cautions,
     )
 
 
@@ -136,6 +137,8 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
         condition=finding.condition,
         severity_if_applied=finding.severity_if_applied,
         resources_in_cluster=_resources_in_cluster(finding),
+        in_cluster=bool(finding.real_parts),
+        rests_on_design=finding.rests_on_design,
     )
 
 

@@ -70,6 +70,7 @@ class Finding:
     differences: tuple[Difference, ...] = ()
     severity_in_cluster: Severity | Literal["none"] | None = None
     needs_both: bool = False
+    rests_on_design: bool = False
     condition: Condition | None = None
     severity_if_applied: Severity | None = None
     real_parts: tuple["Finding", ...] = ()

@@ -62,7 +62,8 @@ class ReviewInput:
 
     If the cluster's output is given with a design or a script, `cluster` is the union of the
     `versions`, and `differences` are those between them. `with_reported_owners` names the groups
-    for which the output has the possible owners of every member that exists.
+    for which the output has the possible owners of every member that exists. `omitted_roles`
+    refute that the design lists every resource.
     """
 
     cluster: Cluster
@@ -85,6 +86,7 @@ class ReviewInput:
     differences: tuple[Difference, ...] = ()
     versions: Versions | None = None
     with_reported_owners: frozenset[Folded] = frozenset()
+    omitted_roles: tuple[str, ...] = ()
 
     def of_real_cluster(self, versions: Versions) -> "ReviewInput":
         """Return the input for the cluster that exists, on which no script has run."""
@@ -111,6 +113,17 @@ class ReviewInput:
         return dataclasses.replace(
             self, cluster=cluster, unreadable=parts, differences=(), versions=None
         )
+
+    def for_advice(self) -> "ReviewInput":
+        """Return the input for warnings. An omitted role has no checkpoint of another group."""
+        if not self.omitted_roles:
+            return self
+        not_known = tuple(part for part in self.cluster.not_known if part != "resources")
+        return dataclasses.replace(self, cluster=replace(self.cluster, not_known=not_known))
+
+    def outputs(self) -> tuple[str, ...]:
+        """Return the files in which the cluster describes itself."""
+        return tuple(path for path, f in zip(self.files, self.facts, strict=False) if is_output(f))
 
     def exported(self) -> Cluster:
         """Return the cluster with `not_known` extended to cover unreadable parts of the files."""
@@ -277,6 +290,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         differences=differences,
         versions=versions.converted(with_links_resolved) if versions else None,
         with_reported_owners=_with_reported_owners(merging, differences),
+        omitted_roles=merging.omitted_roles,
     )
 
 

@@ -12,13 +12,14 @@ from itertools import groupby
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
+from clusckpt.design.review.omitted_roles import omitted_roles
 from clusckpt.design.review.partial_objects import (
     PartialGroup,
     PartialObject,
     PartialResource,
     Source,
 )
-from clusckpt.design.review.sources import is_output, short_name
+from clusckpt.design.review.sources import is_output, lists_every_resource, short_name
 from clusckpt.files.messages import quoted
 from clusckpt.files.registry_links import with_links_resolved
 from clusckpt.importers.effects import Effect
@@ -103,6 +104,7 @@ class DesignMerger:
         if "name" in self.cluster.disputed:
             self.whole = NO_KINDS  # all that one cluster has says nothing of another
         self._files = files
+        self.omitted_roles = omitted_roles(all_facts, self._group_name)
         self._output = ClusterOutput(all_facts)
         self._edits_checkpoints = any(c.checkpoint or c.kinds for f in all_facts for c in f.changes)
         self.unreadable[:0] = [
@@ -279,12 +281,15 @@ class DesignMerger:
         """Return the name of a resource, which a file may give only by its GUID."""
         return self.names.get(_normalized_guid(resource.id), resource.name or resource.id)
 
+    def _group_name(self, id_or_name: str) -> str:
+        return self.group_names.get(_normalized_guid(id_or_name), id_or_name)
+
     def _with_names(self, resource: ResourceFacts) -> ResourceFacts:
         """Resolve the GUIDs of the group and the dependencies, so that files can be compared."""
         group = resource.group
         dependencies = resource.dependencies
         if group:
-            group = self.group_names.get(_normalized_guid(group), group)
+            group = self._group_name(group)
         if dependencies:
             dependencies = tuple(self.names.get(_normalized_guid(d), d) for d in dependencies)
         return replace(resource, group=group, dependencies=dependencies)
@@ -305,7 +310,9 @@ class DesignMerger:
         """Yield the cluster-level lists that may be incomplete."""
         if self.cluster.get_list("nodes") is None:
             yield "nodes"
-        if not self.every_resource and self.whole != ALL_KINDS:
+        is_claimed = self.every_resource or self.whole == ALL_KINDS
+        is_shown = any(map(lists_every_resource, self._files.values()))
+        if not is_claimed or (self.omitted_roles and not is_shown):
             yield "resources"
 
     def _add_owners(

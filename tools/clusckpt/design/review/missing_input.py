@@ -7,7 +7,7 @@ A key of unknown view is assumed to be in the native view, where Add-ClusterChec
 Roots that would overlap only if that key were in the 32-bit view are reported as undecided.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -19,11 +19,11 @@ from clusckpt.design.collisions.hosts import stranded_resources, with_current_ow
 from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.collisions.pairs import ONE_KEY_FOLDER, PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.files.messages import quoted
+from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.missing_format import ADD_FORMAT
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_GROUPS, LIST_OWNERS
 from clusckpt_model.names import Folded, fold
-from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
+from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown
 
 ASSUMPTION = (
@@ -118,13 +118,26 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
     complete = {resource.name for resource in cluster.resources if has_complete_lists(resource)}
     if unlisted := tuple(name for name in analysis.not_known if name not in complete):
         yield NotKnown(unlisted, f"the whole list of their checkpoints{hint}", command)
-    if others := tuple(name for name in analysis.not_known if name in complete):
+    others = tuple(name for name in analysis.not_known if name in complete)
+    if roles := _unknown_roles(given):
+        noun = "role" if len(roles) == 1 else "roles"
+        missing = (
+            f"the checkpoints of what the design omits: the output shows the {noun} "
+            f"{listed(roles)}, so the design does not list every resource; add the {noun} to the "
+            "design, or run Get-ClusterCheckpoint"
+        )
+        yield NotKnown(others, missing, LIST_CHECKPOINTS)
+    elif others:
         missing = f"the checkpoints of all other resources that may run on the same node{hint}"
         yield NotKnown(others, missing, command)
     unaffected = {*analysis.free, *analysis.not_known}
     for doubt in (doubt for doubt in given.if_corrected if doubt.replicated == analysis.replicates):
         names = dict.fromkeys((*doubt.resources, *doubt.others))
         yield NotKnown(tuple(name for name in names if name in unaffected), doubt.description, "")
+    yield from _hidden_by_unread_parts(given, analysis)
+
+
+def _hidden_by_unread_parts(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
     if deciding := [part for part in given.unreadable if part.decides]:
         affected = given.movable
         if not all(part.moves for part in deciding):
@@ -133,18 +146,28 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
             yield NotKnown(unproved, UNREAD_PARTS, "")
 
 
+def _unknown_roles(given: ReviewInput) -> Sequence[str]:
+    """Return the omitted roles, except for those whose members and checkpoints are all known."""
+    cluster = given.cluster
+    if not given.omitted_roles or "resources" in cluster.not_known:
+        return given.omitted_roles
+    unlisted = {fold(r.group) for r in cluster.resources if not has_complete_lists(r)}
+    may_be_any = any(group.startswith(fold(UNKNOWN_GROUP)) for group in unlisted)
+    return [role for role in given.omitted_roles if may_be_any or fold(role) in unlisted]
+
+
 def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undecided, ...]:
     """Add the line that a hand-written design lacks to the reason of each undecided pair."""
     if not pairs or not (given.hand_written or given.differences):
         return pairs
-    nodes = ", ".join(given.cluster.nodes[:2])
+    nodes = given.cluster.nodes[:2] or ("N1", "N2")  # A list of checkpoints names no node.
     owners = (
         "; add the field to every resource of the group, disks and IP addresses too, for example "
-        f"possible_owners: [{nodes}]"
+        f"possible_owners: [{', '.join(nodes)}]"
     )
     hints = {
         "possible_owners": owners,
-        "owner": f"; add the field to the group, for example owner: {given.cluster.nodes[0]}",
+        "owner": f"; add the field to the group, for example owner: {nodes[0]}",
         PROVIDER_LEFT_OUT: r"; name the provider, for example 1\Acme Provider\Payroll",
     }
     return tuple(

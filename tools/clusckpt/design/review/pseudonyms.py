@@ -48,6 +48,7 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
             for group, renamed in zip(given.cluster.groups, hidden.groups, strict=True)
             if fold(group.name) in given.with_reported_owners
         ),
+        omitted_roles=tuple(stand_ins.of("groups", role) for role in given.omitted_roles),
         uncounted=tuple(map(hide.uncounted, given.uncounted)),
         temporary=tuple(
             tuple(stand_ins.of("groups", group) for group in pair) for pair in given.temporary
@@ -118,8 +119,8 @@ class _Pseudonyms:
         return structs.replace(
             difference,
             subject=subjects.get(difference.kind, resource)(difference.subject),
-            design_file=WITHOUT_FILE,
-            output_file="the output",
+            design_file="a script" if difference.rests_on_design else WITHOUT_FILE,
+            output_file=WITHOUT_FILE if difference.rests_on_design else "the output",
             in_design=tuple(map(hide, difference.in_design)),
             in_output=tuple(map(hide, difference.in_output)),
         )

@@ -22,7 +22,8 @@ from clusckpt.design.collisions.failures import Failure, FailureSimulator
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.coverage.failover import simulate_failovers
 from clusckpt.design.review.attribution import Attribution
-from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt.design.review.cautions import decided_by_script, ended_by_script, unknown_owners
+from clusckpt.design.review.descriptions import MAX_NAMES, abbreviated_list
 from clusckpt.design.review.findings import (
     Finding,
     FoundAdvice,
@@ -133,6 +134,7 @@ class Review:
     not_known: tuple[NotKnown, ...] = ()
     failovers: tuple[Failover, ...] = ()
     real: "Review | None" = None
+    cautions: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -209,6 +211,7 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
         ),
         assumptions=tuple(_assumptions(given, analysis)),
         not_known=not_known,
+        cautions=tuple(unknown_owners(undecided)),
     )
     return review, analysis
 
@@ -238,11 +241,16 @@ def _with_versions(union: Review, given: ReviewInput, versions: Versions) -> Rev
         analysis = replace(analysis, undecided=real.undecided)
         attribution = Attribution(given, versions, analysis, union.options)
         findings, real_findings = attribution.related(findings, real_findings)
-    review = _with_advice(union, real_input, given.of_designed_cluster(versions))
+    designed_input = given.of_designed_cluster(versions)
+    review = _with_advice(union, real_input.for_advice(), designed_input.for_advice())
+    before_script = [*ended_by_script(findings, real_findings)]
+    if real.undecided:
+        before_script += decided_by_script(findings, union.undecided, real.undecided)
     return replace(
         review,
         findings=findings,
-        assumptions=(*version_notes(versions, findings, real_findings), *review.assumptions),
+        assumptions=(*version_notes(versions, findings), *before_script, *review.assumptions),
+        cautions=(*before_script[:MAX_NAMES], *review.cautions),
         real=replace(real, findings=real_findings, failovers=review.failovers),
     )
 

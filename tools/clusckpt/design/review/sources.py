@@ -1,7 +1,7 @@
 """Decide which files are designs and which are the cluster's output, and align their names."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from clusckpt.importers.facts import Facts
@@ -13,6 +13,11 @@ def is_output(facts: Facts) -> bool:
     """Return whether the cluster describes itself in a file. Logs and application keys do not."""
     describes = facts.resources or facts.groups or facts.nodes or facts.owner_lists or facts.whole
     return bool(describes) and not (facts.is_design or facts.changes)
+
+
+def lists_every_resource(facts: Facts) -> bool:
+    """Return whether a file is output that names all resources, so that no design has to."""
+    return is_output(facts) and (facts.every_resource or facts.owner_table == "ended")
 
 
 def is_listing(facts: Facts) -> bool:
@@ -83,6 +88,18 @@ def with_one_name_per_node(files: Mapping[str, Facts]) -> Mapping[str, Facts]:
     if not names:
         return files
     return {path: _with_node_names(facts, names) for path, facts in files.items()}
+
+
+def computer_names(nodes: Collection[str], files: Iterable[Facts]) -> dict[Folded, str]:
+    """Map each full name of a node to the short one that a script will find on the cluster.
+
+    A name stays if the cluster's output has full names too, or if the short one is ambiguous.
+    """
+    if any("." in node for facts in files if is_output(facts) for node in _named_nodes(facts)):
+        return {}
+    counts = Counter(map(short_name, nodes))
+    unique = (node for node in nodes if "." in node and counts[short_name(node)] == 1)
+    return {fold(node): node.partition(".")[0] for node in unique}
 
 
 def _named_nodes(facts: Facts) -> Iterator[str]:

@@ -149,6 +149,7 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
     separated = any(not finding.conflicts for finding in detailed)
     placements = Placements(cluster) if cluster and separated else None
     parts: list[RenderableType] = [plain(_headline(review), "bold")]
+    parts += map(plain, review.cautions)
     parts += section("Errors", review.errors)
     for title, lines in comparison_sections(review):
         parts += section(title, lines)

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 
 from clusckpt.design.collisions import Analysis, Cause, CheckpointedRoot
+from clusckpt.design.collisions.conflicts import has_complete_lists
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.overlaps import MAX_PAIRS
@@ -55,6 +56,8 @@ class VersionCollisions:
             if len(cause.resources) ** 2 > MAX_PAIRS:
                 self._crowded |= checkpoints_of(cause.conflicts)
         self._undecided = set(map(pair_id, analysis.undecided))
+        self._is_complete = {fold(r.name): has_complete_lists(r) for r in cluster.resources}
+        self._has_every_resource = "resources" not in cluster.not_known
 
     def failures(self, pair: PairId) -> int | None:
         """Return the failures that make a pair live, or None if it is no listed conflict."""
@@ -72,6 +75,11 @@ class VersionCollisions:
     def leaves_open(self, pairs: Iterable[PairId]) -> bool:
         """Return whether it is undecided if one of some pairs collides."""
         return not self._undecided.isdisjoint(pairs)
+
+    def lacks_lists(self, pairs: Iterable[PairId]) -> bool:
+        """Return whether a resource of some pairs may have checkpoints that are not listed."""
+        names = (name for pair in pairs for name, _ in pair)
+        return not all(self._is_complete.get(name, self._has_every_resource) for name in names)
 
     def fewest_failures(self, checkpoints: set[CheckpointId]) -> int | None:
         """Return the failures until two of some checkpoints collide, or None if none do."""

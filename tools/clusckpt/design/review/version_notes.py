@@ -3,23 +3,32 @@
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from clusckpt.design.review.descriptions import MAX_NAMES, SEVERITY_TEXT, abbreviated_list
+from clusckpt.design.review.descriptions import MAX_NAMES, abbreviated_list
 from clusckpt.design.review.difference_text import disagreement_text
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.real_cluster import FactKind
 from clusckpt.design.review.versions import Versions
 
 
-def version_notes(
-    versions: Versions, findings: Sequence[Finding], real: Sequence[Finding]
-) -> Iterator[str]:
-    """Yield what the results rest on, given the findings of the union and of the real cluster."""
+def version_notes(versions: Versions, findings: Sequence[Finding]) -> Iterator[str]:
+    """Yield what the results rest on, given the findings of the union."""
     yield from map(disagreement_text, versions.disagreements[:MAX_NAMES])
     if (more := len(versions.disagreements) - MAX_NAMES) > 0:
         yield f"Further disagreements between the listings: {more}."
     subjects: dict[FactKind, list[str]] = defaultdict(list)
     for kind, subject in versions.from_design:
         subjects[kind].append(subject or "the cluster")
+    if subjects.pop("resources", None):
+        # If the output has all checkpoints, another resource can only restrict its own group.
+        has_all_keys = "resources" not in versions.shown.not_known
+        which = "of its groups" if has_all_keys else "that the output does not show"
+        yield (
+            "The output has no complete list of the resources. The review assumes that the design "
+            f"lists every resource {which}."
+        )
+    if "resources" in versions.real.not_known:
+        # The review can still pass, if none of the listed resources has a checkpoint to lose.
+        yield "No file lists every resource. Those that are not listed may collide with each other."
     for kind, names in subjects.items():
         yield (
             f"The output does not show the {kind} of {abbreviated_list(names)}. The review "
@@ -30,13 +39,6 @@ def version_notes(
             "The common nodes, node failures and witnesses are those of a cluster with the "
             "checkpoints and possible owners of all files together."
         )
-    reported = {part.fingerprint for finding in findings for part in finding.real_parts}
-    for finding in real:
-        if finding.conflicts and finding.fingerprint not in reported:
-            yield (
-                f"Until the script has run, {abbreviated_list(finding.cause.resources)} still "
-                f"collide, and the cluster {SEVERITY_TEXT[finding.severity]}."
-            )
 
 
 def _exceeds_cluster(finding: Finding) -> bool:

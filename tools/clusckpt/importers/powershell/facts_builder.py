@@ -20,6 +20,7 @@ from clusckpt.importers.facts import (
     ALL_KINDS,
     Facts,
     ResourceFacts,
+    TableEnd,
     Unread,
 )
 from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, is_checkpoint
@@ -125,6 +126,8 @@ class _FactsBuilder:
         self._complete: set[ObjectKind] = set()
         self._assumed: list[str] = []
         self._created: list[str] = []
+        self._owner_table: TableEnd | None = None
+        self._queried_groups: list[str] = []
         self._output = CommandOutput()
         self._commands: tuple[ParsedCommand, ...] = ()
         self._changed = False
@@ -140,6 +143,7 @@ class _FactsBuilder:
         self._inventory.checkpoints.begin(adding=any(command.changes for command in self._commands))
         shown: dict[ObjectKind, ShownObjects] = {}
         reported = len(self._inventory.unread)
+        unclear_owners = len(self._inventory.owner_lists)
         for obj in map(self._with_resource_from_command, output.objects):
             kind = kind_of(obj.properties) or self._kind_from_command(obj)
             if kind is None:
@@ -157,6 +161,14 @@ class _FactsBuilder:
         lists = [*complete_lists(output, shown)]
         self._assumed += describe_assumptions(self._path, output, lists)
         self._add_complete(lists)
+        damaged = self._inventory.unread[reported:] or self._inventory.owner_lists[unclear_owners:]
+        if not damaged and any(
+            c.kind == "owners" and c.owned == "resource" and rows.names for c, rows in lists
+        ):
+            self._owner_table = "may be cut" if output.may_be_cut else "ended"
+        for command in self._commands:
+            if command.of == "group" and command.whole and command.kind in shown:
+                self._queried_groups += command.names
 
     def _add_complete(self, lists: list[tuple[ParsedCommand, ShownObjects]]) -> None:
         """Record the lists that an output shows completely."""
@@ -255,6 +267,8 @@ class _FactsBuilder:
             assumed=tuple(self._assumed),
             is_unfiltered=True,
             created=tuple(self._created),
+            owner_table=self._owner_table,
+            queried_groups=tuple(self._queried_groups),
         )
         return self._backstop.add_reports(facts)
 

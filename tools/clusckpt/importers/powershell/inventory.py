@@ -6,6 +6,7 @@ from typing import Any, Final, TypeVar
 
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
+from clusckpt.importers.core_groups import CORE_GROUP_TYPES
 from clusckpt.importers.facts import (
     NO_KINDS,
     DamagedRow,
@@ -155,6 +156,7 @@ class Inventory:
             self._optional(text_of, obj, "Id") or "",
             self._optional(text_of, obj, "OwnerNode") or None,
             self._optional(node_names_of, obj, "PreferredOwners"),
+            is_core=_is_core_group(obj),
         )
         self.groups.append(group)
 
@@ -192,6 +194,11 @@ class Inventory:
         row = DamagedRow("checkpoint", resource, ()) if kinds else None if lists else row
         text = obj.display_text()
         self.unread.append(Unread(obj.line, text, reason, decides, resource, kinds, row=row))
+
+
+def _is_core_group(obj: CmdletObject) -> bool:
+    is_marked = str(obj.properties.get("iscoregroup")).lower() == "true"
+    return is_marked or str(obj.properties.get("grouptype")).lower() in CORE_GROUP_TYPES
 
 
 def _latest(entries: list[_Entry], *fields: str) -> list[_Entry]:

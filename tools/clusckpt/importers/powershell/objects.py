@@ -165,6 +165,7 @@ _SIGNATURES: tuple[tuple[ObjectKind, frozenset[str]], ...] = (
     ("resource", frozenset({"name", "cryptocheckpoints"})),
     ("group", frozenset({"name", "autofailbacktype"})),
     ("group", frozenset({"name", "grouptype"})),
+    ("group", frozenset({"name", "iscoregroup"})),
     ("group", frozenset({"name", "preferredowners"})),
     ("node", frozenset({"name", "nodehighestversion"})),
     ("node", frozenset({"name", "nodeweight"})),

@@ -36,6 +36,11 @@ NEEDS_QUOTES: Final = re.compile(
 
 NO_END_OF_LINE: Final = "\n\\ No newline at end of file\n"
 
+_KEEP_APART: Final = (
+    "Do not export a design or a script together with the output, because a repair would take its "
+    "proposals for real. The text report lists the changes to make in the design.\n"
+)
+
 
 class Edit(NamedTuple):
     """Replacement text for the range from `start` to `end`."""
@@ -45,7 +50,7 @@ class Edit(NamedTuple):
     text: str
 
 
-def diff(review: ReviewDocument, files: Sequence[str]) -> str:
+def diff(review: ReviewDocument, files: Sequence[str], outputs: Sequence[str] = ()) -> str:
     """Return the diff for the repairs of all unaccepted findings, or "" if nothing changes.
 
     A diff needs a single `clusckpt-cluster/1` file. For other input, the result explains how to
@@ -54,10 +59,16 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
     Args:
         review: the review.
         files: the files that its design was read from.
+        outputs: those of them that are the cluster's output, if others propose something.
     """
     repairs = [item.repair for item in open_findings(review) if item.repair is not None]
     if not any(repair.names or repair.owners for repair in repairs):
         return ""
+    if 0 < len(outputs) < len(files):
+        # The usual name may be that of the design, which the export would overwrite.
+        return (
+            _conversion_help(outputs, "the cluster's output", "cluster-export.json") + _KEEP_APART
+        )
     raw = read_source(files[0])
     if len(files) > 1 or CLUSTER_FORMAT.encode() not in raw or not is_utf8(raw):
         return _conversion_help(files)
@@ -84,12 +95,14 @@ def left_out(review: ReviewDocument) -> Iterator[str]:
             )
 
 
-def _conversion_help(files: Iterable[str]) -> str:
+def _conversion_help(
+    files: Iterable[str], what: str = "this design", target: str = "design.json"
+) -> str:
     arguments = " ".join(map(escaped, files))
     return (
         f"A diff needs a design that was read from a single UTF-8 file in the {CLUSTER_FORMAT} "
-        f"format. To convert this design:\n  clusckpt export {arguments} --to cluster --output "
-        "design.json\n  clusckpt review design.json --format diff\nTo repair the cluster itself, "
+        f"format. To convert {what}:\n  clusckpt export {arguments} --to cluster --output "
+        f"{target}\n  clusckpt review {target} --format diff\nTo repair the cluster itself, "
         "generate a script with --format powershell.\n"
     )
 

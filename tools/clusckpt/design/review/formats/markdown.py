@@ -131,6 +131,8 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     summary = summary_of(review)
     yield from (f"# Checkpoint review of {code(review.cluster)}", "")
     yield from (f"**{summary.symbol} {summary.headline}**", "")
+    for caution in review.cautions:
+        yield from (code(caution), "")
     yield from _section("Errors", map(code, review.errors))
     findings = open_findings(review)
     detailed = detailed_findings(findings)

@@ -6,6 +6,7 @@ goes in single quotes or, escaped, in a comment.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from importlib import resources
 from textwrap import wrap
 from typing import Final
@@ -13,19 +14,22 @@ from typing import Final
 from clusckpt.design.plans import literal
 from clusckpt.design.review.difference_text import (
     DIFFERENCES,
+    NOT_IN_CLUSTER,
     disagreement_text,
     finding_preface,
     other_differences,
     standing,
 )
 from clusckpt.design.review.document import document_of
-from clusckpt.design.review.formats.design_facts import DesignFacts
-from clusckpt.design.review.formats.script_plans import Calls, Data, ScriptPlans
+from clusckpt.design.review.formats.design_facts import DesignFacts, member_checks
+from clusckpt.design.review.formats.script_plans import Calls, Data, NodeNames, ScriptPlans
 from clusckpt.design.review.formats.summary import open_findings
+from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.report import NOT_DECIDED, Review
+from clusckpt.design.review.sources import computer_names, is_output
 from clusckpt.design.review.versions import Versions
 from clusckpt.files.messages import escaped
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
 BYTE_ORDER_MARK: Final = "\ufeff"
@@ -38,7 +42,7 @@ _UNSAFE: Final = "repair it manually, because a name has an unprintable characte
 _ONLY_REAL: Final = "This script repairs only what the cluster has. Change the rest in the design."
 _MAIN: Final = """
 try {
-    if ($Back) { Invoke-Repair $Undo @() @() } else { Invoke-Repair $Plans $Unrepaired $Missing }
+    if ($Back) { Invoke-Repair $Undo @() @() } else { Invoke-Repair $Plans $Unrepaired $Missing%s }
 } finally {
     # After Ctrl-C, -File would exit with 0. Line is set at a prompt, which must stay open.
     if ($Run.Status -and -not $MyInvocation.Line) { $Host.SetShouldExit($Run.Status) }
@@ -46,26 +50,52 @@ try {
 exit $Run.Status"""
 
 
+@dataclass(frozen=True, slots=True)
+class ScriptContext:
+    """What a script needs to know about the files that its cluster was read from.
+
+    `preface` has comment lines. `left_out` has the findings that this cluster does not have.
+    `facts` and `members` are the data of the two checks that run before any change.
+    """
+
+    preface: Sequence[str] = ()
+    left_out: Sequence[Finding] = ()
+    facts: Sequence[Data] = ()
+    members: Sequence[Data] = ()
+    node_names: NodeNames = field(default_factory=dict)
+
+
 def repair_script(review: Review, document: ReviewDocument) -> str:
     """Return the script for a review and its document. It repairs only the cluster that exists."""
+    real = review.real or review
+    cluster = real.given.cluster
+    repaired = [f for f in real.findings if f.repair and not (f.repair.refusal or f.accepted)]
+    context = ScriptContext(
+        members=() if _shows_members(review.given, cluster) else [*member_checks(repaired)],
+        node_names=computer_names(cluster.nodes, review.given.facts),
+    )
     versions = review.given.versions
-    if review.real is None or versions is None:
-        return powershell(document, review.given.cluster)
-    facts = DesignFacts(versions.from_design, versions.real)
-    real = document_of(review.real)
+    if versions is None:
+        return powershell(document, cluster, context)
+    facts = DesignFacts(versions.from_design, cluster, context.node_names)
     known = {finding.fingerprint for finding in real.findings if finding.conflicts}
     others = [f for f in open_findings(document) if f.conflicts and f.fingerprint not in known]
-    with_real_part = {finding.fingerprint for finding in review.findings if finding.real_parts}
-    return powershell(
-        real,
-        versions.real,
-        preface=_preface(document, versions, facts, others),
-        left_out=[
-            f"finding {finding.fingerprint}: it is {standing(finding).label or 'in one listing'}"
-            for finding in others
-            if finding.fingerprint not in with_real_part
-        ],
-        checks=[*facts.checks(open_findings(real))],
+    context = replace(
+        context,
+        preface=[*_preface(document, versions, facts, others)],
+        left_out=[finding for finding in others if not finding.in_cluster],
+        facts=[*facts.checks(repaired)],
+    )
+    return powershell(document_of(real), cluster, context)
+
+
+def _shows_members(given: ReviewInput, real: Cluster) -> bool:
+    """Return whether the cluster's own output says which members limit each group."""
+    taken = {fact.kind for fact in given.versions.from_design} if given.versions else set()
+    return (
+        any(is_output(facts) and facts.every_resource for facts in given.facts)
+        and taken.isdisjoint({"group", "possible owners"})
+        and not any(resource.group.startswith(UNKNOWN_GROUP) for resource in real.resources)
     )
 
 
@@ -86,24 +116,12 @@ def _preface(
 
 
 def powershell(
-    review: ReviewDocument,
-    cluster: Cluster,
-    *,
-    preface: Iterable[str] = (),
-    left_out: Sequence[str] = (),
-    checks: Sequence[Data] = (),
+    review: ReviewDocument, cluster: Cluster, context: ScriptContext | None = None
 ) -> str:
-    """Return a script that carries out the repairs of all unaccepted findings of one cluster.
-
-    Args:
-        review: the review of that cluster.
-        cluster: the cluster.
-        preface: comment lines.
-        left_out: further findings to report as not repaired.
-        checks: the facts from a design to check before any change.
-    """
+    """Return a script that carries out the repairs of all unaccepted findings of one cluster."""
+    context = context or ScriptContext()
     title = f"# Design: {escaped(review.cluster)}"
-    lines = "\n".join((title, *preface, *_lines(review, cluster, left_out, checks)))
+    lines = "\n".join((title, *context.preface, *_lines(review, cluster, context)))
     return f"{BYTE_ORDER_MARK}{_template('repair.ps1')}\n{lines}\n"
 
 
@@ -112,34 +130,54 @@ def _template(name: str) -> str:
     return path.read_text(encoding="utf-8")
 
 
-def _lines(
-    review: ReviewDocument, cluster: Cluster, left_out: Sequence[str], checks: Sequence[Data]
-) -> Iterator[str]:
+def _lines(review: ReviewDocument, cluster: Cluster, context: ScriptContext) -> Iterator[str]:
     findings = open_findings(review)
     for finding in findings:
         yield from _finding(finding)
     missing = [*map(escaped, dict.fromkeys(_missing(review)))]
-    if not (findings or missing or left_out):
+    if not (findings or missing or context.left_out):
         yield "# There is nothing to repair."
         return
-    script = ScriptPlans(findings, cluster)
+    script = ScriptPlans(findings, cluster, context.node_names)
     plans = [*script.plans()]
     unsafe = [str(plan["Group"]) for plan in plans if not all(map(_is_safe, _texts(plan)))]
     unrepaired = [
         *(f"finding {f.fingerprint}" for f in findings if f.repair and f.repair.refusal),
-        *left_out,
         *(f"{escaped(group)}: {_UNSAFE}" for group in unsafe),
     ]
+    left_out = [*map(_why_left_out, context.left_out)]
+    notes = []
+    if unrepaired or any(standing(f).label != NOT_IN_CLUSTER for f in context.left_out):
+        unrepaired += left_out
+    else:  # The cluster needs nothing more, so the script can succeed.
+        notes = [f"NOTE: {reason}. Change the design or its script." for reason in left_out]
     yield from _array("Plans", (plan for plan in plans if plan["Group"] not in unsafe))
     yield from _array("Undo", (p for p in script.plans(undo=True) if p["Group"] not in unsafe))
     yield from _array("Aliases", script.aliases())
     yield from _array("Unrepaired", unrepaired)
     yield from _array("Missing", missing)
-    if checks:
-        printable = (check for check in checks if all(map(str.isprintable, _texts(check))))
-        yield from _array("FromDesign", printable)
-        yield f"\n{_template('design_facts.ps1').rstrip()}"
-    yield _MAIN
+    yield from (f"Write-Host {literal(note)}" for note in notes)
+    yield from _checks_and_main(context)
+
+
+def _why_left_out(finding: Finding) -> str:
+    where = standing(finding).label or "in one listing"
+    source = ", according to the design" if finding.rests_on_design else ""
+    return f"finding {finding.fingerprint}: it is {where}{source}"
+
+
+def _checks_and_main(context: ScriptContext) -> Iterator[str]:
+    """Yield the data and the code of each check that is needed, and the call that runs all."""
+    functions = []
+    for function, template, variable, checks in (
+        ("Get-WrongFact", "design_facts.ps1", "FromDesign", context.facts),
+        ("Get-MemberProblem", "group_members.ps1", "Collisions", context.members),
+    ):
+        if printable := [check for check in checks if all(map(str.isprintable, _texts(check)))]:
+            yield from _array(variable, printable)
+            yield f"\n{_template(template).rstrip()}"
+            functions.append(function)
+    yield _MAIN % (f" {{ {'; '.join(functions)} }}" if functions else "")
 
 
 def _missing(review: ReviewDocument) -> Iterator[str]:

@@ -33,6 +33,9 @@ class Calls:
 Data = str | Calls | Sequence["Data"] | Mapping[str, "Data"]
 """A PowerShell string, script block, array or hashtable."""
 
+NodeNames = Mapping[Folded, str]
+"""The cluster's name for each node that the review knows by another."""
+
 _PHASES: Final[dict[ScriptAction, int]] = {
     "backup": 0,
     "export": 1,
@@ -59,8 +62,11 @@ class _Work:
 class ScriptPlans:
     """The plans of a review's repairs, and those that undo them."""
 
-    def __init__(self, findings: Iterable[Finding], cluster: Cluster) -> None:
+    def __init__(
+        self, findings: Iterable[Finding], cluster: Cluster, node_names: NodeNames
+    ) -> None:
         """Assign each change and each step to its group."""
+        self._node_names = node_names
         self._cluster = cluster
         self._index = DesignIndex(cluster)
         self._groups = {fold(group.name): group for group in cluster.groups}
@@ -131,17 +137,23 @@ class ScriptPlans:
         identity = repr((group.name, work.renamed, work.narrowed)).encode()
         return {
             "Group": group.name,
-            "Node": group.owner or "",
+            "Node": self._node_names.get(fold(group.owner or ""), group.owner or ""),
             "Findings": ", ".join(work.findings),
             "Id": hashlib.sha256(identity).hexdigest()[:12],
             "Resources": [
-                _resource(self._index.resources[fold(name)], keep.get(name, ())) for name in names
+                _resource(self._index.resources[fold(name)], keep.get(name, ()), self._node_names)
+                for name in names
             ],
             "Renames": [self._rename(change, undo=undo) for change in work.renamed],
-            "Nodes": nodes,
-            "Steps": Calls([*_calls(steps)]),
+            "Nodes": as_on_cluster(nodes, self._node_names),
+            "Steps": Calls([*_calls(map(self._with_node_names, steps))]),
             "Checks": [] if undo else work.checks,
         }
+
+    def _with_node_names(self, step: ScriptStep) -> ScriptStep:
+        if step.action not in {"move", "owners"}:
+            return step
+        return step._replace(arguments=as_on_cluster(step.arguments, self._node_names))
 
     def _limiting_members(self, group: Group, keep: Mapping[str, Sequence[str]]) -> list[str]:
         """Return the members that exclude a node in a new list. The repair relies on them."""
@@ -204,12 +216,17 @@ def _with_move(steps: Sequence[ScriptStep], nodes: Sequence[str]) -> list[Script
     return [*(step for step in steps if step.action != "move"), *moves]
 
 
-def _resource(resource: Resource, keep: Sequence[str]) -> Data:
+def as_on_cluster(nodes: Iterable[str], node_names: NodeNames) -> tuple[str, ...]:
+    """Return nodes by the names that the cluster has for them."""
+    return tuple(node_names.get(fold(node), node) for node in nodes)
+
+
+def _resource(resource: Resource, keep: Sequence[str], node_names: NodeNames) -> Data:
     known = "possible_owners" not in resource.not_known
     return {
         "Name": resource.name,
-        "Owners": (known and resource.possible_owners) or (),
-        "Keep": keep,
+        "Owners": as_on_cluster((known and resource.possible_owners) or (), node_names),
+        "Keep": as_on_cluster(keep, node_names),
         "Checkpoints": listed_checkpoints(resource),
     }
 

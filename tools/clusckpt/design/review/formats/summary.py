@@ -77,7 +77,7 @@ def summary_of(review: ReviewDocument) -> Summary:
     elif verdict in {"holds", "accepted"} and any(move.unknown for move in review.failovers):
         verdict = "undecided"
         headline = f"{headline}, but the effect of a failover is unknown"
-    return Summary(verdict, headline, tuple(_sentences(review, new)))
+    return Summary(verdict, headline, (*review.cautions, *_sentences(review, new)))
 
 
 def _risk(new: tuple[Finding, ...]) -> str:

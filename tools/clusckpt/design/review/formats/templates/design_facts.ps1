@@ -2,7 +2,6 @@
 function Get-WrongFact {
     foreach ($fact in $FromDesign) {
         $of, $values = $fact.Of, $fact.Values
-        if ($fact.Kind -eq 'nodes') { Compare-List 'the node list' $values @(Get-ClusterNode | ForEach-Object { "$($_.Name)" }); continue }
         if ($fact.Kind -eq 'owner') {
             $node = "$(Get-ClusterGroup | Where-Object { "$($_.Name)" -eq $of } | ForEach-Object { $_.OwnerNode })"
             $targets = @($Plans | Where-Object { $_.Group -eq $of } | ForEach-Object { $_.Nodes })
@@ -13,10 +12,6 @@ function Get-WrongFact {
         if (-not $resource) { "$of does not exist"; continue }
         switch ($fact.Kind) {
             'group' { if ($values -notcontains "$($resource.OwnerGroup)") { "$of is not in $values" } }
-            'dependencies' {
-                $needs = "$($resource | Get-ClusterResourceDependency | ForEach-Object { $_.DependencyExpression })".ToUpperInvariant()
-                $values | Where-Object { -not $needs.Contains("[$_]".ToUpperInvariant()) } | ForEach-Object { "$of does not depend on $_" }
-            }
             'checkpoints' {
                 $renames = @($Plans | ForEach-Object { $_.Renames } | Where-Object { $_.Resource -eq $of -and (Get-Listed $of $_.New) })
                 $listed = @(Get-Checkpoint $resource) + @($renames | ForEach-Object { $_.Old })
@@ -36,7 +31,3 @@ function Get-WrongFact {
         }
     }
 }
-
-# A wrong fact stops the repair before any change, as every other difference does.
-$GetPlanDifference = ${function:Get-Difference}
-function Get-Difference { @(Get-WrongFact; & $GetPlanDifference) | Select-Object -Unique }

@@ -26,7 +26,7 @@ param([switch] $Apply, [switch] $Back)
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 $Here = $env:COMPUTERNAME
-$Run = @{ BackedUp = $false; Stopped = @(); LeftOffline = @(); Pending = @(); Moves = $false; Situation = ''; Copies = [hashtable]::new(); Status = 1 }
+$Run = @{ Checked = $false; BackedUp = $false; Stopped = @(); LeftOffline = @(); Pending = @(); Moves = $false; Situation = ''; Copies = [hashtable]::new(); Status = 1 }
 
 #region Reading the cluster. $Plan is the current group. Cmdlets may treat a name as a wildcard, so
 # names are compared here. A container is written \Provider\Container: the cluster may not show its type.
@@ -387,8 +387,9 @@ function Get-RepairNode {
 function Initialize-Plan {
     $Run.Situation, $Run.Pending = (Get-Situation), @(Get-Pending)
     $Run.Moves = $Plan.Nodes -and $Plan.Nodes -notcontains (Get-Owner)
-    $differences = @(if (-not $Back) { Get-Difference })
+    $differences = @(if (-not $Run.Checked) { & $CheckAssumptions }; if (-not $Back) { Get-Difference }) | Select-Object -Unique
     if ($differences) { throw "the cluster differs from the reviewed design, so export and review it again: $($differences -join '; ')" }
+    $Run.Checked = $true
     if ($Run.Pending) { Assert-NoOverwrite @(Get-Related @(Get-Renamed)) $Here -Planned }
     foreach ($rename in $Run.Pending) {
         $doubts = @(Get-Rival $rename.From $rename.Resource $Here | ForEach-Object { "$($_.Text) is on this node" })
@@ -447,7 +448,8 @@ function Show-State {
     if (-not $Back) { Write-Host '  To undo instead, add -Back.' }
 }
 
-function Invoke-Repair($Plans, $Unrepaired, $Missing) {
+# $CheckAssumptions returns what the review assumed wrongly. It covers all plans, and runs before the first.
+function Invoke-Repair($Plans, $Unrepaired, $Missing, [scriptblock] $CheckAssumptions = { @() }) {
     $Missing | ForEach-Object { Write-Host "NOT KNOWN: $_" }
     $nodes = @(try { Get-ClusterNode } catch { Write-Host 'No cluster was found, so the steps are not compared with it.' })
     $problem = if (@($nodes | ForEach-Object { "$($_.Name)" }) -notcontains $Here) { 'run this script on a cluster node' }

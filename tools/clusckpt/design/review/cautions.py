@@ -1,0 +1,44 @@
+"""The sentences below the verdict, about collisions that the verdict itself does not show."""
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from clusckpt.design.collisions import Undecided
+from clusckpt.design.review.descriptions import SEVERITY_TEXT, abbreviated_list
+from clusckpt.design.review.findings import Finding
+from clusckpt.design.review.version_collisions import pair_id
+from clusckpt.files.messages import counted, shortened
+
+
+def unknown_owners(undecided: Iterable[Undecided], opening: str = "") -> Iterator[str]:
+    """Yield one sentence for all pairs that share a key and whose possible owners are unknown."""
+    pairs = [pair for pair in undecided if pair.field == "possible_owners"]
+    if not pairs:
+        return
+    first, second = map(shortened, pairs[0].resources)
+    more = len({pair.resources for pair in pairs}) - 1
+    others = f" The same holds for {counted(more, 'more pair')}." if more else ""
+    yield (
+        f"{opening}{first} and {second} share {shortened(pairs[0].key.text)}, so they collide "
+        f"unless possible owners keep them apart.{others}"
+    )
+
+
+def ended_by_script(findings: Sequence[Finding], real: Sequence[Finding]) -> Iterator[str]:
+    """Yield the findings of the real cluster that are no part of any in the report."""
+    reported = {part.fingerprint for finding in findings for part in finding.real_parts}
+    for finding in real:
+        if finding.conflicts and finding.fingerprint not in reported:
+            yield (
+                f"Until the script has run, {abbreviated_list(finding.cause.resources)} still "
+                f"collide, and the cluster {SEVERITY_TEXT[finding.severity]}."
+            )
+
+
+def decided_by_script(
+    findings: Sequence[Finding], undecided: Sequence[Undecided], real: Sequence[Undecided]
+) -> Iterator[str]:
+    """Yield a sentence for the undecided pairs of the real cluster that the report lacks."""
+    reported = {pair_id(pair) for finding in findings for pair in finding.cause.conflicts}
+    reported.update(map(pair_id, undecided))
+    ended = (pair for pair in real if pair_id(pair) not in reported)
+    yield from unknown_owners(ended, "Until the script has run, ")
