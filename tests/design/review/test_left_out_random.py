@@ -72,7 +72,7 @@ def test_a_pass_of_a_cluster_that_collides_names_the_false_fact(tmp_path, monkey
             patterns = [*hiding_facts(pair, designed, actual)]
             if pair not in collisions(after):
                 patterns.append(f"Until the script has run, [^.]*{pair[0]}")
-            if not designed and {*pair}.isdisjoint(review.free):
+            if not designed and not {*pair} <= {*review.free}:
                 patterns.append("not listed may collide")
             hidden += 1
 

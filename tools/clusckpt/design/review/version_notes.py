@@ -28,7 +28,7 @@ def version_notes(versions: Versions, findings: Sequence[Finding]) -> Iterator[s
         )
     if "resources" in versions.real.not_known:
         # The review can still pass, if none of the listed resources has a checkpoint to lose.
-        yield "No file lists every resource. Those that are not listed may collide with each other."
+        yield "No file lists every resource. Those that are not listed may collide."
     for kind, names in subjects.items():
         yield (
             f"The output does not show the {kind} of {abbreviated_list(names)}. The review "
