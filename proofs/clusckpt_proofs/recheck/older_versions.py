@@ -32,6 +32,7 @@ RELEASED = {
     "0.9.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
     "0.10.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
     "0.11.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
+    "0.12.0": "a345389ae06c 2a6370b7c19d b653573d1f2c 8f036a158fdf 373bb7943002 6172c86fd248",
 }
 """For each release, the `names_digest` of the obligations that it certified under each reading."""
 
