@@ -145,6 +145,11 @@ class ConformanceReport(_Part, Result, frozen=True):
     that it probed. `resumed` is true if some results come from an earlier, unfinished run. `check`
     is the command that checks the traces of a quick suite that passed. `errors` lists the outputs
     that are missing because of an error.
+
+    `undecided_because` has the reasons for that verdict. `selected_rules` are those of `--rules`;
+    the verdict covers only these, and `unselected_violations` has a program, not shrunk, for each
+    other rule that was violated. A `shutdown_fault` came after the last program, and does not
+    affect the verdict.
     """
 
     format: Literal["clusckpt-conformance/1"]
@@ -190,6 +195,10 @@ class ConformanceReport(_Part, Result, frozen=True):
     additions: tuple[str, ...] = ()
     small_histories: int = 0
     possible_histories: int = 0
+    undecided_because: tuple[str, ...] = ()
+    selected_rules: tuple[str, ...] = ()
+    unselected_violations: tuple[FindingRecord, ...] = ()
+    shutdown_fault: str = ""
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 

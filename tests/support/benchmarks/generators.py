@@ -41,7 +41,7 @@ class Loop(_SearchLoop):
         return super()._batch(batch)
 
     def _check_program(self, program, walk=None):
-        if self.generator != self.left_out or self._is_over():
+        if self.generator != self.left_out or self._reason_to_stop():
             return super()._check_program(program, walk)
         self.programs += 1  # so the others get the same programs as before, and no more
         return None

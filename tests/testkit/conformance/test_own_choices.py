@@ -22,7 +22,8 @@ from clusckpt.testkit.conformance import Plan, Program
 from clusckpt.testkit.conformance.generators.search import budget
 from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.conformance.suites.run import run
-from clusckpt.testkit.conformance.suites.session import Session, save_program
+from clusckpt.testkit.conformance.suites.saved_programs import save_program
+from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_model.rules import rulebook

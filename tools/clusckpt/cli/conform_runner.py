@@ -16,7 +16,6 @@ from hypothesis.configuration import set_hypothesis_home_dir
 from rich.console import Console
 
 from clusckpt.cli.conform_options import ConformOptions, Suite
-from clusckpt.cli.errors import INTERRUPTED
 from clusckpt.cli.options import ReportFormat, resolve_reading
 from clusckpt.cli.output import (
     open_output,
@@ -30,7 +29,6 @@ from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.interrupts import interruptible
 from clusckpt.files.trace_line import CALLS
-from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.api import DEFAULT_TIMEOUT, is_shrinking, plan_for, print_unused_options
 from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.programs.sandbox import TEST_CONTAINERS
@@ -39,11 +37,12 @@ from clusckpt.testkit.conformance.reports.junit import junit
 from clusckpt.testkit.conformance.reports.report import (
     compare_reports,
     difference_lines,
+    difference_status,
     dump_report,
     load_report,
     report,
 )
-from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.reports.text import compared_verdicts, text
 from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.suites.quick_cases import CASES, SUITE
 from clusckpt.testkit.conformance.suites.result import Plan, Result
@@ -55,10 +54,7 @@ from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.prompts import Dialogue
 from clusckpt.testkit.systems.system import SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import Capabilities
-
-EXIT_STATUS: Final = {VerdictKind.CONFORMS: 0, VerdictKind.VIOLATES: 1, VerdictKind.UNDECIDED: 3}
-REGRESSION_STATUS: Final = 1
-"""The exit status of `--diff` if the new report has a violation that the old one lacks."""
+from clusckpt_spec.formats.conformance import ConformanceReport
 
 QUICK_FOLDER: Final = Path("clusckpt-quick")
 
@@ -103,8 +99,10 @@ def run_conformance(options: ConformOptions) -> int:
                 write_slices(result, options.artifacts, stderr_console().print)
         except KeyboardInterrupt:
             result = replace(result, interrupted=True)
-    _write_report(result, options, saved)
-    return INTERRUPTED if result.interrupted else EXIT_STATUS[result.verdict]
+    names = (reading.name for reading in result.plan.readings)
+    document = report(result, saved, dict(zip(names, options.reading or (), strict=False)))
+    _write_report(document, options)
+    return document.status
 
 
 def _has_saved_answers(session: Path | None) -> bool:
@@ -116,11 +114,13 @@ def _has_saved_answers(session: Path | None) -> bool:
 
 def diff_reports(old: Path, new: Path, output: Path | None) -> int:
     """Print the differences between two reports and return the exit status."""
-    changes = compare_reports(load_report(old), load_report(new))
+    before = load_report(old)
+    after = load_report(new)
+    changes = compare_reports(before, after)
     with open_output(output) as console:
-        for line in difference_lines(changes):
+        for line in (*difference_lines(changes), *compared_verdicts(before, after)):
             console.out(line, highlight=False)
-    return REGRESSION_STATUS if changes.newly_broken else 0
+    return difference_status(before, after)
 
 
 def _require_one_system(*systems: object) -> None:
@@ -260,6 +260,7 @@ def _run_suite(system: SystemUnderTest, plan: Plan, quick: QuickOptions | None) 
     """Run the tests, and close the implementation even if they fail."""
     log = stderr_console().print
     result = None
+    shutdown_fault = ""
     try:
         capabilities = _initialize(system)
         with temporary_hypothesis_home(), ExitStack() as stack:
@@ -279,8 +280,9 @@ def _run_suite(system: SystemUnderTest, plan: Plan, quick: QuickOptions | None) 
                 log("interrupted; waiting for the adapter to clean up (Ctrl-C ends it)")
             system.close()
         except (SystemFault, KeyboardInterrupt) as error:
-            log(f"warning: the adapter may not have cleaned up: {str(error) or 'interrupted'}")
-    return result
+            shutdown_fault = str(error) or "interrupted"
+            log(f"warning: the adapter may not have cleaned up: {shutdown_fault}")
+    return replace(result, shutdown_fault=shutdown_fault)
 
 
 def _initialize(system: SystemUnderTest) -> Capabilities:
@@ -305,10 +307,7 @@ def temporary_hypothesis_home() -> Iterator[None]:
             set_hypothesis_home_dir(None)
 
 
-def _write_report(result: Result, options: ConformOptions, saved: Sequence[Path]) -> None:
-    names = (reading.name for reading in result.plan.readings)
-    document = report(result, saved, dict(zip(names, options.reading or (), strict=False)))
-
+def _write_report(document: ConformanceReport, options: ConformOptions) -> None:
     def as_text(console: Console) -> None:
         for line in text(document, coverage=options.coverage, width=console.width):
             console.out(line, highlight=False)

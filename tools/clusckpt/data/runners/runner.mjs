@@ -1,7 +1,7 @@
 // Runs a clusckpt-vectors/1 file against a clusckpt-adapter/1 adapter.
 // Usage: node runner.mjs VECTORS.json READING COMMAND [ARGUMENT...]
 // Prints one line per case: pass, fail, left (the adapter took another allowed path) or skip (the
-// adapter does not support the case). Exit status: 1 if a case failed, 2 for a usage error.
+// adapter refused, or lacks a call). Exit status: 1 if a case failed, 2 for a usage error.
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -40,12 +40,18 @@ function listedAs(output, ranks) {
   const isNext = (rank) => same(strings.splice(0, rank.length).sort(), [...rank].sort());
   return !ranks || output == null || (ranks.every(isNext) && strings.length === 0);
 }
+// After any error but a refusal, the effect of a declared call is unknown.
+function afterError({ code, message }, where, isDeclared = true) {
+  const isRefusal = [-32601, -32602, -32000].includes(code) || !isDeclared;
+  return [isRefusal ? "skip" : "fail", `${where}: error ${code}: ${JSON.stringify(message)}`];
+}
 async function run({ start, steps }) {
   const { watch, ...cluster } = file.starts[start];
-  if ((await ask("reset", cluster)).error) return ["skip", "the initial state is not supported"];
+  const reset = await ask("reset", cluster);
+  if (reset.error) return afterError(reset.error, "reset");
   for (const [number, { event: { call, ...params }, allowed, chosen }] of steps.entries()) {
     const { result, error } = await ask(call, params);
-    if (error) return ["skip", `step ${number + 1}: ${call}: ${error.message}`];
+    if (error) return afterError(error, `step ${number + 1}: ${call}`, declared.includes(call));
     const lists = allowed.some((one) => one.listed || one.sizes); // `checkpoints` may echo the list
     const seen = (await ask("observe", lists ? { ...watch, checkpoints: [] } : watch)).result;
     const right = allowed.filter((one) => returnedAs(result.returned, one.returned)
@@ -59,7 +65,9 @@ async function run({ start, steps }) {
 }
 
 const counts = { pass: 0, fail: 0, left: 0, skip: 0 };
-await ask("initialize", { protocol: "clusckpt-adapter/1", kit: "runner.mjs" });
+const about = await ask("initialize", { protocol: "clusckpt-adapter/1", kit: "runner.mjs" });
+if (about.error) throw new Error(`initialize failed: ${JSON.stringify(about.error)}`);
+const declared = about.result?.calls ?? [];
 for (const test of file.cases.filter((one) => one.readings.includes(reading))) {
   const [verdict, detail] = await run(test);
   console.log(verdict, test.id, detail);

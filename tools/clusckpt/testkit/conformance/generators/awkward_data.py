@@ -7,7 +7,6 @@ shell. As in `alphabets`, nothing is a command, and no name leads out of a folde
 
 from base64 import b64decode
 from collections.abc import Collection, Iterator, Sequence
-from contextlib import suppress
 from functools import cache
 from string import punctuation
 from typing import Final
@@ -18,7 +17,7 @@ from clusckpt.testkit.conformance.programs.alphabets import TOKENS, is_key_name,
 from clusckpt.testkit.conformance.programs.contents import NAME_POOL, VALUE_POOL
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.exclusions import MAX_ITEMS, Exclusion, is_excluded, kinds_of
-from clusckpt.testkit.systems.system import Restartable, SystemFault, SystemUnderTest
+from clusckpt.testkit.systems.system import FaultKind, Restartable, SystemFault, SystemUnderTest
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_model.registry import MAX_KEY_NAME_LENGTH, MAX_VALUE_NAME_LENGTH, Value, value_of
@@ -217,21 +216,46 @@ def unwritable_kinds(
 
     Typed interfaces, such as those of .NET and `winreg`, cannot. That is a limit of the adapter,
     and says nothing about captures or restores: the resource is offline during this test.
+
+    Raises:
+        SystemFault: or an exception of a class, if the data is not the cause of a failure.
     """
     writes = [e for p in programs for e in p.events if isinstance(e, events.RegSetValueEx)]
     kind: InputKind
     for kind in ("malformed-data", "unknown-types"):
         own = [replace(e, name="v") for e in writes if kind in kinds_of("", "v", e.value)]
-        try:
-            if own:
-                system.reset(programs[0].start)
-            if not all(_is_kept(system, capabilities, write) for write in own):
-                yield kind
-        except Exception:  # noqa: BLE001 - the user's code may reject such data in any way
-            if isinstance(system, Restartable):
-                with suppress(SystemFault):  # The next program reports it.
-                    system.restart()
+        if own and _cannot_write(system, capabilities, programs[0].start, own):
             yield kind
+
+
+def _cannot_write(
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    start: ResetParams,
+    writes: Sequence[events.RegSetValueEx],
+) -> bool:
+    """Try the writes. An error shows a limit only if it comes again; otherwise it is raised."""
+    errors: list[Exception] = []
+    for _ in range(2):
+        try:
+            system.reset(start)
+        except SystemFault as error:
+            if error.fault.kind is not FaultKind.UNSUPPORTED:
+                raise
+            return False  # A refused cluster says nothing about the data.
+        try:
+            are_kept = all(_is_kept(system, capabilities, write) for write in writes)
+        except Exception as error:  # noqa: BLE001 - the user's code may reject such data in any way
+            if isinstance(error, SystemFault) and error.fault.kind is FaultKind.UNSUPPORTED:
+                return True
+            errors.append(error)
+            if isinstance(system, Restartable):
+                system.restart()
+            continue
+        if errors:
+            raise errors[0]
+        return not are_kept
+    return True
 
 
 def _is_kept(

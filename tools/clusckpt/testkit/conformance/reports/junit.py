@@ -27,6 +27,10 @@ def junit(document: ConformanceReport) -> str:
     if lines := [f"{f.kind}: {f.method}: {f.detail} ({f.times})" for f in document.faults]:
         text = "\n".join(chain(lines, *(fault.story for fault in document.faults)))
         add(_add_case(suite, "the implementation answers"), "error", text, message=lines[0])
+    # A CI server sees only the test cases, so one of them must show that the run did not pass.
+    if document.status and not (suite.findall("*/failure") or suite.findall("*/error")):
+        message = f"{document.verdict}: {'; '.join(document.undecided_because)}"
+        add(_add_case(suite, "the run reaches a verdict"), "error", message=message)
     if notes := caveats(document):
         add(suite, "system-out", "\n".join(notes))
     return suite_text(suite)

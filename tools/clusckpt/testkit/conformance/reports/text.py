@@ -67,6 +67,7 @@ def text(
         return tuple(map(escaped, _short_pass(document)))
     lines = (
         _headline(document),
+        *(f"  {line}" for line in _qualifications(document)),
         *(_seven_rules(document) if document.verdict == "conforms" else ()),
         *_findings(document, width),
         *_faults(document),
@@ -96,6 +97,7 @@ def _has_default_readings(document: ConformanceReport) -> bool:
 
 def _short_pass(document: ConformanceReport) -> Iterator[str]:
     yield _headline(document)
+    yield from (f"  {line}" for line in _qualifications(document))
     yield from _seven_rules(document)
     yield from _details(replace(document, without_status=()))
     yield from islice(_extent(document), 1 if document.undecided else 0)
@@ -120,7 +122,33 @@ def _seven_rules(document: ConformanceReport) -> list[str]:
 def caveats(document: ConformanceReport) -> tuple[str, ...]:
     """Return the lines that qualify the verdict: what was not tested, and any errors."""
     resumed = [_resumed(document)] if document.resumed else []
-    return (*resumed, *_not_tested_lines(document), *_warning_lines(document))
+    return (
+        *_qualifications(document),
+        *resumed,
+        *_not_tested_lines(document),
+        *_warning_lines(document),
+    )
+
+
+def _qualifications(document: ConformanceReport) -> Iterator[str]:
+    """Yield what a reader must see right below the verdict."""
+    if selected := ", ".join(document.selected_rules):
+        yield f"this verdict covers only the selected rules: {selected}"
+    for finding in document.unselected_violations:
+        seen = textwrap.shorten(finding.got, 200)
+        yield f"violated, but not selected: {finding.rule} (after {_calls(finding)}, got {seen})"
+    if document.unselected_violations:
+        yield "for the shortest program that shows it, add the violated rule to --rules"
+    yield from document.undecided_because
+
+
+def compared_verdicts(old: ConformanceReport, new: ConformanceReport) -> tuple[str, ...]:
+    """Return the lines of `--diff` about the two runs as a whole. Two plain passes need none."""
+    faults = (f"fault: {fault.kind} at {fault.method}: {fault.detail}" for fault in new.faults)
+    notes = [escaped(f"  {note}") for note in (*_qualifications(new), *faults)]
+    if not notes and old.verdict == new.verdict == "conforms":
+        return ()
+    return (f"old report: {old.verdict}", f"new report: {new.verdict}", *notes)
 
 
 def _resumed(document: ConformanceReport) -> str:
@@ -165,13 +193,21 @@ def _first(names: Sequence[str], limit: int, hint: str = "") -> list[str]:
 
 
 def _warning_lines(document: ConformanceReport) -> Iterator[str]:
-    """Yield a warning for each essential rule that was not tested, and the errors."""
+    """Yield a warning for each selected or essential rule that was not tested, and the errors."""
     untested = {
         rule.rule: rule.reason for rule in document.rules if rule.verdict == "not exercised"
     }
     for name, rule in _ESSENTIAL_RULES.items():
-        if rule in untested and not document.findings:
+        if rule in untested and not (document.findings or document.selected_rules):
             yield f"warning: {name} was never tested ({rule}): {untested[rule]}"
+    for name in document.selected_rules:
+        if name in untested and document.verdict == "conforms":
+            yield (
+                f"warning: {name} is selected, but was never tested: {untested[name]}; "
+                f"with --require {name}, such a run does not pass"
+            )
+    if document.shutdown_fault:
+        yield f"warning: the adapter may not have cleaned up: {document.shutdown_fault}"
     yield from (f"error: {error}" for error in document.errors)
 
 
@@ -206,7 +242,7 @@ def _details(document: ConformanceReport) -> Iterator[str]:
         yield f"  {', '.join(document.consistent)} {verb} consistent with all observations"
         for choice in document.own_choices:
             yield f"  implementation choice (left open by the documents): {choice}"
-    elif document.findings:
+    else:
         asked = ", ".join(entry.reading for entry in document.readings)
         yield f"  no reading is consistent with all observations; checked: {asked}"
 
@@ -265,9 +301,8 @@ def _cases(document: ConformanceReport) -> Iterator[str]:
                 f"possible: {', '.join(entry.possible)}; ruled out: {', '.join(entry.refuted)}"
             )
             yield f"  {choices}{_difference_from_windows(entry)}"
-    yield from _wrapped_list(
-        "not decided", (entry.ambiguity for entry in document.decided if not entry.refuted)
-    )
+    if still_open := [entry.ambiguity for entry in document.decided if not entry.refuted]:
+        yield from _wrapped_list("ambiguities of the documents that are not decided", still_open)
 
 
 def _difference_from_windows(entry: DecidedRecord) -> str:

@@ -25,7 +25,8 @@ from clusckpt.pages.counterexample import counterexample_lines, first_sentence
 from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.conformance.suites.quick_cases import CASES, SUITE, Case
+from clusckpt.testkit.conformance.suites.endings import Stop
+from clusckpt.testkit.conformance.suites.quick_cases import BASIC_CALLS, CASES, SUITE, Case
 from clusckpt.testkit.conformance.suites.result import (
     Finding,
     Plan,
@@ -169,7 +170,7 @@ class _QuickRun:
     def _why_skipped(self, case: Case) -> str:
         if reason := self._options.why_left_out(case):
             return reason
-        needs = {"RegSetValueEx", "OnlineClusterResource", *case.needs}
+        needs = {*BASIC_CALLS, *case.needs}
         if missing := sorted(needs.difference(self._session.capabilities.calls)):
             return f"the adapter does not support {', '.join(missing)}"
         if self._plan.by_hand and not case.by_hand:
@@ -244,11 +245,13 @@ class _QuickRun:
         shrinker = Shrinker(self._plan.max_shrinks)
         decided: tuple[DecidedRecord, ...] = ()
         try:
-            self._run_all()
+            stop = self._run_all()
             decided = tuple(self._decided())
         except KeyboardInterrupt:
+            stop = Stop.INTERRUPTED
             shrinker.interrupted = True
         except SystemLost:
+            stop = Stop.SYSTEM_LOST
             shrinker.lost = True
             decided = tuple(self._decided())
         if self._faults or shrinker.lost:
@@ -281,6 +284,7 @@ class _QuickRun:
         wanted = self._options.cases or self._options.skip
         return dataclasses.replace(
             result,
+            stop=stop,
             interrupted=shrinker.interrupted,
             suite=self._progress.suite,
             cases=records,
@@ -294,7 +298,7 @@ class _QuickRun:
     def _is_complete(self) -> bool:
         return all(case.name in self._done or case.name in self._skipped for case in CASES)
 
-    def _run_all(self) -> None:
+    def _run_all(self) -> Stop:
         progress = self._progress
         for name, text in progress.traces.items():
             self._done[name] = self._session.recheck(
@@ -314,6 +318,9 @@ class _QuickRun:
                     self._run_stage(cases)
         if self._is_complete:
             self._discard_progress()
+        if self._session.refuses_everything(self._session.run_program):
+            return Stop.REFUSES_EVERYTHING
+        return Stop.NO_PROGRAM_LEFT
 
     def _run_stage(self, cases: list[Case]) -> None:
         """Run cases with one reset, and skip only those that the adapter cannot set up.

@@ -24,6 +24,9 @@ SUITE: Final = "quick/4"
 EARLIER_SUITES: Final = ("quick/1", "quick/2", "quick/3")
 """Suites whose runs this one resumes. It has all their cases, each with at least the same tests."""
 
+BASIC_CALLS: Final = ("RegSetValueEx", "OnlineClusterResource")
+"""What every case needs beside its own `needs`."""
+
 _STORED: Final = "an observation of stored copies"
 """The one entry of `needs_one_of` that is not the name of a call."""
 
@@ -59,7 +62,9 @@ class Case(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         shown = {type(line.event).__name__ for line in lines}
         if any(line.observed and line.observed.stored for line in lines):
             shown.add(_STORED)
-        if missing := [call for call in self.needs if call not in shown]:
+        calls = {type(event).__name__ for event in self.events}
+        needs = (*(call for call in BASIC_CALLS if call in calls), *self.needs)
+        if missing := [call for call in needs if call not in shown]:
             return " and ".join(missing)
         return " or ".join(self.needs_one_of) if shown.isdisjoint(self.needs_one_of) else ""
 
