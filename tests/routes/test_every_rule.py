@@ -11,13 +11,13 @@ import pytest
 
 import clusckpt
 from clusckpt.files.trace_file import dump_trace
+from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt.stateful import clusters, machine
 from clusckpt.testkit.conformance.execution.calls import execute
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.planted import GALLERY
 from clusckpt.testkit.systems.model import ModelSystem
-from clusckpt.testkit.tested_rules import SUBJECTS
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.readings import MSCS_PAGE
@@ -26,13 +26,7 @@ from tests.support.selection import REPOSITORY
 from tests.support.stateful import full_replicator
 from tests.support.stateful.full_replicator import FullReplicator
 from tests.support.stateful.machine_runs import machine_summary, run_pasted_test, without_catalogue
-
-
-class NeverCaptures(FullReplicator):
-    """Breaks rule 1."""
-
-    def wait(self):
-        """Capture nothing."""
+from tests.support.testkit.conformance.plain_bugs import NeverCaptures
 
 
 class KeepsOfflineChanges(FullReplicator):

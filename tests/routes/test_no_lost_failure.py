@@ -177,8 +177,8 @@ def test_a_system_that_accepts_only_one_cluster_passes():
             super().reset(start)
 
     system = OneCluster(MSCS_PAGE)
-    with without_catalogue():
-        result = conformance.run(system, system.initialize(), conformance.Plan((MSCS_PAGE,)))
+    plan = conformance.Plan((MSCS_PAGE,), conformance.Budget(9))
+    result = conformance.run(system, system.initialize(), plan)
 
     assert (result.verdict, result.stop) == ("conforms", Stop.NO_PROGRAM_LEFT)
 
@@ -214,13 +214,13 @@ def test_only_the_listed_ways_to_end_pass():
 @pytest.mark.parametrize(
     ("way", "selected", "status"),
     [
-        ("one violation", "CKPT-ROOT-DELETED", 0),  # The system cannot test it.
-        ("one violation", "CKPT-INSTANCES", 0),
+        ("violation", "CKPT-IN-BACKUP", 0),  # The system cannot test it.
+        ("one violation", "CKPT-CAPTURE-ONLINE", 0),
         ("violation", "CKPT-INSTANCES", 3),
     ],
 )
 def test_an_unselected_violation_is_named_in_every_format(way, selected, status):
-    report = conform(way, "--budget", "9", "--rules", selected)
+    report = conform(way, "--budget", "2", "--reading", "mscs-page", "--rules", selected)
     broken = report.unselected_violations[0].rule
 
     assert report.status == status

@@ -3,20 +3,10 @@
 from collections.abc import Collection, Mapping
 from typing import Final
 
+from clusckpt.pages.seven_rules import RULE_7_NOTE, SUBJECTS
 from clusckpt.testkit.systems.copier import Copier
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.register import RuleID
-
-SUBJECTS: Final = {
-    RuleID.CAPTURE_ONLINE: "capture (rule 1)",
-    RuleID.OFFLINE_OVERWRITTEN: "offline change (rule 2)",
-    RuleID.RESTORE_BEFORE_ONLINE: "restore (rule 3)",
-    RuleID.DELETED_WITH_RESOURCE: "deletion (rule 4)",
-    RuleID.IN_BACKUP: "backup (rule 5)",
-    RuleID.INSTANCES: "shared key (rule 6)",
-    RuleID.NOT_PASSED_TO_DLL: "control codes (rule 7)",
-    RuleID.CRYPTO_CONTAINERS: "key containers",
-}
 
 FEATURE_OF_RULE: Final = {
     RuleID.DELETED_WITH_RESOURCE: "deletion",
@@ -51,5 +41,6 @@ def tested_lines(tested: Collection[str], reasons: Mapping[str, str]) -> list[st
             by_reason.setdefault(reasons.get(rule) or "no reason is recorded", []).append(name)
     return [
         f"Microsoft's rules tested: {', '.join(done) or 'none'}",
+        *([RULE_7_NOTE] if RuleID.NOT_PASSED_TO_DLL in tested else []),
         *(f"not tested: {', '.join(names)}: {reason}" for reason, names in by_reason.items()),
     ]

@@ -10,19 +10,20 @@ EXAMPLE = runpy.run_path(str(Path(__file__).parents[4] / "docs" / "examples" / "
 MODE = sys.argv[-1]
 REFUSAL = -32000
 INTERNAL_ERROR = -32603
+HAS_HAPPENED = Path(f"{MODE}.marker")
+"""A file, because a runner may start the adapter again."""
 
 
 class Cluster(EXAMPLE["Cluster"]):
     """Can damage the restored keys."""
 
-    has_damaged = False
-
     def online(self, resource):
         """Restore the keys, and then go wrong."""
         super().online(resource)
-        if MODE == "violation" or (MODE == "one violation" and not Cluster.has_damaged):
+        if MODE == "violation" or (MODE == "one violation" and not HAS_HAPPENED.exists()):
             for node, root in self.roots(resource):
-                Cluster.has_damaged |= self.keys[node].pop(root, None) is not None
+                if self.keys[node].pop(root, None) is not None:
+                    HAS_HAPPENED.touch()
 
     def offline(self, resource):
         """Go wrong only after a start has been checked."""
@@ -31,16 +32,19 @@ class Cluster(EXAMPLE["Cluster"]):
         super().offline(resource)
 
 
-def error_code(method, resets):
+def error_code(method):
     """Return the error with which to respond, if any. A crash or a time-out never returns."""
     is_start = method == "OnlineClusterResource"
     if is_start and MODE == "crash":
         sys.exit(9)
     if is_start and MODE == "time-out":
         time.sleep(30)
+    if method == "reset" and MODE == "refuses later resets":
+        if HAS_HAPPENED.exists():
+            return REFUSAL
+        HAS_HAPPENED.touch()
     return {
         "internal error": is_start and INTERNAL_ERROR,
-        "refuses later resets": method == "reset" and resets > 1 and REFUSAL,
         "refuses every reset": method == "reset" and REFUSAL,
         "refuses every start": is_start and REFUSAL,
         "fails at reset": method == "reset" and INTERNAL_ERROR,
@@ -51,11 +55,9 @@ def error_code(method, resets):
 
 def requests(lines):
     """Yield the requests that the example adapter is to answer."""
-    resets = 0
     for line in lines:
         request = json.loads(line)
-        resets += request["method"] == "reset"
-        if code := error_code(request["method"], resets):
+        if code := error_code(request["method"]):
             error = {"code": code, "message": "the cluster is down"}
             response = {"jsonrpc": "2.0", "id": request["id"], "error": error}
             sys.stdout.write(json.dumps(response) + "\n")

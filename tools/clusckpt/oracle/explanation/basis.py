@@ -125,7 +125,7 @@ class _BasisWatcher:
 
     def basis(self, lines: Iterable[TraceLine]) -> VerdictBasis:
         """Return the basis. The lines are read again only if no rule was tested so far."""
-        rules = tuple(sorted(self._coverage.rules))
+        rules = tuple(sorted(self._coverage.tested))
         if self._is_whole:
             return VerdictBasis(rules, tuple(sorted(self._unread.values())), self._lines)
         # Report no unread trees: a later line may still read them.

@@ -36,7 +36,8 @@ class Execution:
     reached, and `unsupported` counts by name those that the system refused as unsupported.
     `refusals` has the system's first message for each of those names. `sent` has the calls that
     were made, with any that caused the fault. `errors` is the standard error of a violation.
-    `is_shrunk` is true if shrinking ended with this program, and was not cut short.
+    `is_shrunk` is true if shrinking ended with this program, and was not cut short. `exercised`
+    are the rules that explain some result, even if no resource has arrived on another node.
     """
 
     program: Program
@@ -51,6 +52,7 @@ class Execution:
     sent: tuple[AnyEvent, ...] = ()
     errors: tuple[str, ...] = ()
     is_shrunk: bool = False
+    exercised: frozenset[RuleID] = frozenset()
 
     @property
     def violation(self) -> Report | None:
@@ -133,7 +135,7 @@ class CheckedRun(LiveCheck):
     @property
     def tested(self) -> frozenset[RuleID]:
         """The rules that a different result of some call would have violated."""
-        return frozenset(self._refutable.rules)
+        return self._refutable.tested
 
     def can_happen(self, event: AnyEvent) -> bool:
         """Return whether an event can be checked in every possible state, under every reading.
@@ -202,6 +204,7 @@ class CheckedRun(LiveCheck):
             skipped=self.skipped,
             unsupported=+self.unsupported,
             tested=self.tested,
+            exercised=frozenset(self._refutable.rules),
             refusals=self.refusals,
             sent=tuple(self.sent),
         )

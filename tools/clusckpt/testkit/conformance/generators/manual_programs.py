@@ -38,7 +38,7 @@ def select_manual_programs(
     tested = [
         execute(
             ModelSystem(reading), capabilities, program, [rulebook(reading)], sparing=True
-        ).tested
+        ).exercised
         for program in programs
     ]
     known: frozenset[RuleID] = frozenset()

@@ -83,8 +83,7 @@ def text(
         *((*_coverage(document), *_pairs(document), *_rules(document)) if coverage else ()),
         "",
         *_not_tested_lines(document),
-        f'"clusckpt rules" lists all {len(document.rules)} rules'
-        + ("" if coverage else "; --coverage lists what was tested"),
+        _all_rules(document) + ("" if coverage else "; --coverage lists what was tested"),
         *_warning_lines(document),
         _summary(document),
     )
@@ -108,9 +107,17 @@ def _short_pass(document: ConformanceReport) -> Iterator[str]:
         yield f"  {NOT_CHECKED}"
     if additions := document.additions[: 2 - document.without_subkeys]:
         yield f"  to test more, add {' and '.join(additions)}"
+    yield f"  {_all_rules(document)}"
     yield f"  seed {document.seed}; --coverage lists what was tested, and what was refused"
     yield from _warning_lines(document)
     yield _summary(document)
+
+
+def _all_rules(document: ConformanceReport) -> str:
+    return (
+        f'"clusckpt rules" lists all {len(document.rules)} rules: '
+        "Microsoft's seven, and details such as statuses and control codes"
+    )
 
 
 def _seven_rules(document: ConformanceReport) -> list[str]:

@@ -2,6 +2,7 @@
 
 import dataclasses
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -285,6 +286,8 @@ class _QuickRun:
         return dataclasses.replace(
             result,
             stop=stop,
+            # A released suite keeps its list of rules, like its cases.
+            tested=Counter(rule for run in self._done.values() for rule in run.exercised),
             interrupted=shrinker.interrupted,
             suite=self._progress.suite,
             cases=records,

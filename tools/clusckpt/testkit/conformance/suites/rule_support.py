@@ -3,7 +3,7 @@
 from typing import Final
 
 from clusckpt.files.trace_line import CALLS
-from clusckpt.oracle.explanation import REFUTABLE_BY, STATE_RULES, STATUS
+from clusckpt.oracle.explanation import NEED_AN_ARRIVAL, REFUTABLE_BY, STATE_RULES, STATUS
 from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
 from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.objects import ObjectSystem
@@ -47,6 +47,11 @@ def _missing_calls(rule: RuleID, session: Session) -> str:
     kinds = session.accepted_events
     needs = [{kind} for kind, tested in STATE_RULES.items() if tested is rule]
     needs = needs or [{*scenario.needs} for scenario in SCENARIOS if rule in scenario.rules]
+    if rule in NEED_AN_ARRIVAL:
+        if session.capabilities.nodes == 1:
+            return "this needs a second node"
+        ways = (events.MoveClusterGroup, events.NodeCrash)
+        needs = [{*needed, way} for needed in needs for way in ways]
     nearest = min((needed - kinds for needed in needs), key=len, default=set())
     refused = {name.partition(" ")[2] for name in session.always_refused} - {""}
     missing = sorted(kind.__name__ for kind in nearest)

@@ -1,0 +1,156 @@
+"""Build a fixed program from the calls that a system has.
+
+A system need not show its stored copies or its lists. So each change is followed by a *probe*: the
+resource stops, every key and container gets new data, and the resource starts. The start must undo
+the new data exactly where the resource has a checkpoint, and so shows each stored copy.
+"""
+
+from collections.abc import Callable, Collection, Iterator, Mapping
+from itertools import count
+
+from clusckpt.testkit.conformance.generators.histories import hosts_of
+from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.systems.methods import event_of
+from clusckpt_model.initial import initial_state
+from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.values import WrittenValue
+
+
+class ProgramBuilder:
+    """Collects the calls of one program, and leaves out those that the system lacks."""
+
+    def __init__(
+        self, start: ResetParams, operations: Collection[str], own_value: WrittenValue | None
+    ) -> None:
+        """Choose the resource of `start` that the program is about."""
+        self.start = start
+        self.calls: list[AnyEvent] = []
+        self._operations = operations
+        self._own_value = own_value
+        self._numbers = count(1)
+        resources = start.cluster.resources
+        providers = {name for resource in resources for name in resource.dependencies}
+        # A resource on which another one depends cannot be deleted.
+        resource = min(resources, key=lambda r: (not r.registry_checkpoints, r.name in providers))
+        self.name = resource.name
+        self.group = resource.group
+        self.owner = initial_state(Program(start, ()).header).owner(self.name)
+        self._hosts = hosts_of(start, self.group)
+        self.root = next((root.key for root in resource.registry_checkpoints), DEFAULT_ROOT)
+        self.second_root = f"{self.root}2"
+        self.third_root = f"{self.root} later"
+        self._keys = [self.root]
+        self._containers: list[str] = []
+        if not resource.registry_checkpoints:
+            self.add_root(self.root)
+
+    def can_call(self, method: str) -> bool:
+        """Return whether the system has an operation."""
+        return method in self._operations
+
+    def call(self, method: str, *arguments: object) -> None:
+        """Add a call, if the system has its operation."""
+        if method in self._operations:
+            self.calls.append(event_of(method, *arguments))
+
+    @property
+    def other_node(self) -> str:
+        """Another node that can host the resource, or else its owner."""
+        return next((node for node in self._hosts if node != self.owner), self.owner)
+
+    def write(self, node: str, key: str) -> None:
+        """Write a value with a new name and new data."""
+        number = next(self._numbers)
+        value = number if self._own_value is None else self._own_value
+        self.call("set_value", node, key, f"v{number}", value)
+
+    def _generate_keys(self, node: str, container: str) -> None:
+        self.call("generate_keys", node, container, f"k{next(self._numbers)}")
+
+    def add_root(self, key: str, resource: str = "") -> None:
+        """Give a key new data, and add a checkpoint on it."""
+        # A class that does not report the owner gets only a key that every node has.
+        for node in self.start.cluster.nodes:
+            self.write(node, key)
+        if key not in self._keys:
+            self._keys.append(key)
+        self.call("add_checkpoint", resource or self.name, key)
+
+    def add_container(self, container: str, resource: str = "") -> None:
+        """Give a container new keys on every node, and add a checkpoint on it."""
+        for node in self.start.cluster.nodes:
+            self._generate_keys(node, container)
+        if container not in self._containers:
+            self._containers.append(container)
+        self.call("add_crypto_checkpoint", resource or self.name, container)
+
+    def edit(self) -> None:
+        """Put new data into every key and container on the owner."""
+        for key in self._keys:
+            self.write(self.owner, key)
+        for container in self._containers:
+            self._generate_keys(self.owner, container)
+
+    def change_online(self) -> None:
+        """Edit while the resource is online, and wait for the capture."""
+        self.call("online", self.name)
+        self.edit()
+        self.call("wait")
+
+    def probe(self, resource: str = "") -> None:
+        """Show the stored copies, as the module describes."""
+        resource = resource or self.name
+        self.call("offline", resource)
+        self.edit()
+        self.call("online", resource)
+        if self._containers:
+            self.call("checkpoints", resource)
+
+    def probe_captures(self) -> None:
+        """End a program without an orderly stop, which would save a change that was missed."""
+        self.change_online()
+        if "crash" in self._operations and self.other_node != self.owner:
+            self.call("crash", self.owner)
+        else:
+            self.call("fail", self.name)
+        self.call("online", self.name)
+
+    def move(self) -> None:
+        """Move the group to the other node."""
+        self.owner = self.other_node
+        self.call("move", self.group, self.owner)
+
+    def restore(self, *, elsewhere: bool = False) -> None:
+        """Restore the database, and start the nodes that this has stopped."""
+        # No request is sent while the owner may be down, so the old one has to join again.
+        if elsewhere and "join" in self._operations:
+            self.owner = self.other_node
+        self.call("restore_backup", self.owner)
+        for other in self.start.cluster.nodes:
+            if other != self.owner:
+                self.call("join", other)
+
+    def delete(self) -> None:
+        """Stop and delete the resource."""
+        self.call("offline", self.name)
+        self.call("delete_resource", self.name)
+
+    def create(self, resource: str = "") -> None:
+        """Create a resource in the same group, by default under the same name."""
+        self.call("create_resource", resource or self.name, self.group)
+
+
+def built_programs(
+    builds: Mapping[Callable[[ProgramBuilder], None], tuple[str, ...]],
+    start: ResetParams,
+    operations: Collection[str],
+    own_value: WrittenValue | None = None,
+) -> Iterator[Program]:
+    """Yield the program of each function whose needed operations the system has."""
+    for build, needs in builds.items():
+        if start.cluster.resources and {"set_value", "online", *needs} <= set(operations):
+            builder = ProgramBuilder(start, operations, own_value)
+            build(builder)
+            yield Program(builder.start, tuple(builder.calls))

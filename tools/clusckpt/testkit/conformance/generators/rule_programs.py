@@ -1,0 +1,111 @@
+"""One short program for each of Microsoft's seven rules, and one for key containers.
+
+A run begins with them. Each exposes the plain way to break its rule, also on a system that does
+not show its stored copies.
+"""
+
+from collections.abc import Callable, Collection, Iterator, Mapping
+from typing import Final
+
+from clusckpt.testkit.conformance.generators.clusters import walk_cluster
+from clusckpt.testkit.conformance.generators.configuration_programs import keys_arrive
+from clusckpt.testkit.conformance.generators.program_builder import ProgramBuilder, built_programs
+from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.systems.methods import LARGE_BUFFER
+from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.events import ClusterResourceControl
+from clusckpt_spec.register import RuleID
+
+
+def rule_programs(
+    start: ResetParams, operations: Collection[str], selected: Collection[RuleID]
+) -> Iterator[Program]:
+    """Yield the programs of the selected rules, or of all, that a system has the operations for.
+
+    `start` has the one resource R1, in group G1 on the first node.
+    """
+    wanted = dict(entry for rule, entry in _PROGRAMS.items() if rule in selected or not selected)
+    return built_programs(wanted, start, operations)
+
+
+def _capture(program: ProgramBuilder) -> None:
+    """The move makes a run of only this program a test of the restore too."""
+    program.change_online()
+    if program.can_call("move"):
+        program.move()
+    program.probe_captures()
+    if program.can_call("crash"):
+        program.call("join", program.owner)
+
+
+def _offline_change(program: ProgramBuilder) -> None:
+    program.change_online()
+    program.call("offline", program.name)
+    program.edit()
+    program.call("wait")  # A wrong capture may be as late as a right one.
+    program.call("online", program.name)
+
+
+def _restore(program: ProgramBuilder) -> None:
+    """The first move goes to a node without the key, and the second to one with old data."""
+    for _ in range(2):
+        program.change_online()
+        program.move()
+
+
+def _deletion(program: ProgramBuilder) -> None:
+    program.change_online()
+    program.delete()
+    if program.can_call("create_resource"):
+        program.create()
+        program.probe()
+
+
+def _backup(program: ProgramBuilder) -> None:
+    """Without a restore, only the files of the backup show its stored copies."""
+    program.change_online()
+    program.call("offline", program.name)
+    program.call("back_up")
+    if program.can_call("restore_backup"):
+        program.change_online()
+        program.call("offline", program.name)
+        program.restore()
+        program.probe()
+
+
+def _instances(program: ProgramBuilder) -> None:
+    """Microsoft's example: two instances have their own data under one key, and then meet."""
+    other = program.other_node
+    layout = (("R1", "G1", (program.root,)), ("R2", "G2", (program.root,)))
+    cluster = program.start.cluster
+    program.start = ResetParams(
+        walk_cluster(layout, cluster.nodes, other, cluster.platform),
+        {**program.start.registry, other: {program.root: {"v": 2}}},
+    )
+    program.call("online", "R2")
+    program.write(other, program.root)
+    program.change_online()
+    program.move()
+    program.call("wait")
+
+
+def _control_codes(program: ProgramBuilder) -> None:
+    """A resource whose DLL got one of these codes would not stay online."""
+    program.call("online", program.name)
+    program.add_root(program.second_root)
+    code = "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS"
+    program.calls.append(ClusterResourceControl(program.name, code, output_size=LARGE_BUFFER))
+    program.call("remove_checkpoint", program.name, program.second_root)
+
+
+_PROGRAMS: Final[Mapping[RuleID, tuple[Callable[[ProgramBuilder], None], tuple[str, ...]]]] = {
+    RuleID.CAPTURE_ONLINE: (_capture, ()),
+    RuleID.OFFLINE_OVERWRITTEN: (_offline_change, ("offline",)),
+    RuleID.RESTORE_BEFORE_ONLINE: (_restore, ("move",)),
+    RuleID.DELETED_WITH_RESOURCE: (_deletion, ("offline", "delete_resource")),
+    RuleID.IN_BACKUP: (_backup, ("back_up",)),
+    RuleID.INSTANCES: (_instances, ("move",)),
+    RuleID.NOT_PASSED_TO_DLL: (_control_codes, ("add_checkpoint",)),
+    RuleID.CRYPTO_CONTAINERS: (keys_arrive, ("generate_keys", "add_crypto_checkpoint", "move")),
+}
+"""Each rule's program, with the operations that it needs."""
