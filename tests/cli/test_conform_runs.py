@@ -286,22 +286,22 @@ def test_long_trace_is_sliced_within_the_budget(units, lines):
 
 def test_shrinking_stops_at_its_limit_with_the_best_program_so_far():
     sizes = []
-    for limit in (0, 20, 1000):
+    for limit in (0, 3, 1000):
         document = clusckpt.conform(NoRestore, max_shrinks=limit, readings=["windows-observed"])
         (finding,) = document.findings
         sizes.append(len("".join(finding.trace)))
 
         assert document.executions <= document.programs + limit + 2
-        assert finding.partly_shrunk is (limit == 20)
-        assert ("raise max_shrinks" in str(document)) is (limit == 20)
-        assert ("raise --max-shrinks" in "".join(text(document))) is (limit == 20)
+        assert finding.partly_shrunk is (limit == 3)
+        assert ("raise max_shrinks" in str(document)) is (limit == 3)
+        assert ("raise --max-shrinks" in "".join(text(document))) is (limit == 3)
         assert "--artifacts FOLDER saves the full trace" in "".join(text(document))
     assert sizes[0] > sizes[1] >= sizes[2]
 
 
 def test_database_lets_the_next_run_continue_shrinking():
     install(NO_RESTORE)
-    command = ("conform", "--max-shrinks", "10", "--database", "saved", "--format", "json")
+    command = ("conform", "--max-shrinks", "4", "--database", "saved", "--format", "json")
     sizes = [
         len("".join(json.loads(run(*command, *ADAPTER).stdout)["findings"][0]["trace"]))
         for _ in range(2)

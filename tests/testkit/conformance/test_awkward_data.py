@@ -116,7 +116,7 @@ def test_data_that_a_class_cannot_write_is_excluded_and_reported():
 def test_a_pass_is_short_and_shrinks_nothing():
     report = conform(Replicator, budget=10)
 
-    assert report.executions == 11
+    assert report.executions == 10 + 1 + 5  # the budget, the catalogue, and a program a rule
     assert len(str(report).splitlines()) <= 9  # with a line for each reason why a rule is untested
     assert "tested: capture (rule 1), offline change (rule 2), restore (rule 3)" in str(report)
 

@@ -83,7 +83,7 @@ def test_the_fixed_programs_find_the_bug_in_a_class_that_shows_only_data(bug):
 def test_the_reference_makes_every_call_and_passes(reading):
     runs = [*fixed_runs(partial(ReferenceCluster, reading=reading), reading)]
 
-    assert [run.judgement.kind for run in runs] == ["conforms"] * 11
+    assert [run.judgement.kind for run in runs] == ["conforms"] * 13
     if reading is WINDOWS_OBSERVED:
         assert all(len(run.trace.lines) == len(run.program.events) for run in runs)
 

@@ -86,7 +86,8 @@ def test_refusal_skips_only_its_case_and_shows_the_message(refused):
     document = report(run_quick(system, system.initialize(), PLAN, QuickOptions()))
 
     assert {case.name for case in document.cases if case.verdict != "conforms"} == {*refused}
-    assert system.resets == (1 if len(refused) == 1 else 3)
+    # The fourth follows the last refusal, and shows that the adapter still works.
+    assert system.resets == (1 if len(refused) == 1 else 4)
     for output in (str(document), junit(document), dump_report(document)):
         assert all(f"no {name} here" in output for name in refused)
 

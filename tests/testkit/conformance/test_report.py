@@ -45,7 +45,7 @@ STORY = """\
    Nodes N1; every resource is offline.
    R1 in group G1 on N1: Software\\App.
  1. R1 is asked to come online (OnlineClusterResource) → ERROR_SUCCESS (0)
- 2. On N1 a process writes Software\\App\\v = 1 (RegSetValueEx) → ERROR_SUCCESS (0)
+ 2. On N1 a process writes Software\\App\\v1 = 1 (RegSetValueEx) → ERROR_SUCCESS (0)
    got      stored copy of Software\\App of R1: no copy
    allowed  stored copy of Software\\App of R1: a copy"""
 
@@ -231,7 +231,7 @@ def test_a_slow_run_has_counts_and_says_where_the_rules_are_listed() -> None:
         slow, coverage=True
     )
     assert text(slow)[-1] == f"conforms: 2 programs in 60.0 s, {tested} of 33 rules tested"
-    assert '"clusckpt rules" lists all 33 rules' in text(slow, coverage=True)
+    assert '"clusckpt rules" lists all 33 rules' in "\n".join(text(slow, coverage=True))
 
 
 def test_only_a_run_without_a_violation_says_that_it_is_none() -> None:

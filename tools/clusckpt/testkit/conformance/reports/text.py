@@ -83,7 +83,8 @@ def text(
         *((*_coverage(document), *_pairs(document), *_rules(document)) if coverage else ()),
         "",
         *_not_tested_lines(document),
-        _all_rules(document) + ("" if coverage else "; --coverage lists what was tested"),
+        f'"clusckpt rules" lists {_all_rules(document)}'
+        + ("" if coverage else "; --coverage lists what was tested"),
         *_warning_lines(document),
         _summary(document),
     )
@@ -107,17 +108,13 @@ def _short_pass(document: ConformanceReport) -> Iterator[str]:
         yield f"  {NOT_CHECKED}"
     if additions := document.additions[: 2 - document.without_subkeys]:
         yield f"  to test more, add {' and '.join(additions)}"
-    yield f"  {_all_rules(document)}"
-    yield f"  seed {document.seed}; --coverage lists what was tested, and what was refused"
+    yield f"  seed {document.seed}; --coverage lists what was tested of {_all_rules(document)}"
     yield from _warning_lines(document)
     yield _summary(document)
 
 
 def _all_rules(document: ConformanceReport) -> str:
-    return (
-        f'"clusckpt rules" lists all {len(document.rules)} rules: '
-        "Microsoft's seven, and details such as statuses and control codes"
-    )
+    return f"all {len(document.rules)} rules: Microsoft's seven, and details such as statuses"
 
 
 def _seven_rules(document: ConformanceReport) -> list[str]:
