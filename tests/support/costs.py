@@ -23,6 +23,9 @@ from tests.support.selection import SLOW_LIST, function_of, slow_tests
 MAX_FAST_SECONDS = 0.5
 REPORTED_FILES = 20
 
+SHARED_PROCESSES = {}
+"""The CPU seconds of each child that outlives a test, by ID. `os.times` omits a running child."""
+
 
 def pytest_addoption(parser):
     """Add the option that turns the recording on."""
@@ -42,7 +45,8 @@ def pytest_runtest_protocol(item):
 
 def _cpu_seconds():
     times = os.times()
-    return times.user + times.system + times.children_user + times.children_system
+    children = times.children_user + times.children_system + sum(SHARED_PROCESSES.values())
+    return times.user + times.system + children
 
 
 def report(records):

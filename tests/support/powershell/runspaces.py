@@ -15,6 +15,7 @@ from threading import Timer
 
 import msgspec
 
+from tests.support.costs import SHARED_PROCESSES
 from tests.support.powershell.harness import (
     ENVIRONMENT,
     HERE,
@@ -44,7 +45,7 @@ def _request(folder):
     watchdog.start()
     try:
         print(folder, file=process.stdin, flush=True)
-        return json.loads(process.stdout.readline())
+        reply = json.loads(process.stdout.readline())
     except BaseException:
         # The next test must not get a dead process, or the reply to this request.
         process.kill()
@@ -53,6 +54,8 @@ def _request(folder):
     finally:
         watchdog.cancel()
         watchdog.join()
+    SHARED_PROCESSES[process.pid] = reply.pop("cpu_seconds")
+    return reply
 
 
 @cache

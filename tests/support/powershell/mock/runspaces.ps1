@@ -20,5 +20,6 @@ while ($folder = [Console]::In.ReadLine()) {
     # Runspaces share the environment. run.ps1 extends this variable, and overwrites the others that it uses.
     $env:PSModulePath = $modules
     $result = @{ status = $status[-1]; output = "$output"; errors = "$errors" }
+    $result.cpu_seconds = [Diagnostics.Process]::GetCurrentProcess().TotalProcessorTime.TotalSeconds
     $replies.WriteLine((ConvertTo-Json -InputObject $result -Compress -EscapeHandling EscapeNonAscii))
 }
