@@ -9,12 +9,14 @@ from hypothesis import strategies as st
 from hypothesis.stateful import run_state_machine_as_test
 from msgspec.structs import replace
 
-from clusckpt.stateful import CheckpointMachine, CoverageWarning
+from clusckpt.stateful import CheckpointMachine, CoverageWarning, clusters
 from clusckpt.stateful.coverage import situations, take_reports
 from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt_spec.formats import events
 from tests.support.machines import bounded
+from tests.support.stateful.full_replicator import FullReplicator
 from tests.support.stateful.journal_replicator import Replicator
+from tests.support.stateful.machine_runs import machine_summary, without_catalogue
 
 
 def run_machine(factory=Replicator, **attributes):
@@ -127,3 +129,30 @@ def test_pytest_prints_the_report_and_the_warning(tmp_path):
     assert "ReplicatorMachine: 3 examples with " in done.stdout
     assert "set_writable. Implement each in your system." in done.stdout
     assert "CoverageWarning: ReplicatorMachine does not test capture" in done.stdout
+
+
+def test_a_shared_key_is_not_tested_in_one_group():
+    """A fixed program gives a second resource the same key, but the two can never be apart."""
+    kind = type("System", (FullReplicator,), {"checkpoint_features": ["deletion"]})
+    with without_catalogue():
+        summary = machine_summary(create_system=kind, large_trees=False)
+
+    assert summary.count("(rule 6)") == 1
+    assert "shared key (rule 6): this needs two resources with one key, in groups" in summary
+
+
+def test_a_shared_key_is_tested_on_the_clusters_that_the_summary_advises():
+    drawn = clusters(dependencies=False)
+    with without_catalogue():
+        summary = machine_summary(create_system=Replicator, cluster=drawn, large_trees=False)
+
+    assert "CKPT-INSTANCES" in summary.splitlines()[0]
+
+
+def test_a_machine_with_its_own_reset_says_why_it_ran_no_fixed_program():
+    def reset(self, cluster):
+        CheckpointMachine.reset(self, cluster)
+
+    summary = machine_summary(examples=1, create_system=Replicator, reset=reset)
+
+    assert "without the fixed programs: the machine overrides" in summary

@@ -38,7 +38,7 @@ from clusckpt.stateful.operations import Operations
 from clusckpt.stateful.printing import cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.shrinking import require_number_of_resets
-from clusckpt.stateful.starts import first_registry, has_third_node, simplest
+from clusckpt.stateful.starts import DEFAULT_CLUSTER, first_registry, has_third_node, simplest
 from clusckpt.stateful.strategies import is_built_in, registry_values, roots_of
 from clusckpt.stateful.unused_settings import unused_settings
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
@@ -51,6 +51,7 @@ from clusckpt.testkit.conformance.generators.awkward_data import (
 )
 from clusckpt.testkit.conformance.generators.configuration_programs import configuration_programs
 from clusckpt.testkit.conformance.generators.histories import HistoryProgram, history_programs
+from clusckpt.testkit.conformance.generators.rule_programs import rule_programs
 from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
 from clusckpt.testkit.conformance.programs.sandbox import Sandbox
@@ -380,6 +381,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             fixed.has_run_catalogue = True
             self._run_catalogue(examples)
             self._run_configurations()
+            self._run_instances()
         if fixed.histories is None:
             fixed.histories = self._history_programs()
             examples.coverage.histories = sum(entry.histories for entry in fixed.histories)
@@ -417,6 +419,17 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             if not self._failure:
                 case = Case(self._simplest, {}, (), is_empty=not program.start.registry)
                 self._run_program(case, program, is_unused=False)
+
+    def _run_instances(self) -> None:
+        """Let two instances meet, which few walks do. The program has its own cluster and data."""
+        nodes = self._simplest.nodes
+        if self._failure or self.values is not registry_values():
+            return
+        if len(nodes) > 1 and is_built_in(self._clusters, len(nodes)):
+            start = ResetParams(msgspec.structs.replace(DEFAULT_CLUSTER, nodes=nodes))
+            operations = self._generated_operations(with_features=False)
+            for program in rule_programs(start, operations, [RuleID.INSTANCES]):
+                self._run_program(Case(program.start.cluster, {}, ()), program, is_unused=False)
 
     def _generated_operations(self, *, with_features: bool) -> list[str]:
         operations = [name for name in OPERATIONS if name not in self.left_out]
