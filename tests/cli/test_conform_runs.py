@@ -301,7 +301,7 @@ def test_shrinking_stops_at_its_limit_with_the_best_program_so_far():
 
 def test_database_lets_the_next_run_continue_shrinking():
     install(NO_RESTORE)
-    command = ("conform", "--max-shrinks", "4", "--database", "saved", "--format", "json")
+    command = ("conform", "--max-shrinks", "7", "--database", "saved", "--format", "json")
     sizes = [
         len("".join(json.loads(run(*command, *ADAPTER).stdout)["findings"][0]["trace"]))
         for _ in range(2)

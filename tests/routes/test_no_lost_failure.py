@@ -155,6 +155,7 @@ def test_a_run_that_gave_up_names_the_refusal_and_blames_nothing_else():
     report = conform("refuses later resets", "--budget", "20")
 
     assert "the cluster is down" in text(report)[1]
+    assert report.programs == 1
     assert not report.excluded_inputs
     assert "increase --budget" not in dump_report(report)
 

@@ -15,6 +15,7 @@ from typing import Final
 import hypothesis
 
 from clusckpt.files.messages import counted, cut, escaped
+from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.fixed_programs import FixedPrograms
 from clusckpt.stateful.shrinking import Shrinking
@@ -23,7 +24,7 @@ from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.hypothesis_internals import current_draws, current_test
 from clusckpt.testkit.systems.methods import OPERATIONS, method_of
-from clusckpt.testkit.tested_rules import SUBJECTS, tested_lines
+from clusckpt.testkit.tested_rules import tested_lines
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster

@@ -235,7 +235,8 @@ def _rules_tested(document: ConformanceReport) -> str:
 def _details(document: ConformanceReport) -> Iterator[str]:
     if document.resumed:
         yield f"  {_resumed(document)}"
-    if document.verdict == "conforms" and not document.suite:
+    are_unselected = document.selected_rules and not document.possible_histories
+    if document.verdict == "conforms" and not (document.suite or are_unselected):
         yield f"  passed {histories_text(document.small_histories, document.possible_histories)}"
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
