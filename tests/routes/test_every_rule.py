@@ -104,7 +104,7 @@ def report(form, rule):
 @cache
 def summary(form, rule):
     if form is a_class:
-        return machine_summary(create_system=a_class(rule))
+        return machine_summary(create_system=a_class(rule), cluster=clusters(dependencies=False))
     with patch.object(machine, "ProcessSystem", return_value=adapter(rule)):
         return machine_summary(
             examples=15, command=["model"], reading=MSCS_PAGE, cluster=clusters(dependencies=False)
