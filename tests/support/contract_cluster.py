@@ -81,6 +81,11 @@ class ContractCluster(FullReplicator):
                     if self.database[resource].wanted_online and not stays_failed:
                         self._start(resource)
 
+    def back_up(self):
+        super().back_up()
+        for resource, entry in self.backup.items():  # A provider may restart without its dependent.
+            entry.wanted_online |= self.states[resource] == "Online"
+
     def _read_backup(self):
         database = super()._read_backup()
         for entry in database.values():

@@ -184,7 +184,9 @@ def is_explained(case):
     """Return whether a correct class could have left the same data after each call."""
     possible = [ContractCluster(case.header.cluster, case.header.registry, None)]
     for value, (call, data) in enumerate(zip(case.calls, case.data, strict=True)):
-        valid = (system for system in possible if call in valid_calls(system, value))
+        # `watch` does not take `offline` as proof that a failed resource has restarted.
+        is_stop = call[0] == "offline"
+        valid = (system for system in possible if is_stop or call in valid_calls(system, value))
         reached = (after for system in valid for after in _successors(system, call))
         possible = {repr(vars(after)): after for after in reached if _data(after) == data}.values()
     return bool(possible)
