@@ -77,7 +77,8 @@ class ContractCluster(FullReplicator):
             if owner in self.down and self._hosts(group):
                 self.owners[group] = self.choose(self._hosts(group))
                 for resource in self._members(group):
-                    stays_failed = self.states[resource] == "Failed" and self._may()
+                    needed = [resource, *self.database[resource].needs]
+                    stays_failed = "Failed" in map(self.states.get, needed) and self._may()
                     if self.database[resource].wanted_online and not stays_failed:
                         self._start(resource)
 

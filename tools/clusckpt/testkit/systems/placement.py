@@ -233,9 +233,17 @@ class Placement:
             for owner, states in before.items():
                 kept = [owner] if may_stay or not hosts else []
                 for node in [owner, *preferred] if owner in up else [*hosts, *kept]:
-                    self._add(group, node, states)  # A failed resource may stay failed.
+                    self._add(group, node, self._with_failures_kept(states))
                     self._add(group, node, self._arrived(states, node))
             self._recover(group)
+
+    def _with_failures_kept(self, states: _States) -> _States:
+        """A failed resource may stay failed after a failover. Its dependents then cannot start."""
+        stopped = {**states}
+        for name, possible in states.items():
+            if "Failed" in possible:
+                self._stop_dependents(stopped, name)
+        return _merged([states, stopped])
 
     def _restore(self, path: Folded, node: Folded) -> None:
         self.resources, saved = deepcopy(self.backups[path])
