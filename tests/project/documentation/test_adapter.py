@@ -28,7 +28,7 @@ def test_the_adapter_passes_a_run_that_tests_capture_and_restore():
 @pytest.mark.parametrize(
     ("correct", "wrong", "rule"),
     [
-        ("= value\n        self.capture(self.running)", "= value", "CKPT-KB-SAVE-AT-OFFLINE"),
+        ("= value\n        self.capture(self.running)", "= value", "CKPT-CAPTURE-ONLINE"),
         ("= others |", "= self.keys[node] |", "CKPT-OFFLINE-OVERWRITTEN"),
     ],
     ids=["no capture", "merges at restore"],

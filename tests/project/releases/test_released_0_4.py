@@ -73,8 +73,9 @@ def test_check_reports_a_lost_setting():
     now = as_json(clusckpt.check("0.4.0/trace-lost.jsonl", reading="windows-observed"))
     (then,) = documents(FILES / "check-lost.json")
     # Completed in 0.8.0: without a restore, the last line would show the offline change.
+    # From 0.13.0 on, that does not test rule 3, because nothing moves.
     basis = then["traces"][0]["rests_on"]
-    basis["rules"] = ["CKPT-KB-RESTORE-AT-ONLINE", *basis["rules"], "CKPT-RESTORE-BEFORE-ONLINE"]
+    basis["rules"] = ["CKPT-KB-RESTORE-AT-ONLINE", *basis["rules"]]
 
     assert has_all(without_prose(now), without_prose(then))
 

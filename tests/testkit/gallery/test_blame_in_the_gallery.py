@@ -6,7 +6,15 @@ from typer.testing import CliRunner
 from clusckpt.cli.app import app
 
 
-@pytest.mark.parametrize("name", ["choose eager for A31", "name copies after the resource"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "choose eager for A31",
+        "name copies after the resource",
+        "merge instead of replace",
+        "small cluster keeps one file for a key",
+    ],
+)
 def test_bug_with_side_effect_is_attributed_to_its_own_rule(name: str) -> None:
     result = CliRunner().invoke(app, ["gallery", "--jobs", "1", "--only", name])
 

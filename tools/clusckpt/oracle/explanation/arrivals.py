@@ -39,6 +39,7 @@ class Arrivals:
         """By node and root, the instances that were running when the latest one arrived."""
         self._unread: dict[Folded, set[FoldedPath]] = {}
         """By node, the roots that a start has restored since it was last read or written."""
+        self._written: set[Folded] = set()
 
     def start(
         self, resource: Folded, node: Folded, residents: Mapping[FoldedPath, Collection[Folded]]
@@ -60,10 +61,17 @@ class Arrivals:
                 self._met[node, root] = others
             else:
                 self._met.pop((node, root), None)
-            unread.add(root)
+            # A first start on the initial owner restores what is there, unless that was written.
+            if has_run or origin != node or node in self._written:
+                unread.add(root)
 
-    def note_known(self, node: Folded) -> None:
-        """Record that the registry of a node was read or written."""
+    def note_write(self, node: Folded) -> None:
+        """Record a write to the registry of a node."""
+        self._written.add(node)
+        self._unread.pop(node, None)
+
+    def note_read(self, node: Folded) -> None:
+        """Record an observation of the registry of a node."""
         self._unread.pop(node, None)
 
     def note_changed_key(

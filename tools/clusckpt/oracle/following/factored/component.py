@@ -202,7 +202,7 @@ class Component(Struct, frozen=True):
             state = product.control.state
             possible = self.model.control_events(state)
             if excluded:
-                possible = tuple(event for event in possible if not isinstance(event, excluded))
+                possible = [event for event in possible if not isinstance(event, excluded)]
             possible = _ample(product, possible, online, self.model.rules) or possible
             # Each subset of the resources that can start or stop leads to another control state.
             starting = sum(isinstance(event, _START | events.TakeOffline) for event in possible)

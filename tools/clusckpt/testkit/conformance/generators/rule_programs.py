@@ -7,13 +7,17 @@ not show its stored copies.
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Final
 
+from msgspec.structs import replace
+
 from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt.testkit.conformance.generators.configuration_programs import keys_arrive
 from clusckpt.testkit.conformance.generators.program_builder import ProgramBuilder, built_programs
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.systems.methods import LARGE_BUFFER
 from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import ClusterResourceControl
+from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.register import RuleID
 
 
@@ -29,8 +33,13 @@ def rule_programs(
 
 
 def _capture(program: ProgramBuilder) -> None:
-    """The move makes a run of only this program a test of the restore too."""
-    program.change_online()
+    """A smoke test may run only this program, so it moves a subkey to a node with old data."""
+    old_data: dict[str, WrittenTree] = {program.other_node: {program.root: {"old": 1}}}
+    program.start = replace(program.start, registry=old_data | program.start.registry)
+    program.call("online", program.name)
+    program.edit()
+    program.write(program.owner, f"{program.root}\\Sub")
+    program.call("wait")
     if program.can_call("move"):
         program.move()
     program.probe_captures()
@@ -80,22 +89,35 @@ def _instances(program: ProgramBuilder) -> None:
     cluster = program.start.cluster
     program.start = ResetParams(
         walk_cluster(layout, cluster.nodes, other, cluster.platform),
-        {**program.start.registry, other: {program.root: {"v": 2}}},
+        {node: {program.root: {"v": 1}} for node in (program.owner, other)},
     )
+    program.change_online()
     program.call("online", "R2")
     program.write(other, program.root)
-    program.change_online()
+    program.call("wait")
     program.move()
     program.call("wait")
 
 
 def _control_codes(program: ProgramBuilder) -> None:
     """A resource whose DLL got one of these codes would not stay online."""
+    _start_without_checkpoints(program)
     program.call("online", program.name)
-    program.add_root(program.second_root)
+    program.add_root(program.root)
     code = "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS"
     program.calls.append(ClusterResourceControl(program.name, code, output_size=LARGE_BUFFER))
-    program.call("remove_checkpoint", program.name, program.second_root)
+    program.call("remove_checkpoint", program.name, program.root)
+
+
+def _containers(program: ProgramBuilder) -> None:
+    _start_without_checkpoints(program)
+    keys_arrive(program)
+
+
+def _start_without_checkpoints(program: ProgramBuilder) -> None:
+    """A failure is then about the added checkpoint, and not about the copy of another one."""
+    cluster = replace(program.start.cluster, resources=(Resource(program.name, program.group),))
+    program.start = replace(program.start, cluster=cluster)
 
 
 _PROGRAMS: Final[Mapping[RuleID, tuple[Callable[[ProgramBuilder], None], tuple[str, ...]]]] = {
@@ -106,6 +128,6 @@ _PROGRAMS: Final[Mapping[RuleID, tuple[Callable[[ProgramBuilder], None], tuple[s
     RuleID.IN_BACKUP: (_backup, ("back_up",)),
     RuleID.INSTANCES: (_instances, ("move",)),
     RuleID.NOT_PASSED_TO_DLL: (_control_codes, ("add_checkpoint",)),
-    RuleID.CRYPTO_CONTAINERS: (keys_arrive, ("generate_keys", "add_crypto_checkpoint", "move")),
+    RuleID.CRYPTO_CONTAINERS: (_containers, ("generate_keys", "add_crypto_checkpoint", "move")),
 }
 """Each rule's program, with the operations that it needs."""
