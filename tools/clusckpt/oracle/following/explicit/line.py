@@ -233,9 +233,8 @@ def has_finished(candidate: Candidate, event: AnyEvent, *, is_class: bool = Fals
     state = candidate.state
     if is_class and isinstance(event, events.RestoreClusterDatabase | events.NodeCrash):
         for group, entry in state.groups.items():  # An empty group can get a resource later.
-            is_left = isinstance(event, events.RestoreClusterDatabase) or entry.owner == fold(
-                event.node
-            )
+            is_restore = isinstance(event, events.RestoreClusterDatabase)
+            is_left = is_restore or entry.owner == fold(event.node)
             if is_left and failover_targets(state, group):
                 return False
     crashed = fold(event.node) if isinstance(event, events.NodeCrash) else None
