@@ -37,7 +37,11 @@ def test_nothing_lost_prints_only_the_verdict_and_the_rules(options):
     result = run("check", NOTHING_LOST, *options)
 
     assert result.returncode == 0
-    assert re.findall(r"^ {,2}(\S+)", result.stdout, re.MULTILINE) == ["conforms", "rules"]
+    assert re.findall(r"^ {,2}(\S+)", result.stdout, re.MULTILINE) == [
+        "conforms",
+        "rules",
+        "Microsoft's",
+    ]
 
 
 def test_a_pass_has_its_diagnosis_only_on_request_and_in_json():

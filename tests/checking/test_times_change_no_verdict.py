@@ -7,7 +7,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from clusckpt import load_trace
+from clusckpt import check, load_trace
 from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.errors import UnusableInput
@@ -35,6 +35,7 @@ EXCEPTIONS = {
         "conforms",
         "in a timed log, a retry may restore the keys between two polls of Failed",
     ),
+    "docs/examples/seven-rules/broken/7-control-codes.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/polls/hints/failed-start-polled-later.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/polls/keep/untimed-failure-loses-write.bad.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/polls/keep/untimed-owner-jumps.bad.jsonl": ("conforms", SHOWN_FAILURE),
@@ -91,6 +92,15 @@ LONGEST = {
     "tests/data/released/trace-page.jsonl",
 }
 """These take longer than all others together. Other tests check their verdicts without times."""
+
+
+def test_only_a_trace_without_times_tests_rule_7():
+    """With times, the broken twin of this trace is among the exceptions."""
+    trace = load_trace(ROOT / "docs/examples/seven-rules/correct/7-control-codes.jsonl")
+    plain, timed = check(trace, with_times(trace), other_readings=False).traces
+
+    assert "CKPT-NOT-PASSED-TO-DLL" in plain.rests_on.rules
+    assert "CKPT-NOT-PASSED-TO-DLL" not in timed.rests_on.rules
 
 
 def test_the_samples_are_found():

@@ -1,4 +1,7 @@
-"""A rule counts as tested if breaking it would have failed the run, and only then."""
+"""A rule counts as tested if breaking it would have failed the run, and only then.
+
+Three rules are only exercised, and not tested, until a resource arrives on another node.
+"""
 
 import dataclasses
 from random import Random
@@ -8,6 +11,7 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.oracle.common.policy import system_header
+from clusckpt.oracle.explanation import NEED_AN_ARRIVAL
 from clusckpt.oracle.explanation.basis import verdict_basis
 from clusckpt.oracle.explanation.rule_coverage import rules_tested
 from clusckpt.testkit.conformance.execution.calls import execute
@@ -26,6 +30,7 @@ from clusckpt_spec.register import RuleID
 from tests.support.plain_cluster import cluster_class
 from tests.support.selection import repeated
 from tests.support.stateful import full_replicator
+from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS
 
 KEY, NODES = "Software\\App", ("N1", "N2")
 BUGS = {bug.name: bug for bug in GALLERY}
@@ -78,7 +83,8 @@ def compare(rule, calls, right, wrong, *how):
         passed = run(right, program, *how)
         is_caught = any(run(system, program, *how).violation for system in wrong)
         assert (passed.violation, passed.fault) == (None, None)
-        claims.add(is_claimed := rule in passed.tested)
+        claims.add(is_claimed := rule in passed.exercised)
+        assert passed.tested ^ passed.exercised <= NEED_AN_ARRIVAL
         if is_claimed != is_caught:
             errors.append((is_claimed, program.events))
     assert not errors
@@ -160,7 +166,7 @@ def test_a_rule_of_a_feature_is_claimed_only_if_its_bug_fails(rule, bug, calls):
             run(ObjectSystem(kind), program, WINDOWS_OBSERVED_RULES, hidden=["checkpoints"])
             for kind in (full_replicator.FullReplicator, bug)
         )
-        outcomes.add((rule in right.tested, bool(wrong.violation)))
+        outcomes.add((rule in right.exercised, bool(wrong.violation)))
 
     assert (True, False) not in outcomes
     assert {(True, True), (False, False)} <= outcomes
@@ -187,7 +193,7 @@ def test_a_recorded_trace_gets_the_claims_of_its_run():
         done = run(ObjectSystem(cluster_class()), program, rules)
         trace = Trace(system_header(done.trace.header), done.trace.lines)
 
-        assert rules_tested(trace, rules) == done.tested
+        assert rules_tested(trace, rules) == done.exercised
         assert {*verdict_basis(trace.header, trace.lines, rules).rules} == done.tested
 
 
@@ -225,7 +231,7 @@ def test_capture_is_not_tested_if_the_old_value_is_allowed_again():
 
 
 @pytest.mark.parametrize("differs", [False, True])
-def test_instances_are_tested_by_different_initial_values(differs):
+def test_instances_are_only_exercised_by_different_initial_values(differs):
     cluster = walk_cluster([("R", "G1", [KEY]), ("Q", "H", [KEY])], NODES, "N2")
     registry = {"N1": {KEY: {"Port": 1}}, "N2": {KEY: {"Port": 1 + differs}}}
     program = Program(ResetParams(cluster, registry), (ONLINE,))
@@ -234,4 +240,30 @@ def test_instances_are_tested_by_different_initial_values(differs):
         for quirk in ("", "one copy for a key name")
     )
 
-    assert (RuleID.INSTANCES in right.tested, bool(wrong.violation)) == (differs, differs)
+    assert RuleID.INSTANCES not in right.tested
+    assert (RuleID.INSTANCES in right.exercised, bool(wrong.violation)) == (differs, differs)
+
+
+NEW_KEYS = [event_of("generate_keys", "N1", BOX, "k"), event_of("add_crypto_checkpoint", "R", BOX)]
+
+
+@pytest.mark.parametrize("hidden", [(), ("states", "owners")])
+@pytest.mark.parametrize(
+    ("rule", "calls"),
+    [
+        (RuleID.RESTORE_BEFORE_ONLINE, [write(3), ONLINE, write(), MOVE]),
+        (RuleID.INSTANCES, [*OTHER, write(5, "N2"), ONLINE, MOVE]),
+        (RuleID.CRYPTO_CONTAINERS, [*NEW_KEYS, ONLINE, MOVE]),
+    ],
+)
+def test_a_rule_that_needs_an_arrival_is_tested_only_if_its_plain_bug_fails(rule, calls, hidden):
+    claims = set()
+    for program in variations(calls):
+        right, wrong = (
+            run(ObjectSystem(kind), program, WINDOWS_OBSERVED_RULES, hidden)
+            for kind in (full_replicator.FullReplicator, PLAIN_BUGS[rule])
+        )
+        claims.add(rule in right.tested)
+
+        assert wrong.violation or rule not in right.tested, program.events
+    assert claims == {True, False}

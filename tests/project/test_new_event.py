@@ -11,7 +11,7 @@ from clusckpt.files.trace_line import LINE_CALLS
 from clusckpt.oracle.blame.rules import rule_of_impossible_event
 from clusckpt.oracle.common.calls import is_online_trigger
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.oracle.explanation.rule_coverage import has_service_status
+from clusckpt.oracle.explanation.refutable import has_service_status
 from clusckpt.oracle.following.factored import cell
 from clusckpt.oracle.following.factored.layout import initial_layout
 from clusckpt.oracle.following.factored.outline import Outline

@@ -8,7 +8,8 @@ from typing import Final
 from msgspec import structs
 
 from clusckpt.oracle.blame.violations import report_of
-from clusckpt.oracle.explanation.rule_coverage import RuleCoverage, has_service_status
+from clusckpt.oracle.explanation.refutable import has_service_status
+from clusckpt.oracle.explanation.rule_coverage import RuleCoverage
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import (
     FollowerFactory,

@@ -427,7 +427,7 @@ class _QuickRun:
         )
         calls = {type(event).__name__ for event in case.events}
         left_out = ", ".join(sorted(calls.difference(self._session.capabilities.calls)))
-        missing = case.missing_evidence(execution.trace.lines)
+        missing = case.missing_evidence(execution.trace.lines, +execution.unsupported)
         notes = (
             f"a pass needs {missing}" if missing else left_out and f"ran without {left_out}",
             refused and f"the adapter refused {refused}",

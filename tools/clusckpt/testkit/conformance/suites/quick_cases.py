@@ -9,7 +9,7 @@ depends on another.
 
 import json
 import tomllib
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from importlib.resources import files
 from typing import Final
 
@@ -57,13 +57,13 @@ class Case(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     by_hand: bool = True
     since: int = 1
 
-    def missing_evidence(self, lines: Sequence[TraceLine]) -> str:
+    def missing_evidence(self, lines: Sequence[TraceLine], refused: Collection[str] = ()) -> str:
         """Return what a run of this case lacked to count as a pass, or "" if it counts."""
         shown = {type(line.event).__name__ for line in lines}
         if any(line.observed and line.observed.stored for line in lines):
             shown.add(_STORED)
-        calls = {type(event).__name__ for event in self.events}
-        needs = (*(call for call in BASIC_CALLS if call in calls), *self.needs)
+        # A case may also lack a basic call by design, or because the user excluded its data.
+        needs = (*(call for call in BASIC_CALLS if call in refused), *self.needs)
         if missing := [call for call in needs if call not in shown]:
             return " and ".join(missing)
         return " or ".join(self.needs_one_of) if shown.isdisjoint(self.needs_one_of) else ""

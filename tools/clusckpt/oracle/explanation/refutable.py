@@ -1,0 +1,69 @@
+"""Which kinds of result can refute which rule."""
+
+from collections.abc import Mapping
+from typing import Final
+
+from clusckpt_model.names import fold
+from clusckpt_spec.api.control_codes import ControlCode
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.register import RuleID
+
+STATUS: Final = "statuses"
+_DATA: Final = ("registry", "containers", "stored")
+
+REFUTABLE_BY: Final[Mapping[RuleID, tuple[str, ...]]] = {
+    **{code.rule: (STATUS, "checkpoints", "stored") for code in ControlCode},
+    RuleID.CAPTURE_ONLINE: _DATA,
+    RuleID.KB_CAPTURE_ONLINE: _DATA,
+    RuleID.ROOT_DELETED: ("registry", "stored"),
+    RuleID.KB_RESTORE_AT_ONLINE: ("registry", "containers"),
+    RuleID.TREE_REPLACED: ("registry",),
+    RuleID.NAMES_CASELESS: (STATUS, "checkpoints"),
+    RuleID.OFFLINE_OVERWRITTEN: _DATA,
+    RuleID.RESTORE_BEFORE_ONLINE: ("registry", "containers"),
+    RuleID.DELETED_WITH_RESOURCE: ("checkpoints", "stored", "registry"),
+    RuleID.IN_BACKUP: (*_DATA, "backup_files"),
+    RuleID.INSTANCES: ("registry", "stored"),
+    RuleID.NOT_PASSED_TO_DLL: ("states",),
+    RuleID.KB_CAPTURE_AT_ADD: _DATA,
+    RuleID.KB_SAVE_AT_OFFLINE: _DATA,
+    RuleID.CRYPTO_CONTAINERS: ("containers",),
+    RuleID.ONLINE_STATES: (STATUS, "states"),
+    RuleID.OFFLINE_STATES: (STATUS, "states"),
+    RuleID.DELETE_STATES: (STATUS,),
+    RuleID.MOVE_GROUP: (STATUS, "states", "owners"),
+    RuleID.FAILOVER: ("states", "owners"),
+    RuleID.RESTORE_DATABASE: (STATUS, *_DATA, "checkpoints"),
+}
+"""The results that can test each rule: a status, or a part of an observation."""
+
+STATE_RULES: Final[dict[type, RuleID]] = {
+    events.OnlineClusterResource: RuleID.ONLINE_STATES,
+    events.OfflineClusterResource: RuleID.OFFLINE_STATES,
+    events.MoveClusterGroup: RuleID.MOVE_GROUP,
+    events.NodeCrash: RuleID.FAILOVER,
+}
+
+
+def could_reach_dll(line: TraceLine) -> bool:
+    """Return whether a Cluster service handled a control code for a resource whose DLL is running.
+
+    A DLL that gets the code hangs, and its resource fails. A system that returns no status, such
+    as a Python class, does not dispatch control codes. A timed log may show a failure that
+    it does not log, so it would pass with that bug.
+    """
+    if line.at is not None:
+        return False
+    if not isinstance(line.event, events.ClusterResourceControl) or line.returned is None:
+        return False
+    states = (line.observed or Observation()).states
+    return any(
+        fold(name) == fold(line.event.resource) and state == "Online"
+        for name, state in states.items()
+    )
+
+
+def has_service_status(line: TraceLine) -> bool:
+    """Return whether a line has a status from the Cluster service, not from other Windows APIs."""
+    return line.returned is not None and line.event.traits.origin != "application"
