@@ -34,12 +34,12 @@ def rule_programs(
 
 def _capture(program: ProgramBuilder) -> None:
     """A smoke test may run only this program, so it moves a subkey to a node with old data."""
-    old_data: dict[str, WrittenTree] = {program.other_node: {program.root: {"old": 1}}}
-    program.start = replace(program.start, registry=old_data | program.start.registry)
-    program.call("online", program.name)
-    program.edit()
-    program.write(program.owner, f"{program.root}\\Sub")
-    program.call("wait")
+    registry: dict[str, WrittenTree] = {
+        program.other_node: {program.root: {"old": 1}},
+        program.owner: {program.root: {"v": 1}, f"{program.root}\\Sub": {"v": 1}},
+    }
+    program.start = replace(program.start, registry=registry)
+    program.change_online()
     if program.can_call("move"):
         program.move()
     program.probe_captures()
