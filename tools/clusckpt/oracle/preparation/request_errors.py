@@ -1,4 +1,4 @@
-"""Decide what the error of a move, a start or a stop can mean in a log.
+"""Decide what the error of a request can mean in a log.
 
 The model has no permissions, locks, paused nodes or network, so it cannot predict such an error.
 `meanings_of` lists the possible meanings of each, and `WithRequestErrors` rewrites the lines for
@@ -12,6 +12,9 @@ one choice of them. For example, after `MoveClusterGroup` to N2:
 | 5018 | Failed | as logged, or refused |
 | 5018 or 5038 | Failed on N2 | carried out before that poll |
 | 5023 | any | as logged |
+
+A backup, a restore of the database, or a change of a checkpoint list has only a few statuses with
+an outside cause, and each is a refusal; see `is_database_refusal`.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -37,7 +40,8 @@ from clusckpt_model.logs.moments import (
 from clusckpt_model.logs.requests import REQUESTS, is_polled_as_failed
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
-from clusckpt_spec.api.status import Status
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.api.status import OUTSIDE_ERRORS, Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import InferenceRecord
 from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
@@ -60,6 +64,8 @@ Microsoft's "RPC Return Values" says so of 1726. For the others it is our infere
 that was cancelled or timed out, and after the rest the client library sends a call again, and
 reports only the last error ([MS-CMRP] 3.2.4.6).
 """
+
+_DENIED_OR_FULL: Final = OUTSIDE_ERRORS["ERROR_ACCESS_DENIED"], OUTSIDE_ERRORS["ERROR_DISK_FULL"]
 
 
 class Meaning(NamedTuple):
@@ -92,6 +98,25 @@ def is_request_error(line: TraceLine) -> bool:
     return status_number(line.returned) not in NEVER_REFUSALS
 
 
+def is_database_refusal(line: TraceLine) -> bool:
+    """Return whether a backup, a restore or a change of a list was refused for an outside cause."""
+    if not line.returned:
+        return False
+    event = line.event
+    status = status_of(line)
+    if isinstance(event, events.RestoreClusterDatabase):
+        # The quorum disk is not that of the backup, and Microsoft says to retry with `force`.
+        has_other_disk = status == Status.ERROR_QUORUM_DISK_NOT_FOUND and not event.force
+        return has_other_disk or status in _DENIED_OR_FULL
+    if status not in _DENIED_OR_FULL:
+        return False
+    if isinstance(event, events.ClusterResourceControl):
+        # If the line states the cause, the model allows the error, which is evidence (A37, A38).
+        states_cause = event.access != "All" or event.server != "read/write"
+        return control_code(event.code).needs_all_access and not states_cause
+    return isinstance(event, events.BackupClusterDatabase)
+
+
 @dataclass(slots=True)
 class WithRequestErrors:
     """Trace lines in which each error has one meaning. By default, it is a refusal.
@@ -106,7 +131,7 @@ class WithRequestErrors:
     def __iter__(self) -> Iterator[TraceLine]:
         """Yield the lines."""
         for line in self.lines:
-            if line.number in self.meanings or is_request_error(line):
+            if line.number in self.meanings or is_request_error(line) or is_database_refusal(line):
                 self.errors[line.number] = line
                 yield from _rewritten(line, self.meanings.get(line.number, REFUSED))
             else:
@@ -135,11 +160,7 @@ def inferred_from_errors(header: Header, lines: WithRequestErrors) -> Iterator[I
     """Describe the errors that have a cause outside the model, once the lines have been read."""
     for number, line in lines.errors.items():
         kind = lines.meanings.get(number, REFUSED).kind
-        event = line.event
-        group = fold(getattr(event, "group", ""))
-        members = [entry.name for entry in header.cluster.resources if fold(entry.group) == group]
-        resources = tuple(members) if group else (getattr(event, "resource", ""),)
-        request = f"{type(event).__name__} of {getattr(event, 'group', None) or resources[0]}"
+        request, resources = _described(header, line.event)
         if kind != "as logged":
             yield InferenceRecord(
                 "refused request" if kind == "refused" else "uncertain request",
@@ -148,6 +169,24 @@ def inferred_from_errors(header: Header, lines: WithRequestErrors) -> Iterator[I
                 number,
                 f"{request} {_TEXTS[kind].format(line.returned)}",
             )
+
+
+def _described(header: Header, event: events.Event) -> tuple[str, tuple[str, ...]]:
+    """Return the words for a request, and the resources that it concerns."""
+    call = type(event).__name__
+    resources = header.cluster.resources
+    match event:
+        case events.BackupClusterDatabase(path):
+            return f"{call} to {path}", tuple(entry.name for entry in resources)
+        case events.RestoreClusterDatabase(path):
+            return f"{call} from {path}", tuple(entry.name for entry in resources)
+        case events.MoveClusterGroup(group):
+            members = (entry.name for entry in resources if fold(entry.group) == fold(group))
+            return f"{call} of {group}", tuple(members)
+        case events.ClusterResourceControl():
+            call = control_code(event.code).published_name
+    name = getattr(event, "resource", "")
+    return f"{call} of {name}", (name,)
 
 
 def meanings_of(
