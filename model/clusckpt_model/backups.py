@@ -6,6 +6,7 @@ of checkpoint files for each resource, and `Clusbackup.dat`, which marks the bac
 
 import re
 
+from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import Backup, CheckpointKind, NoTree
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.readings import Reading
@@ -20,6 +21,15 @@ _EXTENSIONS = {
 _BACKUP_FILE_NAME = re.compile(
     r"chk[^\\/]{0,8}\.tmp|quolog\.log|clusbackup\.dat|[^\\/]+\.cp[tr]", re.IGNORECASE
 )
+
+
+def backup_id(path: str) -> Folded:
+    r"""Return what identifies a backup. Its path may have any case, and a trailing backslash.
+
+    >>> backup_id("D:\\Backup\\") == backup_id("d:\\backup")
+    True
+    """
+    return fold(path.rstrip("\\"))
 
 
 def has_file_name(path: str) -> bool:

@@ -6,7 +6,7 @@ they do nothing and return ERROR_CALL_NOT_IMPLEMENTED (A43).
 
 from dataclasses import replace
 
-from clusckpt_model.backups import has_file_name
+from clusckpt_model.backups import backup_id, has_file_name
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt_model.rules.capture import local_copy, store_copy
@@ -111,7 +111,7 @@ def back_up(
         (not state.is_served, Status.UNSPECIFIED_FAILURE),
     ):
         return failure
-    backups = state.backups.insert(fold(event.path), rules.backup(state))
+    backups = state.backups.insert(backup_id(event.path), rules.backup(state))
     transition = Transition(state).to(replace(state, backups=backups), move=Move("backup"))
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
@@ -127,7 +127,7 @@ def restore_backup(
     """
     node = fold(event.node)
     rule = RuleID.RESTORE_DATABASE
-    backup = state.backups.get(fold(event.path))
+    backup = state.backups.get(backup_id(event.path))
     others = sorted(name for name, other in state.nodes.items() if other.up and name != node)
     if _backup_api_removed(rules):
         return unchanged(Status.ERROR_CALL_NOT_IMPLEMENTED, state, rule)

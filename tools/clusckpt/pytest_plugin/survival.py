@@ -13,6 +13,7 @@ from clusckpt.files.trace_line import has_succeeded
 from clusckpt.pytest_plugin.notes import checkpoint_roots
 from clusckpt.testkit.systems.methods import method_of
 from clusckpt.testkit.systems.placement import Placement
+from clusckpt_model.backups import backup_id
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
@@ -243,10 +244,10 @@ class _Writes:
             case events.DeleteClusterResource(resource=name):
                 self._remove([entry for entry in self._copies if entry.resource == fold(name)])
             case events.BackupClusterDatabase(path=path):
-                self._backups[fold(path)] = _copied(self._copies)
-            case events.RestoreClusterDatabase(path=path) if fold(path) in self._backups:
+                self._backups[backup_id(path)] = _copied(self._copies)
+            case events.RestoreClusterDatabase(path=path) if backup_id(path) in self._backups:
                 self._remove([*self._copies])
-                self._copies = _copied(self._backups[fold(path)])
+                self._copies = _copied(self._backups[backup_id(path)])
                 for copy in self._copies.values():
                     self._reasons |= dict.fromkeys(copy or (), Reason.NO_START)
 

@@ -26,6 +26,7 @@ from clusckpt.oracle.blame.seen_trees import (
 )
 from clusckpt.oracle.common.calls import call_failed, input_text, resource_of
 from clusckpt.oracle.verdict import PossibleCause
+from clusckpt_model.backups import backup_id
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, lies_under
 from clusckpt_model.registry import RegistryKey, canonical
 from clusckpt_spec.api.control_codes import ControlCode, control_code
@@ -104,9 +105,10 @@ class DatabaseChanges:
         if isinstance(event, events.BackupClusterDatabase):
             doubts = {history: dict(own) for history, own in self._doubts.items()}
             backup = _Backup(line, dict(self._lists), dict(self._stored), doubts)
-            self._backups[fold(event.path)] = backup
-        elif isinstance(event, events.RestoreClusterDatabase) and fold(event.path) in self._backups:
-            self._restore(line, self._backups[fold(event.path)])
+            self._backups[backup_id(event.path)] = backup
+        elif isinstance(event, events.RestoreClusterDatabase):
+            if restored := self._backups.get(backup_id(event.path)):
+                self._restore(line, restored)
         elif isinstance(event, events.CreateClusterResource):
             self._lists.setdefault(name, frozenset())
         elif isinstance(event, events.DeleteClusterResource):

@@ -7,6 +7,7 @@ confirm a run that has one of them.
 from collections.abc import Iterator
 from typing import Final, get_args
 
+from clusckpt_model.backups import backup_id
 from clusckpt_model.logs import lifetimes
 from clusckpt_model.logs.actions import Action, Var
 from clusckpt_model.logs.checkpoint_rules import copied
@@ -133,7 +134,7 @@ def _list_changes(
 
 def _backed_up(log: Log, path: str) -> Iterator[tuple[Var, Var]]:
     """Yield each variable of the cluster database with its counterpart in a backup."""
-    table = "backup", fold(path)
+    table = "backup", backup_id(path)
     for resource in log.resources.values():
         flags = (
             var

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from clusckpt.oracle.following import copy_of
-from clusckpt_model.backups import manifest
+from clusckpt_model.backups import backup_id, manifest
 from clusckpt_model.buffers import Listing
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, fold, parse_path
@@ -153,6 +153,6 @@ def _logged(view: StateView) -> tuple[LoggedEvent, ...]:
 
 def _backup_files(state: ClusterState, path: str, reading: Reading) -> tuple[str, ...]:
     """Return the file names in a backup, with 0 for each character that is unspecified."""
-    backup = state.backups.get(fold(path))
+    backup = state.backups.get(backup_id(path))
     patterns = manifest(backup, reading) if backup is not None else frozenset()
     return tuple(sorted(pattern.replace("?", "0") for pattern in patterns))

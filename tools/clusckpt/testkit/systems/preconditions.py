@@ -6,6 +6,7 @@ from clusckpt.files.key_checks import container_fault
 from clusckpt.files.messages import quoted
 from clusckpt.testkit.systems.methods import BACKUP, event_of, method_of
 from clusckpt.testkit.systems.placement import ConfiguredResource, Placement
+from clusckpt_model.backups import backup_id
 from clusckpt_model.containers import container_id, parse_container
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_spec.formats import events
@@ -78,7 +79,9 @@ class Preconditions:
                 return f"{event.node} is the last node that is up"
             case events.RestoreClusterDatabase(force=False) | events.CryptGenKey(exportable=False):
                 return _NOT_PLAIN
-            case events.RestoreClusterDatabase() if fold(event.path) not in self._placement.backups:
+            case events.RestoreClusterDatabase() if (
+                backup_id(event.path) not in self._placement.backups
+            ):
                 return "there is no such backup; call back_up() first"
             case events.RegOpenKeyEx() | events.RegSetKeySecurity():
                 if self._target.read_key(event.node, event.key) is None:

@@ -120,5 +120,5 @@ class Quorum:
 
     def backup(self, path: str) -> Path:
         """Return a backup's folder. The path is hashed, so it cannot name a real local file."""
-        name = fold(path).encode("utf-8", "surrogatepass")
+        name = fold(path.rstrip("\\")).encode("utf-8", "surrogatepass")
         return self._backups / hashlib.sha256(name).hexdigest()

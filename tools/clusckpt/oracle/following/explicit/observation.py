@@ -9,7 +9,7 @@ from clusckpt.oracle.common.candidates import Candidate
 from clusckpt.oracle.following.explicit.buffer_observations import buffer_mismatches
 from clusckpt.oracle.following.explicit.logged_failures import can_name
 from clusckpt.oracle.verdict import NO_COPY, Mismatch, format_names
-from clusckpt_model.backups import manifest
+from clusckpt_model.backups import backup_id, manifest
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, fold, fold_path, parse_path
 from clusckpt_model.registry import (
@@ -56,14 +56,14 @@ def backup_mismatches(
 ) -> Iterator[Mismatch]:
     """Yield a mismatch for each backup whose observed files differ from those in a state."""
     for path, files in seen.backup_files.items():
-        backup = state.backups.get(fold(path))
+        backup = state.backups.get(backup_id(path))
         allowed = manifest(backup, reading) if backup is not None else frozenset()
         unnamed = _resources_without_id(backup) if backup is not None else frozenset()
         if not _files_match(files, [_documented_pattern(pattern, unnamed) for pattern in allowed]):
             what = f"files of the backup at {path}"
             yield Mismatch(
                 Part.BACKUP,
-                fold(path),
+                backup_id(path),
                 None,
                 what,
                 format_names(files),

@@ -15,7 +15,8 @@ from itertools import islice
 from typing import Final
 
 from clusckpt.oracle.common.budget import spend
-from clusckpt_model.names import Folded, fold
+from clusckpt_model.backups import backup_id
+from clusckpt_model.names import Folded
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TraceLine
 
@@ -38,12 +39,12 @@ class LookAhead:
 
     def reads_backup(self, path: str, index: int) -> bool:
         """Return whether the line at an index, or a later one, restores or lists a backup."""
-        return self._last_reads.get(fold(path), -1) >= index
+        return self._last_reads.get(backup_id(path), -1) >= index
 
     @cached_property
     def _last_reads(self) -> Mapping[Folded, int]:
         return {
-            fold(path): index
+            backup_id(path): index
             for index, line in enumerate(self._lines)
             for path in backups_read_by(line)
         }

@@ -1,6 +1,7 @@
 """Behavior that a conformance run must tolerate or not test, because no document specifies it."""
 
 from clusckpt.oracle.common import tolerant_rulebook
+from clusckpt_model.backups import backup_id
 from clusckpt_model.names import fold
 from clusckpt_model.state import ClusterState, Quorum
 from clusckpt_model.steps.elementary import RUNNING
@@ -24,7 +25,7 @@ def is_unspecified(state: ClusterState, event: AnyEvent) -> bool:
             return True
     match event:
         case events.RestoreClusterDatabase(node=node, path=path):
-            return not state.nodes[fold(node)].up or fold(path) not in state.backups
+            return not state.nodes[fold(node)].up or backup_id(path) not in state.backups
         case events.FailClusterResource(resource=name) if resource is not None:
             dependents = (
                 other for other in state.resources.values() if fold(name) in other.dependencies
