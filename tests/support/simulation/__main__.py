@@ -3,6 +3,7 @@
 python -m tests.support.simulation correct FIRST_SEED COUNT
 python -m tests.support.simulation faulty FIRST_SEED COUNT
 python -m tests.support.simulation correct 17 --show polls     # print one trace
+python -m tests.support.simulation faulty 0 70 --kind maintenance     # edits, backups and restores
 
 In an operator's view, a correct run is counted apart if it has an accident that no line shows.
 """
@@ -40,7 +41,7 @@ def main():
     parser.add_argument("count", type=int, nargs="?", default=1)
     parser.add_argument("--turn", type=int, help="check each run in one view, by its seed and this")
     parser.add_argument("--view", choices=VIEWS, help="check each run in this view only")
-    parser.add_argument("--kind", choices=["plain", "eventful"], default="eventful")
+    parser.add_argument("--kind", choices=["plain", "eventful", "maintenance"], default="eventful")
     parser.add_argument("--show", choices=VIEWS)
     options, counts = parser.parse_args(), Counter()
     expected = EXPECTED[options.health]

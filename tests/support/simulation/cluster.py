@@ -82,6 +82,9 @@ class Process:
     writes: list = field(default_factory=list)
     versions: list = field(default_factory=list)  # its keys at the start, and after each write
 
+    def __post_init__(self):
+        self.group = self.resource.group  # The resource can be recreated in another one.
+
 
 @dataclass
 class Poll:
@@ -140,6 +143,7 @@ class Cluster:
             resource.copies = self.trees(resource, resource.group.owner)
         self.lines, self.processes, self.excuses = [], [], []
         self.polls, self.requests, self.accidents, self.ends = [], [], [], []
+        self.replacements = []  # for each maintenance: a resource, the time, and its right copies
 
     # Time and logging
 
@@ -220,6 +224,8 @@ class Cluster:
             self.capture(resource, root)
 
     def capture(self, resource, root):
+        if self.replacements and self.has_fault("no capture after maintenance"):
+            return
         old, new = resource.copies[root], self.tree(resource.group.owner, root)
         if new != old and not self.is_quorum_full:
             if self.has_fault("torn capture", 0.5) and "X" in old[root]:
@@ -233,6 +239,8 @@ class Cluster:
         if (node, root) in self.blocked:
             self.excuses.append(self.now)
             self.spawn(self.log_failed_restore(resource))
+            return
+        if self.replacements and self.has_fault("no restore after maintenance"):
             return
         if self.has_fault("stale copy", 0.6):
             copy = resource.older_copies.get(root, copy)

@@ -22,10 +22,10 @@ class Operator:
         cluster.spawn(self.poll_periodically())
         for group in cluster.groups.values():
             yield from self.start(group.members)
-        for _ in range(rng.randint(1, 4)):
+        for actions in self.rounds():
             yield cluster.seconds((3, 10), (10, 90), (60, 200))
             resource = rng.choice([r for r in cluster.resources.values() if r.has_log])
-            self.done.append(rng.choice(self.settings.actions))
+            self.done.append(rng.choice(actions))
             yield from getattr(self, self.done[-1])(resource)
             if cluster.has_fault("second instance", 0.5) and not cluster.rivals(resource):
                 yield from self.start_second_instance(resource)
@@ -33,6 +33,10 @@ class Operator:
         if rng.random() < 0.5 and not cluster.rivals(resource):
             cluster.spawn(rng.choice([self.move, self.kill, self.crash])(resource))
         yield cluster.seconds((1, 20), (1, 90))
+
+    def rounds(self):
+        """Return the actions that each round chooses from."""
+        return [self.settings.actions] * self.rng.randint(1, 4)
 
     # Polls
 
@@ -363,7 +367,7 @@ class Operator:
 
 def group_state(group):
     """Return the state that a poll shows of a group."""
-    states = {resource.state for resource in group.members}
+    states = {resource.state for resource in group.members} or {"Offline"}
     if "Failed" in states:
         return "Failed"
     if states & {"OnlinePending", "OfflinePending"}:

@@ -8,6 +8,7 @@ from itertools import count
 from random import Random
 
 from tests.support.simulation.cluster import BOX, EVENTFUL_FAULTS, FAULTS, Cluster
+from tests.support.simulation.maintenance import MAINTENANCE_FAULTS, Maintainer
 from tests.support.simulation.operations import IDLE, Operator
 from tests.support.simulation.truth import shows_fault, shows_fault_to_operator
 
@@ -119,6 +120,12 @@ class Settings:
             self.layout = rng.choice([*SIBLING_LAYOUTS.values()])
             self.polled_parts = rng.choice([self.polled_parts, ("groups", "owners")])
 
+    def prepare_maintenance(self, rng):
+        """Leave out what would excuse wrong data afterwards: shared keys and the `RARE` actions."""
+        names = [name for name in LAYOUTS if name not in {"shared key", "nested keys"}]
+        self.layout = LAYOUTS[rng.choice(names)]
+        self.actions = COMMON + rng.choice([(), FAILURES, EVENTFUL])
+
     @property
     def pending_timeout(self):
         """A time that no start, stop or detection of a crash exceeds."""
@@ -132,17 +139,20 @@ class Settings:
 
 
 class Run:
-    """One run, which has ended. Its `kind` is "plain", "eventful" or "vendor"."""
+    """One run, which has ended. Its `kind` is "plain", "eventful", "maintenance" or "vendor"."""
 
     def __init__(self, seed, fault=None, kind="plain"):
         rng = Random(seed)  # noqa: S311 - repeatable
         self.settings = Settings.draw(rng, fault)
         if kind == "eventful":
             self.settings.make_eventful(rng)
+        elif kind == "maintenance":
+            self.settings.prepare_maintenance(rng)
         elif kind == "vendor":
             self.settings.actions, self.settings.requests_block = OF_VENDOR, False
         self.cluster = Cluster(self.settings, rng)
-        self.operator, self._header = Operator(self.cluster), self._first_header()
+        self.operator = (Maintainer if kind == "maintenance" else Operator)(self.cluster)
+        self._header = self._first_header()
         self.cluster.run(self.operator.script())
         self.shows_fault = shows_fault(self.cluster, self.operator)
 
@@ -202,7 +212,9 @@ class Run:
 def faulty_run(seed, kind="plain", view="application"):
     """Return a run that shows a fault in a view. Consecutive seeds have different faults."""
     faults = EVENTFUL_FAULTS if kind == "eventful" else FAULTS
-    if view not in APPLICATION_VIEWS:  # The others need the application's own lines.
+    if kind == "maintenance":
+        faults = MAINTENANCE_FAULTS
+    elif view not in APPLICATION_VIEWS:  # The others need the application's own lines.
         faults = [fault for fault in FAULTS if fault not in {"two nodes", "late restore"}]
     runs = (Run(f"{seed}/{attempt}", faults[seed % len(faults)], kind) for attempt in count())
     return next(run for run in runs if run.shows_fault_in(view))

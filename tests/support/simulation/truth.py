@@ -19,7 +19,21 @@ def shows_fault(cluster, operator):
             if _is_undisturbed(cluster, old, new) and _is_wrong_start(cluster, old, new, edits):
                 return True
     is_split = any(_runs_twice(cluster, survivor) for survivor in operator.survivors)
-    return is_split or bool(operator.second_instances)
+    return is_split or bool(operator.second_instances) or any(_wrong_after_maintenance(cluster))
+
+
+def _wrong_after_maintenance(cluster):
+    """Yield the process, key and name of each wrong value at a first start after maintenance."""
+    for resource, time, trees in cluster.replacements:
+        started = (p for p in cluster.processes if p.resource is resource and p.started)
+        process = next((p for p in started if p.started > time), None)
+        if process is None:  # The resource keeps no log.
+            continue
+        for root in trees.keys() - {BOX}:
+            for key, values in process.versions[0][root].items():
+                for name in "XYZ":
+                    if values.get(name) != trees[root][key].get(name):
+                        yield process, key, name
 
 
 def _runs_twice(cluster, survivor):
@@ -40,6 +54,9 @@ def _rivals(cluster, process):
 
 def _is_undisturbed(cluster, old, new):
     """Return whether nothing else may have changed the keys between two starts."""
+    replaced = (time for resource, time, _ in cluster.replacements if resource is old.resource)
+    if any(old.started < time < new.started for time in replaced):
+        return False
     margin = cluster.settings.pending_timeout + cluster.settings.poll_period
     begin, end = old.started - margin, new.started + margin
     return not any(begin < time < end for time in cluster.excuses) and not any(
@@ -82,6 +99,11 @@ def shows_fault_to_operator(cluster, operator, sources):
     # The internal steps show all that periodic polls would.
     polls = [poll for poll in cluster.polls if poll.source in {*sources, "periodic polls"}]
     for new, time in operator.reads:
+        latest = time + 2 * cluster.settings.skew
+        rewritten = {(write.key, write.name) for write in new.writes if write.begin < latest}
+        for process, key, name in _wrong_after_maintenance(cluster):
+            if process is new and (key, name) not in rewritten:
+                return True
         earlier = [p for p in cluster.processes if p.resource is new.resource and p.started]
         position = earlier.index(new)
         old = earlier[position - 1]
@@ -95,10 +117,8 @@ def shows_fault_to_operator(cluster, operator, sources):
 def _is_wrong_read(cluster, old, new, time, edits, polls):
     settings, margin = cluster.settings, 2 * cluster.settings.skew + 0.1
     is_group_polled = "groups" in settings.polled_parts
-    label = (
-        ("groups", old.resource.group.name) if is_group_polled else ("states", old.resource.name)
-    )
-    online = [poll for poll in polls if poll.seen[label[0]][label[1]] == "Online"]
+    label = ("groups", old.group.name) if is_group_polled else ("states", old.resource.name)
+    online = [poll for poll in polls if poll.seen[label[0]].get(label[1]) == "Online"]
     old_polls = [poll.time for poll in online if old in poll.processes]
     new_polls = [poll.time for poll in online if new in poll.processes and poll.time <= time]
     if not (old_polls and new_polls and "owners" in settings.polled_parts):
@@ -107,12 +127,12 @@ def _is_wrong_read(cluster, old, new, time, edits, polls):
     detection = 60 if settings.pending_timeout == 180 else settings.pending_timeout
     saved = old_polls[-1] - detection - settings.capture_delay - margin
     if old.is_saved and not between:
-        requests = [r.begin for r in cluster.requests if r.group is old.resource.group]
+        requests = [r.begin for r in cluster.requests if r.group is old.group]
         saved = max(begin for begin in requests if begin < old.stopped) - margin
     # A write that no poll of Online precedes may have been overwritten by the restore.
     certain = [write for write in old.writes if write.begin > old_polls[0] + margin]
     # A change that no poll of a stopped resource precedes may have been saved.
-    stopped = [p.time for p in polls if p.seen[label[0]][label[1]] == "Offline"]
+    stopped = [p.time for p in polls if p.seen[label[0]].get(label[1]) == "Offline"]
     unsure = [
         edit
         for edit in edits
@@ -160,9 +180,9 @@ def _is_shown(cluster, accident, polls):
     later_polls = [poll for poll in polls if accident.time < poll.time < end]
     if accident.is_logged:
         name = accident.resources[0].name
-        return any(poll.seen["states"][name].startswith("Online") for poll in later_polls)
+        return any(poll.seen["states"].get(name, "").startswith("Online") for poll in later_polls)
     for poll in later_polls:
-        states = {poll.seen["states"][resource.name] for resource in accident.resources}
+        states = {poll.seen["states"].get(resource.name) for resource in accident.resources}
         if "groups" in parts:
             states = {poll.seen["groups"][group.name]} - {"PartialOnline"}
         if "Failed" in states:
@@ -175,7 +195,7 @@ def _is_shown(cluster, accident, polls):
     if "groups" in parts:
         return any(poll.seen["groups"][group.name] == "Pending" for poll in later_polls)
     members = [name for name, member in cluster.resources.items() if member.group is group]
-    labels = (poll.seen["states"][name] for poll in later_polls for name in members)
+    labels = (poll.seen["states"].get(name) for poll in later_polls for name in members)
     return "OnlinePending" in labels
 
 
