@@ -7,8 +7,8 @@ The log cannot tell that from a write that was not captured, so both count as lo
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
-from itertools import takewhile
+from dataclasses import dataclass, replace
+from itertools import chain, takewhile
 from operator import attrgetter
 from typing import Final, NamedTuple
 
@@ -24,6 +24,7 @@ from clusckpt.oracle.blame.seen_trees import (
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.explanation.written_data import written_slot
+from clusckpt_model.backups import backup_id
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.cluster import Write
 from clusckpt_model.names import Folded, fold, lies_under
@@ -87,6 +88,7 @@ def find_losses(
                 roots[id(history)].write(node, slot, change)
         if line.observed or not event.traits.is_write:
             for root in roots.values():
+                root.follow_backups(line)
                 root.follow(position)
         if seen := line.observed:
             for node in sorted({*map(fold, (*seen.registry, *seen.containers))}):
@@ -120,6 +122,8 @@ class _Root:
         self._changes: dict[Slot, list[_Change]] = defaultdict(list)
         self._since_start: list[_Change] = []
         self._left: dict[Folded | None, _Inference] = {}  # by node, the inferred end of a run
+        # For each backup, whether the write at each earlier position was at risk.
+        self._backups: dict[Folded, dict[int, bool]] = {}
 
     def follow(self, position: int) -> None:
         """Take the starts, stops and failures since the last call."""
@@ -129,22 +133,59 @@ class _Root:
         for kind, line, _ in reversed(new):
             if kind == "start":
                 self._since_start = []
-            elif kind == "other start":  # `overwrites` reports that loss.
+            elif kind in {"other start", "add"}:
+                # Each replaces the copy without a failure. `overwrites` reports the first.
                 self._changes.clear()
             elif line and kind in {"stop", "failure"}:
-                self._end(position, line, has_saved=kind == "stop")
+                self._note_inferred_end(position, line)
+                if kind == "failure":
+                    self._put_at_risk(position, line)
 
-    def _end(self, position: int, line: TraceLine, *, has_saved: bool) -> None:
-        is_logged = isinstance(source_of(line).event, (*FAILURES, events.Stopped))
-        if not is_logged and (inference := self._inference(position, position)):
-            self._left[getattr(line, "node", None)] = inference
-        if has_saved:
-            return
+    def _note_inferred_end(self, position: int, step: TraceLine) -> None:
+        """Remember the node on which a run has ended, if only an inference says that it has.
+
+        In `1 online A`, `2 set N1 5`, `3 poll A Failed`, the search may put the failure before the
+        write. `write` then finds N1 in `_left`, and takes the write as at risk, not as offline.
+        """
+        is_logged = isinstance(source_of(step).event, (*FAILURES, events.Stopped))
+        inference = self._inference(position, position)
+        if inference and not is_logged:
+            node = getattr(step, "node", None)  # Only the steps of a search have one.
+            self._left[node] = inference
+
+    def _put_at_risk(self, position: int, step: TraceLine) -> None:
+        """Mark the writes of a run that has ended without a save.
+
+        After `2 set N1 5`, both `3 NodeCrash N1` and `3 poll A Failed` put the write at risk. Only
+        the poll makes its loss depend on an inference, because the crash is a logged fact.
+        """
+        is_logged = isinstance(source_of(step).event, FAILURES)
         for change in self._since_start:
             change.is_at_risk = True
             inference = self._inference(change.position, position)
-            if inference and not isinstance(source_of(line).event, FAILURES):
+            if inference and not is_logged:
                 change.inference = inference.record
+
+    def follow_backups(self, line: TraceLine) -> None:
+        """Take a backup, or its restore. Only a failure before the backup explains a loss in it."""
+        if call_failed(line):
+            return
+        event = line.event
+        if isinstance(event, events.BackupClusterDatabase):
+            changes = chain.from_iterable(self._changes.values())
+            at_risk = {change.position: change.is_at_risk for change in changes}
+            self._backups[backup_id(event.path)] = at_risk
+        elif isinstance(event, events.RestoreClusterDatabase):
+            at_risk = self._backups.get(backup_id(event.path), {})
+            for slot, own in self._changes.items():
+                self._changes[slot] = [
+                    replace(change, is_at_risk=at_risk[change.position])
+                    for change in own
+                    if change.position in at_risk
+                ]
+            self._since_start = []
+            # The history has gone back to the backup's versions, which `follow` has taken already.
+            self._version = self._history.versions[-1]
 
     def _inference(self, first: int, last: int) -> _Inference | None:
         """Return the first inference that may have happened between two positions."""
