@@ -173,19 +173,37 @@ class DatabaseChanges:
                 self._since_listed[history][change.words] = change
 
     def accept(self, line: TraceLine) -> None:
-        """Note what a line shows of the stored copies, directly or through a restore."""
+        """Take what a correct line observes as evidence that earlier changes did no harm."""
         self.trees.accept(line)
-        seen = line.observed
-        if seen is None:
+        if seen := line.observed:
+            self._accept_lists(line, seen)
+            self._accept_copies(line, seen)
+
+    def _accept_lists(self, line: TraceLine, seen: Observation) -> None:
+        """Forget the removals that a checkpoint has survived.
+
+        After `delete B, list the checkpoints of A`, that deletion cannot be why a later list of A
+        is too short.
+        """
+        if not seen.checkpoints:
             return
-        for history in [*self._since_listed] if seen.checkpoints else ():
+        for history in [*self._since_listed]:
             if _observed_list(line, history) is not None:
                 del self._since_listed[history]
-        for history in self.trees.histories if seen.stored else [*self._doubts]:
-            if stored := stored_slots(seen, history):
-                self._stored[history] = stored
-            for doubt in self._doubts.get(history, {}).values():
-                doubt.shown |= stored or _restored_slots(history, line, seen)
+
+    def _accept_copies(self, line: TraceLine, seen: Observation) -> None:
+        """Record the data that a line shows to be in a stored copy, for `_Doubt.is_cleared`.
+
+        After `a = 1, backup, restore the backup`, the copy is in doubt. A line adds a = 1 to what
+        is `shown` if it reads the copy, or if a start has just replaced another value with it.
+        """
+        if seen.stored:
+            for history in self.trees.histories:
+                if stored := stored_slots(seen, history):
+                    self._stored[history] = stored  # for `was_right_at_backup`
+        for history, doubts in self._doubts.items():
+            for doubt in doubts.values():
+                doubt.shown |= stored_slots(seen, history) or _restored_slots(history, line, seen)
 
     def behind_copy(
         self, history: CheckpointHistory, wrong: Slots, *, may_be_missing: bool
