@@ -14,6 +14,7 @@ from typing import Final
 from clusckpt_model.logs.actions import Action, AtMost, Effect, NoneOf, Option, Test, Var
 from clusckpt_model.logs.cluster import (
     AT_ONCE,
+    DELETED,
     EVENTUALLY,
     ONLINE,
     OPTIONAL,
@@ -79,7 +80,10 @@ def has_shut_down(resource: Resource) -> Action:
 def moves_to(group: Group, node: Folded) -> Action:
     """Change the owner of a group, none of whose resources runs, to a node that is up."""
     is_idle = [resource.state.is_not(*RUNNING) for resource in group.members]
-    return Action().needs("move", [down(node).is_unset, *is_idle]).sets(group.owner, node)
+    can_host = [member.state.is_(DELETED) for member in group.members if node not in member.hosts]
+    return (
+        Action().needs("move", [down(node).is_unset, *is_idle, *can_host]).sets(group.owner, node)
+    )
 
 
 def has_no_capture_due(checkpoint: Checkpoint) -> Action:
@@ -117,14 +121,16 @@ def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Itera
             checkpoint.restored.is_(None, MAY_RESTORE_AGAIN),
             checkpoint.listed.is_set,
         ]
-        restore = Action(events.RestoreCheckpoint(*names)).needs("restore", is_owed)
+        restore = Action(resource.own(events.RestoreCheckpoint(*names))).needs("restore", is_owed)
         restore.includes(written_back(log, checkpoint, node))
         restore.sets(checkpoint.restored)
         yield restore.clears(*checkpoint.deadlines)
 
         is_intact = log.reading.may_monitor_recreated_root or checkpoint.severed.is_unset
         can_read = [here, checkpoint.restored.is_set, is_intact, exists, checkpoint.due.is_set]
-        capture = Action(events.CaptureCheckpoint(*names)).needs("capture", [*can_read, has_room])
+        capture = Action(resource.own(events.CaptureCheckpoint(*names))).needs(
+            "capture", [*can_read, has_room]
+        )
         capture.includes(copied(log, checkpoint.path, node, checkpoint))
         yield capture.sets(checkpoint.has_copy).clears(*checkpoint.deadlines)
 
@@ -132,13 +138,13 @@ def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Itera
         failure.needs("capture", [here, checkpoint.due.is_below(OPTIONAL)])
         yield failure.sets(checkpoint.due, OPTIONAL)
         if has_snapshots:
-            read = Action(events.TakeSnapshot(*names)).includes(
+            read = Action(resource.own(events.TakeSnapshot(*names))).includes(
                 copied(log, checkpoint.path, node, snapshot)
             )
             read.needs("capture", [*can_read, checkpoint.snapshot_due.is_unset])
             yield read.sets(checkpoint.snapshot_due, checkpoint.due).clears(checkpoint.due)
     if has_snapshots:
-        store = Action(events.StoreSnapshot(*names)).includes(
+        store = Action(resource.own(events.StoreSnapshot(*names))).includes(
             copied(log, checkpoint.path, snapshot, checkpoint)
         )
         store.needs("capture", [checkpoint.snapshot_due.is_set, has_room])

@@ -406,8 +406,9 @@ class Accesses:
                 keys.append((fold(node), container_path(container)))
                 data.includes(finds(log.item(*keys[-1], Folded("")).is_(label)))
         for name, copies in seen.stored.items():
-            for root, copy in copies.items():
-                data.includes(self._copy_matches(log.resources[fold(name)], root, copy, seen))
+            if resource := log.resource_in(seen, name):
+                for root, copy in copies.items():
+                    data.includes(self._copy_matches(resource, root, copy, seen))
         covered = {
             (checkpoint, node): path
             for node, path in keys

@@ -66,7 +66,8 @@ def _groups(log: Log, line: TraceLine, violation: Violation) -> Iterator[Group |
     """Yield the groups whose data, state or owner a violation concerns."""
     match violation.mismatch.place if violation.mismatch else None:
         case ("states" | "stored", name, *_):
-            yield log.resources[fold(name)].group
+            resource = log.resource_in(line.observed, name)
+            yield resource.group if resource else None
         case ("owners" | "groups", name):
             yield log.groups[fold(name)]
         case ("registry", _, key):

@@ -8,6 +8,7 @@ from clusckpt.files.trace_file import parse_trace
 from clusckpt_model.logs import conventions
 
 KEY = "Software\\Acme"
+BACKUP = "D:\\Backup"
 MANUAL = Path(__file__).parents[4] / "docs" / "reference" / "events.md"
 
 
@@ -44,7 +45,10 @@ def tiny_log(*lines, **header):
     resources = [{"name": "A", "group": "G", **root}]
     resources += [{"name": "B", "group": "H", **root}] * ("B" in words)
     resources += [{"name": "D", "group": "G", "dependencies": ["A"]}] * ("D" in words)
-    groups = [{"name": "G", "owner": "N1"}, *[{"name": "H", "owner": "N2"}] * ("B" in words)]
+    groups = [
+        {"name": "G", "owner": "N1"},
+        *[{"name": "H", "owner": "N2"}] * bool({"B", "H"} & words),
+    ]
     cluster = {"nodes": ["N1", "N2"], "groups": groups, "resources": resources}
     first = {
         "format": "clusckpt-trace/1",
@@ -81,13 +85,18 @@ def _poll(name, label, owner=None):
     return {"call": "Observe", "observed": {part: {name: label}, **owners}}
 
 
-def _request(call, *fields):
+def _request(call, *fields, usual="997", **fixed):
     def entry(*arguments):
-        status = arguments[len(fields)] if arguments[len(fields) :] else "997"
-        named = dict(zip(fields, arguments, strict=False))
+        status = arguments[len(fields)] if arguments[len(fields) :] else usual
+        named = fixed | dict(zip(fields, arguments, strict=False))
         return {"call": call, **named, "returned": int(status) if status.isdigit() else status}
 
     return entry
+
+
+def _list_change(verb):
+    code = f"CLUSCTL_RESOURCE_{verb}_REGISTRY_CHECKPOINT"
+    return _request("ClusterResourceControl", "resource", usual="0", code=code, input=KEY)
 
 
 _FIELDS = {
@@ -102,4 +111,10 @@ _FIELDS = {
     "online": _request("OnlineClusterResource", "resource"),
     "offline": _request("OfflineClusterResource", "resource"),
     "move": _request("MoveClusterGroup", "group", "node"),
+    "create": _request("CreateClusterResource", "resource", "group", usual="0"),
+    "delete": _request("DeleteClusterResource", "resource", usual="0"),
+    "add": _list_change("ADD"),
+    "remove": _list_change("DELETE"),
+    "backup": _request("BackupClusterDatabase", usual="0", path=BACKUP),
+    "restore": _request("RestoreClusterDatabase", "node", usual="0", path=BACKUP, force=True),
 }

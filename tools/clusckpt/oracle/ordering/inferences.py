@@ -37,6 +37,8 @@ def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRe
             resource = log.resource_of(event)
             line, state = _showing_line(definition, run, position)
             if what := _what_happened(definition, taken, group, state):
+                if isinstance(event, events.MoveClusterGroup):
+                    what += _known_target(group, event, run, position)
                 record = _record(what, group, resource, last_lines.get(group, 1), line)
                 found.append(record if resource else replace(record, kind="failover"))
                 shown.add((line, group))
@@ -114,7 +116,7 @@ def _what_happened(definition: Definition, taken: Taken, group: Group, when_show
     owner = nodes[group.owner.value(taken.before)].name
     if isinstance(event, events.MoveClusterGroup):
         verb = "begun to move" if group.target.value(when_shown) else "failed over"
-        return f"{group.name} is taken to have {verb} from {owner} to {event.node}"
+        return f"{group.name} is taken to have {verb} from {owner}"
     if resource is None or (
         group.unpolled_change.value(taken.before) and group.target.value(taken.before)
     ):
@@ -129,6 +131,29 @@ def _what_happened(definition: Definition, taken: Taken, group: Group, when_show
     return (
         f"{resource.name} is taken to have failed {'' if state == ONLINE else 'to stop '}on {owner}"
     )
+
+
+def _known_target(
+    group: Group, move: events.MoveClusterGroup, run: Sequence[Taken], position: int
+) -> str:
+    """Return the words for the target of an inferred move, or "" if the search has only chosen it.
+
+    It is known if there is no other, or if a line mentions it before the group leaves it again.
+    """
+    target = fold(move.node or "")
+    words = f" to {move.node}"
+    if {*group.hosts} <= {target, group.owner.value(run[position].before)}:
+        return words
+    for later in range(position + 1, len(run)):
+        moment, _, before, _ = run[later]
+        if target not in {group.target.value(before), group.owner.value(before)}:
+            break
+        if moment:
+            seen = moment.line.observed
+            read_nodes = map(fold, seen.registry if seen else ())
+            if target in {moment.node, Poll.of(seen, group).owner, *read_nodes}:
+                return words
+    return ""
 
 
 def _polled_failures(

@@ -70,7 +70,8 @@ def _resource_changes(log: Log, event: events.AnyEvent, resource: Resource) -> l
     state = resource.state
     match event:
         case events.CreateClusterResource():
-            action.needs("request", state.is_(DELETED))
+            named = resource, *resource.namesakes
+            action.needs("request", [other.state.is_(DELETED) for other in named])
             action.sets(state, OFFLINE)
         case events.DeleteClusterResource():
             action.needs("request", state.is_(OFFLINE, FAILED))
@@ -127,6 +128,7 @@ def _list_changes(
             here = resource.group.owner.is_(node)
             exists = log.item(node, checkpoint.path).is_set
             action = Action(event).needs("request", [checkpoint.listed.is_unset, here, exists])
+            action.needs("request", resource.state.is_not(DELETED))
             action.includes(_saved(log, checkpoint, node))
             action.sets(checkpoint.listed)
             yield action.sets(checkpoint.restored, when=resource.state.is_(ONLINE))

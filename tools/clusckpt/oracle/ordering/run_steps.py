@@ -152,7 +152,8 @@ class RunSteps:
 
     def _implied(self, position: int, event: events.AnyEvent, **changes: object) -> Step:
         """Add a call that no line logs, as a part of its group's next start or of the next line."""
-        group = self._log.group_of(event)
+        resource = self._log.resource_of(event)
+        group = self._existing(position, resource).group if resource else self._log.group_of(event)
         later = self._later_lines(position)
         moment = next(later, None) or next(m for m, *_ in reversed(self._run) if m)
         if group and group in self._stepwise and self._run[position].moment is None:
@@ -164,6 +165,12 @@ class RunSteps:
         node = group.owner.value(self._run[position].after) if group else None
         fields = {"returned": None, "observed": None, "at": self._now, "done": None, "node": node}
         return self._add(moment, event=event, **fields | changes)
+
+    def _existing(self, position: int, resource: Resource) -> Resource:
+        """Return the namesake that has replaced a resource at a position, or else the resource."""
+        state = self._run[position].after
+        existing = (other for other in resource.namesakes if other.state.value(state) != DELETED)
+        return next(existing, resource)
 
     def _later_lines(self, position: int) -> Iterator[Moment]:
         return (m for n in range(position, len(self._run)) if (m := self._run[n].moment))
@@ -453,7 +460,7 @@ class RunSteps:
         return None
 
     def _run_event(self, position: int, moment: Moment, event: events.RunEvent) -> None:
-        resource = self._log.resources[fold(event.resource)]
+        resource = self._log.resource_of(event) or self._log.resources[fold(event.resource)]
         group = resource.group
         name = resource.name
         node = moment.node
@@ -513,7 +520,7 @@ class RunSteps:
         states = {
             name: label
             for name, label in seen.states.items()
-            if is_true(log.resources[fold(name)], label)
+            if is_true(self._existing(position, log.resources[fold(name)]), label)
         }
         owners = {
             name: node for name, node in seen.owners.items() if is_current(log.groups[fold(name)])

@@ -12,8 +12,11 @@ from clusckpt.oracle.common.steps import Step, without_call
 from clusckpt.oracle.preparation.refused_writes import without_refused_write
 from clusckpt.oracle.preparation.whole_keys import with_whole_keys
 from clusckpt_model.initial import initial_state
+from clusckpt_model.logs.cluster import Log
 from clusckpt_model.logs.moments import NEVER, Moment, by_end, moments_of, orders_by_time, precedes
-from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_model.logs.placements import with_distinct_parts
+from clusckpt_model.names import lies_under
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
 
@@ -26,6 +29,10 @@ class History:
 
     header: Header
     lines: Sequence[TraceLine]
+
+    def __post_init__(self) -> None:
+        """Let the guards tell the lines about a recreated resource apart."""
+        object.__setattr__(self, "lines", with_distinct_parts(self.lines))
 
     @cached_property
     def moments(self) -> list[Moment]:
@@ -131,7 +138,7 @@ class History:
         event = step.event
         bare = without_call(step)
         if isinstance(event, events.RunEvent):
-            group = self._groups[fold(event.resource)]
+            group = self._groups[moment]
             bare = structs.replace(bare, node=moment.node)
             implied: list[events.AnyEvent] = [events.OfflineClusterResource(event.resource)]
             if isinstance(event, events.Started):
@@ -151,12 +158,11 @@ class History:
             yield from [(structs.replace(bare, observed=step.observed),)] if step.observed else []
 
     @cached_property
-    def _groups(self) -> dict[Folded, str]:
-        created = (
-            e for line in self.lines if isinstance(e := line.event, events.CreateClusterResource)
-        )
-        groups = {fold(event.resource): event.group for event in created}
-        return groups | {fold(entry.name): entry.group for entry in self.header.cluster.resources}
+    def _groups(self) -> dict[Moment, str]:
+        """The group of the resource at each `Started` or `Stopped` line."""
+        log = Log(self.header, self.moments, WINDOWS_OBSERVED_RULES, None)
+        groups = {moment: log.group_of(moment.line.event) for moment in log.other_lines}
+        return {moment: group.name for moment, group in groups.items() if group}
 
     @cached_property
     def _crashes(self) -> list[Moment]:

@@ -37,6 +37,7 @@ from clusckpt_model.logs.moments import (
     moments_of,
     precedes,
 )
+from clusckpt_model.logs.placements import with_distinct_parts
 from clusckpt_model.logs.requests import REQUESTS, is_polled_as_failed
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
@@ -195,7 +196,7 @@ def meanings_of(
     """Return the meanings of each error by line number, with the lines in one possible order."""
     if not any(map(_has_error, lines)):
         return {}
-    log = Log(header, moments_of(header, lines), rules, None)
+    log = Log(header, moments_of(header, with_distinct_parts(lines)), rules, None)
     meanings = {}
     for request in log.other_lines:
         group = log.group_of(request.line.event)

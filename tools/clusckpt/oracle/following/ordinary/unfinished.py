@@ -15,13 +15,15 @@ from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.following.factored.outline import Outline
 from clusckpt.oracle.following.factored.pace import GROUP_PENDING, PENDING, Unfinished
+from clusckpt_model.initial import initial_state
+from clusckpt_model.logs.placements import Placements
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 _STARTING, _STOPPING = _PENDING = tuple(map(state_label, PENDING))
 _OFFLINE: Final = state_label(ResourceState.OFFLINE)
@@ -54,10 +56,12 @@ def unfinished_work(
         or _shows_progress(line.observed)
         or (moves and line.observed)
     ]
-    reader = _Reader(cluster, [line for _, line, _ in relevant], rules)
+    reader = _Reader(cluster, rules)
+    groups = [*_groups_after(cluster, (line for _, line, _ in relevant))]
     work = Unfinished()
     found = {}
     for index, line, moves in reversed(relevant):
+        reader.groups = groups.pop()
         earlier = reader.before_event(reader.before_observation(work, line.observed), line)
         if moves or work.moves:
             earlier = replace(earlier, moves=reader.slow_moves(work.moves, line, moves))
@@ -66,6 +70,18 @@ def unfinished_work(
             found[-1] = earlier
             work = earlier
     return found
+
+
+def _groups_after(
+    cluster: Cluster, lines: Iterable[TraceLine]
+) -> Iterator[Mapping[Folded, Folded]]:
+    """Yield the group of each resource after each line. A recreated one can have another."""
+    placements = Placements(initial_state(Header(format="clusckpt-trace/1", cluster=cluster)))
+    groups = {name: placement.group for name, placement in placements.latest.items()}
+    for line in lines:
+        if placements.follow(line):
+            groups = {name: placement.group for name, placement in placements.latest.items()}
+        yield groups
 
 
 _Moves = Mapping[Folded, Folded | None]
@@ -102,13 +118,9 @@ def _shows_progress(seen: Observation | None) -> bool:
 class _Reader:
     """Computes the work that is unfinished before a line, from what is unfinished after it."""
 
-    def __init__(self, cluster: Cluster, lines: Iterable[TraceLine], rules: Rulebook) -> None:
+    def __init__(self, cluster: Cluster, rules: Rulebook) -> None:
         self._outline = Outline(cluster, rules)
-        self._groups = {fold(entry.name): fold(entry.group) for entry in cluster.resources} | {
-            fold(line.event.resource): fold(line.event.group)
-            for line in lines
-            if isinstance(line.event, events.CreateClusterResource)
-        }
+        self.groups: Mapping[Folded, Folded] = {}  # of each resource, at the current line
 
     def before_observation(self, work: Unfinished, seen: Observation | None) -> Unfinished:
         """Replace what later lines show with what this observation shows."""
@@ -116,9 +128,9 @@ class _Reader:
             return work
         states = {fold(name): label for name, label in seen.states.items()}
         shown = {fold(group): label for group, label in seen.groups.items()}
-        busy = {self._groups.get(name) for name, label in states.items() if label in _PENDING}
+        busy = {self.groups.get(name) for name, label in states.items() if label in _PENDING}
         # A resource that waits for a pending one is unfinished too, whatever its own state is.
-        held = {name: label for name, label in states.items() if self._groups.get(name) in busy}
+        held = {name: label for name, label in states.items() if self.groups.get(name) in busy}
         for entry in seen.logged or ():
             if entry.id in RESTORE_FAILED and entry.resource:
                 held[fold(entry.resource)] = _STARTING
@@ -138,13 +150,13 @@ class _Reader:
         found = dict(later)
         owners = {fold(group): fold(node) for group, node in seen.owners.items()}
         for name, label in seen.states.items():
-            if label in _PENDING and fold(name) in self._groups:
-                found[self._groups[fold(name)]] = None
+            if label in _PENDING and fold(name) in self.groups:
+                found[self.groups[fold(name)]] = None
         for group, node in owners.items():
             if found.get(group, node) is not None:
                 found[group] = node
         name = resource_of(event)
-        subject = fold(getattr(event, "group", "")) or self._groups.get(name, name)
+        subject = fold(getattr(event, "group", "")) or self.groups.get(name, name)
         if isinstance(event, _MoveStep) and subject in before:
             # After a failure, a failover to another node is no part of the move.
             if not hasattr(event, "node") or before[subject] in {None, fold(event.node)}:
@@ -169,7 +181,7 @@ class _Reader:
         """Drop the work that an event started, and add what the event shows."""
         event = line.event
         name = resource_of(event)
-        group = fold(getattr(event, "group", "")) or self._groups.get(name, name)
+        group = fold(getattr(event, "group", "")) or self.groups.get(name, name)
         if call_failed(line):
             is_busy = status_number(line.returned or 0) == Status.ERROR_INVALID_STATE
             return replace(work, groups=work.groups | {group}) if is_busy else work
@@ -218,7 +230,7 @@ class _Reader:
                 | events.FailoverClusterGroup()
                 | events.FailbackClusterGroup()
             ):
-                ended = {other for other, its_group in self._groups.items() if its_group == group}
+                ended = {other for other, its_group in self.groups.items() if its_group == group}
                 is_failover = isinstance(event, events.FailoverClusterGroup)
                 failovers = failovers | {group} if is_failover else failovers - {group}
             case _:
