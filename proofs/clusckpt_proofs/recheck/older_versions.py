@@ -32,9 +32,12 @@ RELEASED = {
     "0.9.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
     "0.10.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
     "0.11.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
-    "0.12.0": "a345389ae06c 2a6370b7c19d b653573d1f2c 8f036a158fdf 373bb7943002 6172c86fd248",
+    "0.12.0": "a1db528cc392 a47ac605035d 10b65bb77736 79c21f44d1f0 7ec097a0030c 07cef38f2fca",
 }
-"""For each release, the `names_digest` of the obligations that it certified under each reading."""
+"""For each release, the `names_digest` of the obligations that it certified under each reading.
+
+Take the names from `clusckpt_proofs.obligations`, which has more than `required_obligations`.
+"""
 
 
 @dataclass

@@ -8,6 +8,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from clusckpt_proofs import PROVED_READINGS, obligations
 from clusckpt_proofs.certificates import encode_manifest
 from clusckpt_proofs.recheck.__main__ import main
 from clusckpt_proofs.recheck.directory import load
@@ -22,6 +23,8 @@ from tests.support.releases.released import RELEASES
 
 WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
 STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
+UNRELEASED = {"copy_remains_until_removal", "keys_are_generated_or_imported", "offline_saves_keys"}
+"""The claims that were added after the last release in `RELEASED`."""
 
 
 @pytest.fixture
@@ -79,6 +82,17 @@ def test_complete_sets(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_every_release_has_its_digests() -> None:
     """Without them, the certificates of a release stop passing when an obligation is added."""
     assert list(RELEASED) == ["0.1.0", *(folder.name for folder in RELEASES[1:])]
+
+
+def test_digests_of_the_last_release_match_its_obligations() -> None:
+    """A wrong digest would otherwise show only when a user rechecks a full set of that release."""
+    *_, recorded = RELEASED.values()
+    digests = []
+    for reading in PROVED_READINGS:
+        names = [entry.name for entry in obligations([reading])]
+        digests.append(names_digest(name for name in names if name.split("/")[3] not in UNRELEASED))
+
+    assert digests == recorded.split()
 
 
 def test_missing_step_certificate_is_detected() -> None:
