@@ -112,6 +112,22 @@ def test_question_about_a_group_is_rejected(function, message):
         answer(invariant(function), "eight")
 
 
+@pytest.mark.parametrize("design", [None, DATA / "reviewer/box.json"], ids=["any", "box"])
+@pytest.mark.parametrize(
+    ("function", "sort"),
+    [
+        (lambda s, r, p: s.crypto_stored(r, p), "key"),
+        (lambda s, r, p: s.keys(s.owner(r), p) != s.absent(), "key"),
+        (lambda s, r, p: s.stored(r, p), "container"),
+        (lambda s, r, p: Implies(p == "1\\\\Tls", s.stored(r, p)), "key"),
+    ],
+    ids=["symbol", "keys", "sort", "name"],
+)
+def test_question_about_a_container_points_to_the_theorems(function, sort, design):
+    with pytest.raises(UnusableInput, match="prove --only CKPT-CRYPTO-CONTAINERS"):
+        check_invariant(invariant(r="resource", p=sort)(function), design=design)
+
+
 def test_question_that_needs_a_dependency_says_so(tmp_path):
     design = json.loads((DATA / "reviewer/eight.json").read_text("utf-8"))
     design["resources"][-1]["dependencies"] = ["Disk"]
