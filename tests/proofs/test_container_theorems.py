@@ -1,10 +1,10 @@
-"""The two theorems about key containers hold, need their exceptions, and exclude real bugs."""
+"""The theorems about key containers hold, need their exceptions, and exclude real bugs."""
 
 from dataclasses import replace
 
 import pytest
 from msgspec import structs
-from z3 import BoolVal
+from z3 import And, BoolVal, Not, Or
 
 from clusckpt_proofs import Result, obligations
 from clusckpt_proofs.examples import small_witness_runs
@@ -15,17 +15,25 @@ from clusckpt_proofs.proving.unbounded import check_unsat, step_theorem_obligati
 from clusckpt_proofs.recheck.execution import execution_fault
 from clusckpt_proofs.rule_verdicts import container_verdicts
 from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, READINGS, WINDOWS_OBSERVED
-from clusckpt_spec.system.containers import CONTAINERS, guarantees
+from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.containers.guarantees import (
     STATEMENTS,
     instances_overwrite_keys,
     keys_survive,
+    offline_saves_keys,
 )
-from clusckpt_spec.system.containers.state import pending
+from clusckpt_spec.system.containers.state import online, pending, stopping
+from clusckpt_spec.system.containers.theorems import (
+    copy_remains_until_removal,
+    keys_are_generated_or_imported,
+)
 from tests.support.commands import run
 
 SURVIVAL = keys_survive.name
 RULE_6 = instances_overwrite_keys.name
+SAVE = offline_saves_keys.name
+REMAINS = copy_remains_until_removal.name
+FRAME = keys_are_generated_or_imported.name
 
 
 def named(generated, end):
@@ -59,13 +67,53 @@ def dropping_the_checkpoints(step, *_):
     return replace(step, after=step.after.updated(crypto_stored=never, crypto_checkpoint=never))
 
 
+def dropping_the_changed_container(step, s, node, container, _data):
+    def dropped(symbol):
+        def kept(r, p):
+            is_changed = And(online(s, r), s.host(r) == node, p == container)
+            return And(getattr(step.after, symbol)(r, p), Not(is_changed))
+
+        return kept
+
+    symbols = "crypto_stored", "crypto_checkpoint", "crypto_restored"
+    return replace(step, after=step.after.updated(**{name: dropped(name) for name in symbols}))
+
+
+def without_saving(step, s, resource):
+    return replace(step, guard=stopping(s, resource))
+
+
+def straight_from_online(step, s, resource):
+    return replace(step, guard=Or(step.guard, online(s, resource)))
+
+
+def marking_all_as_saved(step, s, resource, *_):
+    def saved(r, p):
+        return Or(s.crypto_saved(r, p), And(r == resource, s.crypto_checkpoint(r, p)))
+
+    return replace(step, after=step.after.updated(crypto_saved=saved))
+
+
+def wiping_the_node(step, s, node):
+    def remains(n, p):
+        return And(s.has_container(n, p), n != node)
+
+    return replace(step, after=step.after.updated(has_container=remains))
+
+
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda reading: reading.name)
 def test_both_theorems_hold_and_need_each_exception(reading):
-    specification = replace(CONTAINERS, step_theorems=tuple(STATEMENTS))
+    specification = replace(CONTAINERS, step_theorems=(keys_survive, instances_overwrite_keys))
     proofs = list(step_theorem_obligations(specification, reading))
 
     assert len(proofs) == 2 * len(CONTAINERS.actions_under(reading))
     assert not_holding([*proofs, *container_checks(reading)]) == []
+
+
+def test_the_save_is_claimed_under_the_readings_that_have_it():
+    claimed = [name for name, reading in READINGS.items() if offline_saves_keys.when(reading)]
+
+    assert claimed == ["kb174070", "windows-observed", "vcs-regrep", "live-pair"]
 
 
 @pytest.mark.parametrize(
@@ -82,6 +130,17 @@ def test_both_theorems_hold_and_need_each_exception(reading):
         (RULE_6, MSCS_PAGE, "run_online", without_waiting),
         (RULE_6, WINDOWS_OBSERVED, "restore_container", keeping("keys")),
         (RULE_6, LIVE_PAIR, "replicate_container", keeping("keys")),
+        (REMAINS, WINDOWS_OBSERVED, "generate_keys", dropping_the_changed_container),
+        (REMAINS, LIVE_PAIR, "stop_node", dropping_the_checkpoints),
+        (REMAINS, MSCS_PAGE, "remove_crypto_checkpoint", dropping_the_checkpoints),
+        (REMAINS, MSCS_PAGE, "remove_crypto_checkpoint", keeping("crypto_stored")),
+        (SAVE, WINDOWS_OBSERVED, "run_offline", without_saving),
+        (SAVE, LIVE_PAIR, "run_offline", without_saving),
+        (SAVE, KB174070, "run_offline", straight_from_online),
+        (SAVE, KB174070, "accept_offline", keeping("crypto_copy")),
+        (SAVE, WINDOWS_OBSERVED, "accept_offline", marking_all_as_saved),
+        (SAVE, WINDOWS_OBSERVED, "save_container", marking_all_as_saved),
+        (FRAME, WINDOWS_OBSERVED, "stop_node", wiping_the_node),
     ],
 )
 def test_a_broken_action_fails_the_proof(theorem, reading, name, bug):
@@ -100,13 +159,17 @@ def test_a_broken_action_fails_the_proof(theorem, reading, name, bug):
         ("conclusion", True, "removal"),
     ],
 )
-def test_a_vacuous_guarantee_fails_a_run(part, value, case, monkeypatch):
+@pytest.mark.parametrize("theorem", [keys_survive, offline_saves_keys], ids=[SURVIVAL, SAVE])
+def test_a_vacuous_guarantee_fails_a_run(theorem, part, value, case, monkeypatch):
+    statement = STATEMENTS[theorem]
+
     def vacuous(*given):
-        return replace(guarantees.survival(*given), **{part: BoolVal(value)})
+        return replace(statement(*given), **{part: BoolVal(value)})
 
-    monkeypatch.setitem(STATEMENTS, keys_survive, vacuous)
+    monkeypatch.setitem(STATEMENTS, theorem, vacuous)
+    check = named(container_checks(KB174070), f"{theorem.name}/{case}")
 
-    assert named(container_checks(MSCS_PAGE), f"{SURVIVAL}/{case}").answer().result is Result.FAILS
+    assert check.answer().result is Result.FAILS
 
 
 def test_the_witness_of_rule_6_needs_two_instances(monkeypatch):
@@ -115,9 +178,9 @@ def test_the_witness_of_rule_6_needs_two_instances(monkeypatch):
     assert named(witness_obligations(CONTAINERS, MSCS_PAGE), RULE_6).answer().result is Result.FAILS
 
 
-@pytest.mark.parametrize("theorem", [SURVIVAL, RULE_6])
-def test_the_recheck_rejects_a_witness_that_stops_before_online(theorem):
-    witness = named(witness_obligations(CONTAINERS, MSCS_PAGE), theorem).answer().run
+@pytest.mark.parametrize("theorem", [SURVIVAL, RULE_6, SAVE, REMAINS, FRAME])
+def test_the_recheck_rejects_a_witness_that_stops_a_step_early(theorem):
+    witness = named(witness_obligations(CONTAINERS, KB174070), theorem).answer().run
     earlier = structs.replace(witness.shows, step=witness.shows.step - 1)
 
     assert execution_fault(witness) is None

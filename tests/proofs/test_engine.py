@@ -19,12 +19,12 @@ from tests.support.selection import case
 from tests.support.undecided import undecided
 
 COUNTS = {
-    "mscs-page": (59, 1227, 593, 28, 60, 0, 164, 109),
-    "kb174070": (59, 1227, 594, 28, 60, 0, 165, 109),
-    "ms-cmrp": (53, 1217, 564, 155, 60, 6, 158, 89),
-    "windows-observed": (53, 1225, 638, 154, 60, 6, 164, 97),
-    "vcs-regrep": (51, 1169, 614, 154, 60, 6, 161, 94),
-    "live-pair": (50, 1113, 509, 147, 52, 5, 152, 87),
+    "mscs-page": (59, 1227, 629, 28, 60, 0, 166, 109),
+    "kb174070": (59, 1227, 648, 28, 60, 0, 168, 109),
+    "ms-cmrp": (53, 1217, 600, 155, 60, 6, 160, 89),
+    "windows-observed": (53, 1225, 695, 154, 60, 6, 167, 97),
+    "vcs-regrep": (51, 1169, 671, 154, 60, 6, 164, 94),
+    "live-pair": (50, 1113, 563, 147, 52, 5, 155, 87),
 }
 """How many obligations each reading has of each kind, in the order of `Kind`."""
 

@@ -151,7 +151,8 @@ _UNMODELLED = DATABASE | COPIES
 CONTAINER_SCOPES: tuple[FiniteScope, ...] = (
     ContainerScope("containers, new keys", 1, 1, _ONE, 2, left_out=_UNMODELLED),
     ContainerScope("two containers", 1, 1, _TWO, 1, left_out=_UNMODELLED),
-    ContainerScope("containers, two resources", 1, 2, _ONE, 1, left_out=_UNMODELLED),
+    # Rule 6 needs two resources that have stored different keys, and so two exportable contents.
+    ContainerScope("containers, two resources", 1, 2, _ONE, 2, left_out=_UNMODELLED),
     ContainerScope("containers, two nodes", 2, 1, _ONE, 1, left_out=_UNMODELLED),
     ContainerScope("containers, two hosts", 2, 2, _ONE, 0, left_out=_UNMODELLED | ONLINE | ENDS),
     *(

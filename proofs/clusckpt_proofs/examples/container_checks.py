@@ -1,4 +1,4 @@
-"""Runs that show what the two guarantees about key containers say, under each reading.
+"""Runs that show what the guarantees about key containers say, under each reading.
 
 In one run, the guarantee is in force up to the last step and its conclusion holds. For each
 exception, another run violates the conclusion after that exception alone.
@@ -27,6 +27,7 @@ from clusckpt_spec.system.containers.guarantees import (
     guarantee_of,
     instances_overwrite_keys,
     keys_survive,
+    offline_saves_keys,
 )
 from clusckpt_spec.system.events import in_step_of
 from clusckpt_spec.system.symbols import Scope
@@ -44,6 +45,11 @@ _ELEMENTS: Final = {"r": R1, "q": R2, "p": CONTAINER, "d": OLD}
 def _start(resource: int, *meanwhile: Instance, restore: str = "restore_container") -> Schedule:
     restored = (("accept_online", (resource,)), (restore, (resource, CONTAINER)))
     return (*restored, *meanwhile, ("run_online", (resource,)))
+
+
+def _stop(resource: int, *meanwhile: Instance) -> Schedule:
+    saved = (("save_container", (resource, CONTAINER)), ("run_offline", (resource,)))
+    return (("accept_offline", (resource,)), *meanwhile, *saved)
 
 
 def _generate(node: int, keys: int) -> Instance:
@@ -107,6 +113,30 @@ _OVERWRITING: Final[Mapping[str, Schedule]] = {
         ("save_container", (R2, CONTAINER)),
     ),
 }
+_UNSAVED: Final[Schedule] = (
+    _generate(N1, NEW),
+    ("add_crypto_checkpoint", (R1, CONTAINER)),
+    *_start(R1),
+    _generate(N1, OLD),
+)
+"""The host has the theorem's keys `d` and the copy has others, so only a save can store them."""
+
+_SAVING: Final[Mapping[str, Schedule]] = {
+    IN_FORCE: (*_UNSAVED, *_stop(R1)),
+    "removal": (
+        *_UNSAVED,
+        ("accept_offline", (R1,)),
+        ("remove_crypto_checkpoint", (R1, CONTAINER)),
+        ("run_offline", (R1,)),
+    ),
+    "new keys": (*_UNSAVED, *_stop(R1, _generate(N1, NEW))),
+    "collision": (*_UNSAVED, *_stop(R1, *_TOGETHER, *_start(R2))),
+}
+_SCHEDULES: Final = {
+    keys_survive: _SURVIVAL,
+    instances_overwrite_keys: _OVERWRITING,
+    offline_saves_keys: _SAVING,
+}
 
 
 class _Runs:
@@ -150,10 +180,12 @@ class _Runs:
 
 
 def container_checks(reading: Reading) -> Iterator[Obligation]:
-    """Yield the runs of both theorems under a reading."""
-    for theorem, schedules in ((keys_survive, _SURVIVAL), (instances_overwrite_keys, _OVERWRITING)):
+    """Yield the runs of each guarantee that is claimed under a reading."""
+    for theorem, schedules in _SCHEDULES.items():
+        if not theorem.when(reading):
+            continue
         runs = _Runs(theorem, reading)
-        # Rule 6 is superseded when it no longer applies, which needs no counterexample.
+        # The others are superseded when they no longer apply, which needs no counterexample.
         ends = runs.guarantee.ends if theorem is keys_survive else runs.guarantee.exceptions
         for case in (IN_FORCE, *ends):
             kind = Kind.WITNESS if case == IN_FORCE else Kind.COUNTEREXAMPLE

@@ -244,6 +244,8 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
         "initial_purpose": seven_rules.initial.__doc__,
         "premises": [at for at, entry in enumerate(PAGE, 1) if entry.formula in survival.PREMISES],
         "survival": survival,
+        "claims": clauses,
+        "heading": _heading,
         "symbols": [item for item in symbols if _mentions(shown, item.head)],
         "words": list(reversed(words.values())),
     }
@@ -264,6 +266,8 @@ def _container_theorem(theorem: StepTheorem) -> Mapping[str, Any]:
     guarantees = {}
     readings: dict[str, list[str]] = {}
     for name, reading in READINGS.items():
+        if not theorem.when(reading):
+            continue
         s, t = (declare(ContainerState, unbounded(), reading, mark) for mark in ("", PRIME))
         guarantees[name] = guarantee_of(theorem, s, t)
         for exception in guarantees[name].exceptions:

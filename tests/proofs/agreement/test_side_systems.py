@@ -30,7 +30,7 @@ PINNED = {
     "lists, ms-cmrp": (169, 169, 5907, 3267),
     "containers, new keys": (120, 80, 1854, 435),
     "two containers": (304, 204, 5707, 1327),
-    "containers, two resources": (731, 359, 18558, 2701),
+    "containers, two resources": (2136, 1024, 57512, 8925),
     "containers, two nodes": (1314, 544, 26620, 3936),
     "containers, two hosts": (1178, 496, 26730, 2880),
     "containers, kb174070": (120, 80, 1854, 435),

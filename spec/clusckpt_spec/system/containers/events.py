@@ -33,6 +33,9 @@ class ContainerEvent(Symbols):
         "resource key -> bool",
         "unlists(r, p): an administrator removes the crypto checkpoint p of r, or deletes r",
     )
+    stops_in_order: Symbol = symbol(
+        Role.EVENT, "resource -> bool", "stops_in_order(r): the Offline entry point of r completes"
+    )
 
 
 def container_event(s: ContainerState) -> ContainerEvent:
@@ -54,5 +57,6 @@ def container_definitions(action: str, s: ContainerState, *given: Term) -> dict[
         "fail_container_restore": {"import_fails": named},
         "remove_crypto_checkpoint": {"unlists": named},
         "delete_resource": {"unlists": lambda r, _: named(r)},
+        "run_offline": {"stops_in_order": named},
     }
     return events.get(action, {})

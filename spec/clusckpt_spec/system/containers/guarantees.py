@@ -1,4 +1,4 @@
-"""The main theorem and rule 6 for key containers.
+"""The main theorem, rule 6 and the save at offline for key containers.
 
 Each is stated as a `Guarantee` about runs, and proved by induction over the steps of a run. The
 invariant starts to hold with the first step, and each later step preserves it and satisfies the
@@ -24,7 +24,7 @@ from clusckpt_spec.system.containers.state import (
     stopping,
 )
 from clusckpt_spec.system.step_property import Guarantee
-from clusckpt_spec.system.symbols import Symbols, bound
+from clusckpt_spec.system.symbols import OFFLINE, Symbols, bound
 from clusckpt_spec.system.terms import Term
 
 
@@ -133,15 +133,64 @@ def instances_overwrite_keys(
     return Claim({}, _induction(overwriting(s, t, r, q, p), kept(s), kept(t)), example=meets)
 
 
+def saving(s: ContainerState, t: ContainerState, r: Term, p: Term, d: Term) -> Guarantee:
+    """Return the statement of `offline_saves_keys`."""
+    e = container_event(s)
+    host = s.host(r)
+    exceptions = {"removal": e.unlists(r, p)}
+    if saves_while_pending(s.reading):
+        is_replaced_unsaved = And(Not(s.crypto_saved(r, p)), Not(has_keys(t, host, p, d)))
+        exceptions["new keys"] = And(e.generates(host, p), is_replaced_unsaved)
+        exceptions["collision"] = And(_another_imports(s, r, p, host), is_replaced_unsaved)
+    # Any step out of online counts, so that a stop cannot avoid its save by never being pending.
+    leaves_online = And(online(s, r), Not(online(t, r)))
+    can_be_saved = And(s.crypto_checkpoint(r, p), has_keys(s, host, p, d), s.exportable(d))
+    return Guarantee(
+        start=And(leaves_online, can_be_saved),
+        conclusion=Implies(e.stops_in_order(r), _is_stored(t, r, p, d)),
+        superseded=Not(Or(online(s, r), stopping(s, r))),
+        exceptions=exceptions,
+        superseded_by="stop is over",
+    )
+
+
+@step_theorem(
+    RuleID.KB_SAVE_AT_OFFLINE,
+    RuleID.CRYPTO_CONTAINERS,
+    when=lambda reading: reading.saves_at_offline,
+    r="resource",
+    p="key",
+    d="data",
+)
+def offline_saves_keys(s: ContainerState, t: ContainerState, r: Term, p: Term, d: Term) -> Claim:
+    """When Offline completes, the copy has the exportable keys that the host had at the request.
+
+    This is the induction step. The invariant says that, while the resource is offline pending, the
+    host has the keys until the save, and the stored copy has them from then on.
+    """
+
+    def kept(state: ContainerState) -> Term:
+        is_safe = _is_stored(state, r, p, d)
+        if saves_while_pending(s.reading):
+            is_saved = state.crypto_saved(r, p)
+            is_there = And(state.crypto_checkpoint(r, p), has_keys(state, state.host(r), p, d))
+            is_safe = Or(And(is_saved, is_safe), And(Not(is_saved), is_there, s.exportable(d)))
+        return And(Not(online(state, r)), Implies(stopping(state, r), is_safe))
+
+    goes_offline = And(kept(s), stopping(s, r), t.phase(r) == OFFLINE)
+    return Claim({}, _induction(saving(s, t, r, p, d), kept(s), kept(t)), example=goes_offline)
+
+
 STATEMENTS: Final[Mapping[StepTheorem, Callable[..., Guarantee]]] = {
     keys_survive: survival,
     instances_overwrite_keys: overwriting,
+    offline_saves_keys: saving,
 }
 """The guarantee that each induction step proves."""
 
 
 def guarantee_of(theorem: StepTheorem, s: Symbols, t: Symbols) -> Guarantee:
-    """Return the guarantee that one of the two theorems proves, with its variables free."""
+    """Return the guarantee that a theorem of `STATEMENTS` proves, with its variables free."""
     elements = (bound(s, sort, name)[0] for name, sort in theorem.variables)
     return STATEMENTS[theorem](s, t, *elements)
 
@@ -163,6 +212,10 @@ def _is_added_or_saved(s: ContainerState, t: ContainerState, r: Term, p: Term) -
     if saves_while_pending(s.reading):
         return Or(is_added, And(Not(s.crypto_saved(r, p)), t.crypto_saved(r, p)))
     return is_added
+
+
+def _is_stored(s: ContainerState, r: Term, p: Term, d: Term) -> Term:
+    return And(s.crypto_stored(r, p), s.crypto_copy(r, p) == d)
 
 
 def _is_past_restore(s: ContainerState, r: Term, p: Term) -> Term:

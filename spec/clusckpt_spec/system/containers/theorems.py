@@ -1,12 +1,14 @@
-"""Step theorems about the stored copies of key containers."""
+"""Step theorems about key containers and their stored copies."""
 
-from z3 import And, BoolVal, Not, Or
+from z3 import And, BoolVal, Exists, Not, Or
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import saves_at_request, saves_while_pending
 from clusckpt_spec.system.clause import Claim, step_theorem
-from clusckpt_spec.system.containers.state import ContainerState, online, stopping
+from clusckpt_spec.system.containers.events import container_event
+from clusckpt_spec.system.containers.state import ContainerState, has_keys, online, stopping
+from clusckpt_spec.system.symbols import bound
 from clusckpt_spec.system.terms import Term
 
 
@@ -58,5 +60,33 @@ def saves_last_until_offline(s: ContainerState, t: ContainerState, r: Term, p: T
     return Claim({"saved": s.crypto_saved(r, p), "goes on": goes_on}, t.crypto_saved(r, p))
 
 
-CONTAINER_STEP_THEOREMS = (copies_are_taken_of_the_host, saves_last_until_offline)
+@step_theorem(RuleID.CRYPTO_CONTAINERS, RuleID.DELETE_CRYPTO, r="resource", p="key")
+def copy_remains_until_removal(s: ContainerState, t: ContainerState, r: Term, p: Term) -> Claim:
+    """A container has a stored copy until its checkpoint is removed or its resource is deleted."""
+    is_removed = container_event(s).unlists(r, p)
+    gets_new_keys = And(online(s, r), t.keys(s.host(r), p) != s.keys(s.host(r), p))
+    return Claim(
+        {"stored": s.crypto_stored(r, p)},
+        t.crypto_stored(r, p) == Not(is_removed),
+        example=gets_new_keys,
+    )
+
+
+@step_theorem(RuleID.CRYPTO_CONTAINERS, n="node", p="key")
+def keys_are_generated_or_imported(s: ContainerState, t: ContainerState, n: Term, p: Term) -> Claim:
+    """A container changes only if keys are generated in it, or it receives a stored copy."""
+    e = container_event(s)
+    (r,) = bound(s, "resource", "r")
+    changes = Or(t.has_container(n, p) != s.has_container(n, p), t.keys(n, p) != s.keys(n, p))
+    has_copy = And(s.crypto_stored(r, p), has_keys(t, n, p, s.crypto_copy(r, p)))
+    is_imported = Exists([r], And(e.imports(r, p, n), has_copy))
+    return Claim({"new": changes}, Or(e.generates(n, p), is_imported))
+
+
+CONTAINER_STEP_THEOREMS = (
+    copies_are_taken_of_the_host,
+    saves_last_until_offline,
+    copy_remains_until_removal,
+    keys_are_generated_or_imported,
+)
 """The step theorems of the `containers` system, besides those in `guarantees`."""
