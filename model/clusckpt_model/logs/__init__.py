@@ -16,6 +16,8 @@ All other guards are our conventions for reading a log, which says less than the
 - `data`: whose write or read a line is
 - `requests`: the operator's requests, and when their work is over
 - `polls`: observed states and owners
+- `additions`: on which node a checkpoint was added
+- `restarts`: when a resource may restart after a restore of the database
 - `evidence`: what other lines show about how a run ends, and how long a start or a stop takes
 
 `definition` collects the actions of a log and searches for a run. The guards are written with

@@ -87,7 +87,8 @@ two lifetimes:
 unlogged move:
     A group moves on request, or after a crash or a failure. If one of its applications keeps a log,
     it may also move once between two lines about it. Otherwise it may fail over just before a poll
-    that `unexplained` singles out.
+    that `unexplained` singles out. If a checkpoint is added after a move that no line states, a
+    line must show that node before the group moves again; see `additions`.
     Example: `1 online A 0`, `2 read N2 1`, `3 poll A Online`
 
 arrival:
@@ -120,7 +121,8 @@ request:
 
 settled:
     Resources that log nothing have finished the work of a line when that line ends, unless later
-    lines show otherwise.
+    lines show otherwise. After a restore of the database, they stay offline, or restart by the
+    deadline that `restarts` defines.
     Example: `1 online A`, `300 set N1 5`, `301 read N1 1`
 
 crash:

@@ -96,7 +96,7 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
     is_busy = (resource.state.is_(*RUNNING) for resource in group.members)
     is_excused |= log.allows_failures and Poll.of(moment.line.observed, group).shows(FAILED)
     action.needs("linger", group.left.is_not(owner), is_excused, *is_busy)
-    action.clears(group.new_owner_not_yet_logged)
+    action.clears(group.new_owner_not_yet_logged, group.unseen_move)
     action.clears(group.left, when=group.left.is_not(owner))
     for member in group.members:
         has_left = [member.started_on.is_not(owner), member.unlogged_death_node.is_not(owner)]

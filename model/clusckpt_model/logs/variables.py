@@ -15,6 +15,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | left | the node that it was told to leave | a move request | `Started`, a logged end, or a poll of another owner | linger |
 | pinned | | a move without a request; for a group without a log, the header and each start | a line of the group, or a failure | unlogged move |
 | new owner not yet logged | | a move that stops members without a log, in a group with a log | `Started`, or a poll of the owner | unlogged move |
+| unseen move | set, or a stored copy was taken since | a move without a request or a crash, in a group with a log | `Started`, `Stopped`, a poll of the owner, or another move | unlogged move |
 | unpolled change | orderly or abrupt | an inferred failover | the poll that shows it | death, settled, unlogged move |
 | is steady | | a poll after which none shows a failover | a poll after which one does | unlogged move |
 | stays | | a poll after which the next one shows no move | any other poll | unlogged move |
@@ -24,7 +25,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 |---|---|---|---|---|
 | state | the five states, or deleted | each start, stop and failure | | most guards |
 | wanted | | an online request, or `Started` | an offline request, `Stopped` outside a move, or a death | abandon, request, settled, start, stop, unlogged move |
-| held | | an offline request, or a failure without a restart | an online request, or a move | request, settled, start, unlogged move |
+| held | set, may restart, or stays offline | an offline request, a failure without a restart, or a restore of the database | an online request, or a move; after a restore, also its restart or a crash | request, settled, start, unlogged move |
 | must stop | requested, or terminated | a request, the stop of a dependency, or a failure that `Stopped` follows | the end of its run, an online request, or a poll of Online once its dependencies are back | death, dependents, poll, settled, stop, unlogged move |
 | cause | a request, or another line | the line that its next start follows | `Started`, an offline request, or an inferred failure | either order |
 | start not yet logged | | a hidden start that nobody has requested | a line that shows the start, or the end of its run | abandon, early read, early write, either order, settled, sign of life, two lifetimes |

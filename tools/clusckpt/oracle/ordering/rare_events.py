@@ -10,10 +10,12 @@ from typing import Final, get_args
 from clusckpt_model.backups import backup_id
 from clusckpt_model.logs import lifetimes
 from clusckpt_model.logs.actions import Action, Var
+from clusckpt_model.logs.additions import copied_on_owner
 from clusckpt_model.logs.checkpoint_rules import copied
 from clusckpt_model.logs.cluster import (
     DELETED,
     FAILED,
+    MAY_RESTART,
     OFFLINE,
     ONLINE,
     QUORUM_IS_FULL,
@@ -45,7 +47,7 @@ def cluster_changes(log: Log, moment: Moment) -> list[Action] | None:
     event = moment.line.event
     action = Action(moment.line.event)
     if resource := log.resource_of(event):
-        return _resource_changes(log, event, resource)
+        return _resource_changes(log, moment, resource)
     match event:
         case events.QuorumChange(quorum):
             action.sets(QUORUM_IS_FULL, quorum == "full" or None)
@@ -65,7 +67,8 @@ def cluster_changes(log: Log, moment: Moment) -> list[Action] | None:
     return [action]
 
 
-def _resource_changes(log: Log, event: events.AnyEvent, resource: Resource) -> list[Action] | None:
+def _resource_changes(log: Log, moment: Moment, resource: Resource) -> list[Action] | None:
+    event = moment.line.event
     action = Action(event)
     state = resource.state
     match event:
@@ -80,11 +83,12 @@ def _resource_changes(log: Log, event: events.AnyEvent, resource: Resource) -> l
             for checkpoint in resource.checkpoints:
                 action.clears(checkpoint.listed, checkpoint.has_copy)
         case events.ClusterResourceControl() if control_code(event.code).needs_all_access:
-            return [*_list_changes(log, event, resource)]
+            return [*_list_changes(log, moment, event, resource)]
         case events.LoseStoredCopy(_, given):
             action.clears(*(checkpoint.has_copy for checkpoint in _named(resource, given)))
         case events.RecreateCheckpoints():
             for checkpoint in resource.checkpoints:
+                action.includes(copied_on_owner(log, moment, checkpoint))
                 for node in log.nodes:
                     exists = log.item(node, checkpoint.path).is_set
                     is_here = [resource.group.owner.is_(node), checkpoint.listed.is_set, exists]
@@ -109,7 +113,7 @@ def _saved(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
 
 
 def _list_changes(
-    log: Log, event: events.ClusterResourceControl, resource: Resource
+    log: Log, moment: Moment, event: events.ClusterResourceControl, resource: Resource
 ) -> Iterator[Action]:
     """An addition captures the key on the owner, and a deletion removes the stored copy."""
     added = [*log.added_paths(event)]
@@ -130,6 +134,7 @@ def _list_changes(
             action = Action(event).needs("request", [checkpoint.listed.is_unset, here, exists])
             action.needs("request", resource.state.is_not(DELETED))
             action.includes(_saved(log, checkpoint, node))
+            action.includes(copied_on_owner(log, moment, checkpoint))
             action.sets(checkpoint.listed)
             yield action.sets(checkpoint.restored, when=resource.state.is_(ONLINE))
 
@@ -165,7 +170,8 @@ def _restored_database(log: Log, moment: Moment, path: str) -> Action:
         action.needs("request", state.is_set)
         action.includes(lifetimes.logged_death(log, moment, resource, OFFLINE))
         action.sets(resource.state, DELETED, when=state.is_(DELETED))
-        action.clears(resource.held, group.target)
+        action.sets(resource.held, None if resource.is_logging else MAY_RESTART)
+        action.clears(group.target)
         action.sets(group.busy_with, moment.first)
     return action
 

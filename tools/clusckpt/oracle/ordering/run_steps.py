@@ -45,6 +45,7 @@ from clusckpt_model.logs.cluster import (
     status_of,
 )
 from clusckpt_model.logs.definition import Definition
+from clusckpt_model.logs.evidence import has_restore
 from clusckpt_model.logs.moments import LinePart, Moment
 from clusckpt_model.logs.requests import REQUESTS, reports_failure
 from clusckpt_model.names import fold, overlap
@@ -129,6 +130,8 @@ class RunSteps:
         inferred = (taken.action.event for taken in run if taken.action.is_inferred)
         self._stepwise = {group for group in self._log.groups.values() if group.is_logging}
         self._stepwise.update(filter(None, map(self._log.group_of, inferred)))
+        if self._log.is_timed and has_restore(self._log):  # Only the run says what restarts when.
+            self._stepwise.update(self._log.groups.values())
         self._landed = {id(action.subject) for moment, action, *_ in run if moment is None}
         for position, (moment, action, _, _) in enumerate(run):
             if moment is None:

@@ -33,10 +33,13 @@ def logged_step(
     """Yield the ways to take a line of the service. With `may_fail`, a restore may be blocked."""
     event = moment.line.event
     named = [step for step in hidden if _names(step.event) == _names(event)]
-    for step in named:
-        yield Action(event).includes(step)
     resource = log.resource_of(event)
     group = log.group_of(event)
+    for step in named:
+        action = Action(event).includes(step)
+        if group and isinstance(event, events.FailoverClusterGroup):
+            action.clears(group.unseen_move)
+        yield action
     if group and isinstance(event, events.FailbackClusterGroup):
         for start in failbacks(log, group):
             yield Action(event).includes(start).sets(group.busy_with, moment.first)

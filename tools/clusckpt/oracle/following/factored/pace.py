@@ -114,6 +114,7 @@ class LineTiming:
             state. The value is false if a failover may have done so.
         restores_database: whether this line restores the database. That takes every resource
             offline, and each may restart within the line or be kept offline.
+        is_too_late_to_restart: whether the pending time has passed since then, in a timed log.
         slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
             any time, and there may be restarts and moves that nothing shows.
         slow_movers: the groups for which `admits_slow_move` has been true.
@@ -129,6 +130,7 @@ class LineTiming:
     is_spontaneous: bool = False
     slow_movers: frozenset[Folded] = frozenset()
     restores_database: bool = False
+    is_too_late_to_restart: bool = False
 
     def excuses(self, product: Product) -> bool:
         """Return whether this line logs every restore that has failed in it."""
@@ -493,7 +495,16 @@ class _StepChooser:
         return None if self._moment is PointInLine.AFTER_OBSERVATION else self._owners.get(group)
 
     def _of_progress(self, name: Folded, state: ClusterState) -> _Urgency:
-        """Return the urgency of a resource's next change of state, other than a stop for a move."""
+        """Return the urgency of a resource's next change of state, other than a stop for a move.
+
+        A resource stays in the state that the trace shows. Otherwise its work is due, unless the
+        trace shows its group to be slow. But one that has failed or is kept offline needs a reason
+        to start: a new owner, or a line that shows it started.
+
+        For example, after a restore of the database at second 30, a resource may restart within
+        that line. If it does not, a poll of Online at second 60 starts it. One at second 1500 does
+        not, because that restart would overwrite all the writes in between.
+        """
         resource = state.resources[name]
         group = resource.group
         owner = state.owner_of(name)
@@ -510,7 +521,10 @@ class _StepChooser:
         elif is_failed or (resource.state is ResourceState.OFFLINE and name in self._kept_offline):
             if is_failed and self._shown_owner(group) not in {None, owner}:
                 return _Urgency.FORBIDDEN  # it fails over first
-            if shown not in _STARTED and owner == self._start.groups[group].owner:
+            has_moved = owner != self._start.groups[group].owner
+            if self._pace.is_too_late_to_restart and not (is_failed or has_moved):
+                return _Urgency.OPTIONAL if self._pace.is_spontaneous else _Urgency.FORBIDDEN
+            if shown not in _STARTED and not has_moved:
                 may_start = self._pace.is_spontaneous or not (is_failed or self._kept_offline[name])
                 may_start |= is_failed and group in self._unfinished.busy
                 return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN

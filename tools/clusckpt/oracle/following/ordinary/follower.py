@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from math import inf
 
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.policy import is_settled
@@ -15,6 +16,7 @@ from clusckpt.oracle.following.rejection import Rejection
 from clusckpt.oracle.preparation.accepted_run import exact_header
 from clusckpt.oracle.preparation.capture_delay import IMPLIED_DELAY
 from clusckpt.oracle.preparation.prepared_trace import NO_EXCEPTIONS, Exceptions
+from clusckpt_model.logs.cluster import PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats import events
@@ -26,17 +28,20 @@ class OrdinaryProgress(FactoredProgress):
     """The progress of an `OrdinaryFollower`.
 
     `index` counts the trace's own lines. `shown` is the work that later lines show as unfinished.
-    `created` has the resources that lines have created.
+    `created` has the resources that lines have created. `restart_by` is the end of the pending time
+    after the last restore of the database, and `is_timed` is whether a line has had `done`.
     """
 
     pace: LineTiming = field(default_factory=LineTiming)
     index: int = 0
     shown: Unfinished = field(default_factory=Unfinished)
     created: frozenset[Folded] = frozenset()
+    restart_by: float = inf
+    is_timed: bool = False
 
 
 class OrdinaryFollower(ProductFollower):
-    """Follows the ordinary run. It has no clock, so only `CaptureDelayPasses` forces a capture."""
+    """Follows the ordinary run. Only `CaptureDelayPasses` forces a capture, not a time."""
 
     _now: OrdinaryProgress
     _record = OrdinaryProgress
@@ -104,7 +109,23 @@ class OrdinaryFollower(ProductFollower):
             if not line.event.traits.is_write and not call_failed(line):
                 self._update_kept_offline(line.event)
                 self._follow_database(line.event)
+            self._limit_restarts(line)
         super()._follow(line)
+
+    def _limit_restarts(self, line: TraceLine) -> None:
+        """In a timed log, allow a restart only for the pending time after a restored database.
+
+        `clusckpt_model.logs.restarts` allows more: a poll of Offline extends that time, and a
+        reboot explains a start. Its guards decide every timed log that this follower rejects.
+        """
+        now = self._now
+        now.is_timed |= line.done is not None
+        if line.at is None:
+            return
+        if now.pace.restores_database:
+            end = line.at if line.done is None else line.done
+            now.restart_by = end + (self._header.pending_timeout or PENDING_SECONDS)
+        now.pace.is_too_late_to_restart = now.is_timed and line.at > now.restart_by
 
     def _apply(self, line: TraceLine) -> tuple[FactoredStates, Rejection | None]:
         """Apply a line. An inserted delay is not a line of the trace, so no other work is due."""

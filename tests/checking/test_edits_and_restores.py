@@ -1,0 +1,42 @@
+"""`check` rejects a lost edit of a checkpointed key, and a late restart after a restore."""
+
+from pathlib import Path
+
+import pytest
+
+from clusckpt.checking.decision import decision_for
+from clusckpt.checking.options import CheckOptions
+from clusckpt.oracle.decision.whole_trace import BudgetedLines
+from tests.support.commands import run, unwrapped
+from tests.support.oracle.histories.agreement import verdict
+from tests.support.oracle.histories.database_logs import CASES
+from tests.support.oracle.histories.tiny_logs import tiny_log
+
+DATA = Path(__file__).parents[1] / "data" / "edits-and-restores"
+
+
+@pytest.mark.parametrize("path", sorted(DATA.glob("*.jsonl")), ids=lambda path: path.stem)
+def test_stored_log(path):
+    text = path.read_text(encoding="utf-8")
+    is_right = path.stem.endswith(".ok")
+
+    assert verdict(text, strict=True) == ("conforms" if is_right else "violates")
+    assert verdict(text) in ({"conforms"} if is_right else {"violates", "conforms?"})
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_tiny_log(name):
+    lines, header, is_right = CASES[name]
+    trace = tiny_log(*lines, **header)
+    options = CheckOptions(other_readings=False, strict=True)
+
+    done = decision_for(trace.header, BudgetedLines(trace.lines), options)
+
+    assert done.judgement.kind.value == ("conforms" if is_right else "violates")
+
+
+def test_the_report_on_a_late_restart_names_the_convention_and_the_restore():
+    report = unwrapped(run("check", "--strict", DATA / "restore-does-nothing.bad.jsonl").stdout)
+
+    assert 'give the seconds as "pending_timeout"' in report
+    assert "allowed if App was still pending after line 5 (RestoreClusterDatabase)" in report
