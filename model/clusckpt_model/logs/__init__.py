@@ -22,7 +22,7 @@ All other guards are our conventions for reading a log, which says less than the
 
 `definition` collects the actions of a log and searches for a run. The guards are written with
 `actions`, over the variables that `cluster` declares and `variables` describes. `moments` has the
-order of lines.
+order of lines, and `placements` follows a resource that is recreated.
 
 `clusckpt check` searches the same actions with a faster algorithm, and adds the rarer events, such
 as backups. The tests compare the two searches. Those share the guards, so the guards themselves

@@ -86,8 +86,8 @@ def _owner(log: Log, moment: Moment, group: Group, owner: Folded) -> Action:
     """
     action = Action().needs("poll", group.owner.is_(owner))
     is_fresh = log.is_just_after(moment, events.NodeCrash, owner, log.detection_time)
-    is_homeless = [down(node).is_set for node in group.hosts]
-    action.needs("failover", down(owner).is_unset, is_fresh, is_homeless)
+    is_homeless = group.has_no_host_among(log.nodes)
+    action.needs("failover", down(owner).is_unset, is_fresh, *is_homeless)
     # A stopped group does not linger on the node that it was told to leave, and start there again.
     kinds = (events.Stopped, events.MoveClusterGroup)
     start = log.next(moment, events.Started, group)
