@@ -8,12 +8,15 @@ import clusckpt
 from tests.support.commands import run, unwrapped
 from tests.support.design.review.design_and_output import (
     NODES,
+    PROMPT,
     SAMPLES,
     design_text,
     output_text,
     plans_in,
     sample,
     script_of,
+    table,
+    tables,
 )
 from tests.support.messages import assert_facts
 
@@ -209,6 +212,39 @@ def test_an_ambiguous_short_name_is_not_the_full_one(tmp_path, other):
 
     assert {"A1", "A1.corp.example", "A2"} <= {*nodes}
     assert "A2.corp.example" not in nodes
+
+
+@pytest.mark.parametrize(
+    ("shown", "expected"),
+    [("N1", {"N1"}), ("N1.lab.example", {"N1.lab.example", "N1.corp.example"})],
+)
+def test_a_name_in_another_domain_is_another_node(tmp_path, shown, expected):
+    resources = {"A": member("GA", KEY, owners=["N1", "N2"])}
+    designed = design_text(resources).replace("N1", "N1.corp.example")
+    design = written(tmp_path / "design.json", designed)
+    groups = table("Get-ClusterGroup", ["Name", "OwnerNode", "State"], [("GA", shown, "Online")])
+    output = written(tmp_path / "output.txt", groups + PROMPT)
+    nodes = clusckpt.review(design, output).nodes
+
+    assert {node for node in nodes if node.startswith("N1")} == expected
+
+
+@pytest.mark.parametrize("lists_checkpoints", [False, True])
+def test_the_cluster_has_the_designed_containers_unless_its_list_lacks_them(
+    tmp_path, lists_checkpoints
+):
+    resources = {"A": member("GA", KEY), "B": member("GB")}
+    designed = json.loads(design_text(resources))
+    for resource in designed["resources"]:
+        resource["crypto_checkpoints"] = ["1\\Provider\\Box"]
+    shown = tables(resources)
+    if not lists_checkpoints:
+        del shown["checkpoints"]
+    design = written(tmp_path / "design.json", json.dumps(designed))
+    output = written(tmp_path / "output.txt", "".join(shown.values()) + PROMPT)
+    (finding,) = clusckpt.review(design, output).findings
+
+    assert [conflict.proposed for conflict in finding.conflicts] == [lists_checkpoints]
 
 
 @pytest.mark.parametrize(("owners", "status"), [("A1, A2", 0), ("A1, A2, C1", 3)])
