@@ -174,17 +174,23 @@ class DesignRepairs:
         """Return the lists that keep a group off some nodes, or None if too few nodes remain.
 
         `removed` maps each node to a member that collides there.
+
+        Suppose that App collides on N3, and the design allows App and Disk on N1, N2 and N3. If
+        only Disk lacks N3 today, Disk loses it: that undoes the proposal, and one member keeps the
+        whole group away. If both are new, App loses it.
         """
         members = {name: self._designed[name] for name in self._members[group]}
         lists = {name: r.possible_owners for name, r in members.items() if r.possible_owners}
         today = {name: self._real[name] for name in lists if name in self._real}
         for node, colliding in removed.items():
-            allowing = [name for name, nodes in lists.items() if node in map(fold, nodes)]
-            widened = [n for n, r in today.items() if not possible_owners(r).may_include(node)]
-            for name in set(allowing).intersection(widened) or set(allowing) & {colliding}:
+            allowing = {name for name, nodes in lists.items() if node in map(fold, nodes)}
+            lacking = {n for n, r in today.items() if not possible_owners(r).may_include(node)}
+            widened = allowing & lacking
+            for name in widened or allowing & {colliding}:
                 lists[name] = tuple(other for other in lists[name] if fold(other) != node)
         needed = MIN_NODES
         if today and _count_common(lists.values()) < needed:
+            # The group could not fail over. Today's lists are no worse, even with a single node.
             lists |= {name: r.possible_owners for name, r in today.items() if r.possible_owners}
             needed = 1
         if _count_common(lists.values()) < needed:
@@ -223,7 +229,11 @@ def _by_name(cluster: Cluster) -> dict[Folded, Resource]:
 
 
 def _repaired(union: Cluster, repairs: Iterable[Repair]) -> Cluster:
-    """Apply repairs of one version to the union, which has other spellings and more owners."""
+    """Apply repairs of one version to the union, which has other spellings and more owners.
+
+    A repair that narrows N1, N2, N3 to N1, N2 only removes N3. So if the union also has N4, the
+    result is N1, N2, N4. A second repair of that resource removes its nodes from this list.
+    """
     resources = _by_name(union)
     renamed = []
     narrowed: dict[Folded, NarrowedOwners] = {}

@@ -153,6 +153,9 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     An unusable file inside a folder is reported as unreadable and does not raise an error. Nor
     does an empty or unrecognized file if the others show a collision.
 
+    For example, a design without a collision and an empty file raise an error if both are named. If
+    their folder is named, the empty file is in `unreadable`.
+
     Raises:
         UnusableInput: a file cannot be read, or two files are about different clusters.
         ValueError: there is no file.
@@ -162,28 +165,30 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     fatal: list[UnusableInput] = []
     for path in map(Path, paths):
         is_folder = path.is_dir()
-        contents = (
-            sorted(file for file in path.rglob("*") if file.is_file()) if is_folder else [path]
-        )
-        if not contents:
-            raise empty_folder(str(path), "check the folder name")
-        for file in contents:
+        for file in _files_in(path) if is_folder else [path]:
             try:
                 files[str(file)] = read_facts(file)
             except UnusableInput as error:
                 if not (is_folder or isinstance(error, NoUsableData) or _is_empty(error)):
                     raise
                 refused.append(error)
+                # Output with damaged rows was recognized, so the report can describe it.
                 if not (is_folder or (isinstance(error, NoUsableData) and error.unread)):
                     fatal.append(error)
     # A file without usable data prevents a pass, but must not hide the findings in the others.
     matters = [error for error in refused if not (files and _cannot_matter(error, files))]
     given = design_of(files, matters)
-    if (fatal := [error for error in fatal if error in matters]) and not has_conflict(
-        given.cluster
-    ):
+    fatal = [error for error in fatal if error in matters]
+    if fatal and not has_conflict(given.cluster):
         raise fatal[0]
     return dataclasses.replace(given, hashes={path: _sha256(path) for path in files})
+
+
+def _files_in(folder: Path) -> list[Path]:
+    files = sorted(file for file in folder.rglob("*") if file.is_file())
+    if not files:
+        raise empty_folder(str(folder), "check the folder name")
+    return files
 
 
 def _cannot_matter(error: UnusableInput, files: Mapping[str, Facts]) -> bool:
@@ -371,29 +376,44 @@ def _as_unreadable(refused: UnusableInput) -> Unreadable:
 
 def _check_same_cluster(files: Mapping[str, Facts]) -> None:
     """Raise `UnusableInput` if two files share no nodes or resources where they should."""
-    ordered = sorted(files.items(), key=lambda facts: facts[1].nodes is None)
-    with_nodes = [(path, facts) for path, facts in ordered if _nodes(facts)]
+    # Files that list all nodes come first, because the others are compared with the first.
+    ordered = dict(sorted(files.items(), key=lambda item: item[1].nodes is None))
+    _check_same_nodes(ordered)
+    _check_same_resources(ordered)
+
+
+def _check_same_nodes(files: Mapping[str, Facts]) -> None:
+    """Require a common node of two files that list all nodes, or that name different clusters.
+
+    The lists N1, N2 and N3, N4 are rejected. One file with a group on N1 and another with a group
+    on N3 are accepted, because the owners of groups need not be all nodes.
+    """
+    with_nodes = [(path, facts) for path, facts in files.items() if _nodes(facts)]
     for path, facts in with_nodes[1:]:
         first, known = with_nodes[0]
-        named = facts.cluster and known.cluster and fold(facts.cluster) != fold(known.cluster)
-        if named or (facts.nodes and known.nodes):
+        is_other = facts.cluster and known.cluster and fold(facts.cluster) != fold(known.cluster)
+        if is_other or (facts.nodes and known.nodes):
             _check_names_intersect((first, _nodes(known)), (path, _nodes(facts)), "nodes")
-    complete = [
-        (path, facts)
-        for path, facts in ordered
-        if facts.every_resource and facts.whole != ALL_KINDS
-    ]
-    reported = {fold(node) for _, facts in ordered if is_output(facts) for node in _nodes(facts)}
-    if complete:
-        for path, facts in ordered:
-            first, known = complete[0]
-            keyed = [entry.name for entry in facts.resources if entry.registry_checkpoints]
-            # A design for the same nodes may have only new resources.
-            is_addition = facts.is_design and not reported.isdisjoint(map(fold, _nodes(facts)))
-            if facts.whole and keyed and not is_addition:
-                _check_names_intersect(
-                    (first, [entry.name for entry in known.resources]), (path, keyed), "resources"
-                )
+
+
+def _check_same_resources(files: Mapping[str, Facts]) -> None:
+    """Require that a listing of checkpoints shares a resource with the list that it completes.
+
+    Otherwise the checkpoints of another cluster would show that no resource of this one has any.
+    A list that has all its checkpoints needs no other file, and is not compared.
+    """
+    lists = [path for path, f in files.items() if f.every_resource and f.whole != ALL_KINDS]
+    if not lists:
+        return
+    first = lists[0]
+    names = [entry.name for entry in files[first].resources]
+    reported = {fold(node) for facts in filter(is_output, files.values()) for node in _nodes(facts)}
+    for path, facts in files.items():
+        keyed = [entry.name for entry in facts.resources if entry.registry_checkpoints]
+        # A design for the same nodes may have only new resources.
+        is_addition = facts.is_design and not reported.isdisjoint(map(fold, _nodes(facts)))
+        if facts.whole and keyed and not is_addition:
+            _check_names_intersect((first, names), (path, keyed), "resources")
 
 
 def _nodes(facts: Facts) -> Sequence[str]:

@@ -136,14 +136,43 @@ class _FactsBuilder:
         self._backstop = Backstop()
 
     def add_output(self, output: CommandOutput) -> None:
-        """Add the objects in a command's output, and apply the command's changes."""
+        """Add the objects in a command's output, and apply the command's changes.
+
+        A complete list also shows what does not exist. For example, the table of
+        `Get-ClusterResource | Get-ClusterOwnerNode` names every resource, so it sets `owner_table`.
+        It does not if a row is damaged, because that row may hide a resource.
+        """
         self._output = output
         self._commands = output.commands or ()
         self._cluster.begin(self._commands)
         self._inventory.checkpoints.begin(adding=any(command.changes for command in self._commands))
-        shown: dict[ObjectKind, ShownObjects] = {}
         reported = len(self._inventory.unread)
         unclear_owners = len(self._inventory.owner_lists)
+        shown = self._add_objects(output)
+        if self._commands and all(command.changes for command in self._commands):
+            self._note_echo(shown, reported)
+        # A command for another cluster completes no list. Without properties, only the command
+        # itself is compared.
+        output.failed |= self._cluster.mismatch(CmdletObject({})) != ""
+        if not output.refused:
+            self._apply_changes(shown="checkpoint" in shown)
+        lists = [*complete_lists(output, shown)]
+        self._assumed += describe_assumptions(self._path, output, lists)
+        self._add_complete(lists)
+        damaged = self._inventory.unread[reported:] or self._inventory.owner_lists[unclear_owners:]
+        has_all_owners = any(
+            command.kind == "owners" and command.owned == "resource" and rows.names
+            for command, rows in lists
+        )
+        if has_all_owners and not damaged:
+            self._owner_table = "may be cut" if output.may_be_cut else "ended"
+        for command in self._commands:
+            if command.of == "group" and command.whole and command.kind in shown:
+                self._queried_groups += command.names
+
+    def _add_objects(self, output: CommandOutput) -> dict[ObjectKind, ShownObjects]:
+        """Add the objects in an output, and return them by kind."""
+        shown: dict[ObjectKind, ShownObjects] = {}
         for obj in map(self._with_resource_from_command, output.objects):
             kind = kind_of(obj.properties) or self._kind_from_command(obj)
             if kind is None:
@@ -153,22 +182,7 @@ class _FactsBuilder:
                 row = self._with_dropped_group(obj) if kind == "resource" else obj
                 self._add_object(kind, row, shown.setdefault(kind, ShownObjects(obj.line)))
                 self._check_other_properties(obj)
-        if self._commands and all(command.changes for command in self._commands):
-            self._note_echo(shown, reported)
-        output.failed |= self._cluster.mismatch(CmdletObject({})) != ""
-        if not output.refused:
-            self._apply_changes(shown="checkpoint" in shown)
-        lists = [*complete_lists(output, shown)]
-        self._assumed += describe_assumptions(self._path, output, lists)
-        self._add_complete(lists)
-        damaged = self._inventory.unread[reported:] or self._inventory.owner_lists[unclear_owners:]
-        if not damaged and any(
-            c.kind == "owners" and c.owned == "resource" and rows.names for c, rows in lists
-        ):
-            self._owner_table = "may be cut" if output.may_be_cut else "ended"
-        for command in self._commands:
-            if command.of == "group" and command.whole and command.kind in shown:
-                self._queried_groups += command.names
+        return shown
 
     def _add_complete(self, lists: list[tuple[ParsedCommand, ShownObjects]]) -> None:
         """Record the lists that an output shows completely."""
