@@ -1,7 +1,7 @@
 """The end of an example: keep its failure, shrink it, close the system, and raise the failure."""
 
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack
 from typing import Any, Final
 from unittest import SkipTest
@@ -28,7 +28,7 @@ _NO_FAILURES: Final = (UnsatisfiedAssumption, SkipTest)
 
 
 class Ending(Settings):
-    """The part of `CheckpointMachine` that ends an example. The machine sets the attributes."""
+    """The part of `CheckpointMachine` that ends an example. The machine defines the members."""
 
     system: Any
     _adapter: ObjectSystem | ProcessSystem
@@ -41,6 +41,10 @@ class Ending(Settings):
     _signals: ExitStack
     _withholding: ExitStack
     _output: list[str]
+    _start: Callable[[Case], None]
+    _make_calls: Callable[[Iterable[Sequence[AnyEvent]]], None]
+    _knows_every_step: Callable[[], bool]
+    _record_pass: Callable[[Examples], None]
 
     _examples: Examples | None = None
     """Set if Hypothesis drives the machine."""
@@ -51,18 +55,6 @@ class Ending(Settings):
     _outer_error: BaseException | None = None
     """An exception that the caller was already handling when it created the machine."""
     _is_torn_down = False
-
-    def _start(self, case: Case) -> None:
-        raise NotImplementedError
-
-    def _make_calls(self, bursts: Iterable[Sequence[AnyEvent]]) -> None:
-        raise NotImplementedError
-
-    def _knows_every_step(self) -> bool:
-        raise NotImplementedError
-
-    def _record_pass(self, examples: Examples) -> None:
-        raise NotImplementedError
 
     def teardown(self) -> None:
         """Close the system, record what the example covered, and raise its failure, if any."""
@@ -100,7 +92,15 @@ class Ending(Settings):
             self._signals.close()
 
     def _conclude(self, raised: BaseException | None) -> Failure | None:
-        """Record the end of an example, and return the failure that `teardown` must raise."""
+        """Record the end of an example, and return the failure that `teardown` must raise.
+
+        `raised` is already on its way to Hypothesis, such as the failed assertion of a subclass's
+        rule. It is recorded, but not returned.
+
+        Suppose that an example breaks a rule. During the search, that failure is returned as it is.
+        Hypothesis then runs a *final* example to print it, and there it is shrunk. If the final
+        example passes, because the bug is rare, the earlier failure is returned.
+        """
         examples = self._examples
         if examples is None:
             # Hypothesis can abandon an example before its first step, but after its reset.
@@ -112,10 +112,12 @@ class Ending(Settings):
         is_ignored = is_abandoned(raised)
         failure = self._failed(self._failure)
         if not (is_interrupted or is_ignored):
+            # The same draws may have failed before, and must then fail again.
             failure = examples.failure(failure)
         # An exception that follows the abandonment only comes from unwinding a subclass's rule.
         known = failure or self._failed(None if is_ignored else raised)
         examples.coverage.has_failed |= known is not None
+        # A fixed program fails before any rule of a subclass runs, so all its calls are known.
         can_replay = self._knows_every_step() or examples.fixed.failed is not None
         can_replay &= failure is not None and not is_ignored
         if is_interrupted or not is_final_example():
@@ -129,6 +131,7 @@ class Ending(Settings):
         elif failure is not None:
             shown = shrinking.strongest(failure)
         steps = [line for line in self._output if line != NO_CALL]
+        # Hypothesis has the steps of this example, which no longer fit a shrunk or other failure.
         if steps and shown and failure and (shown.is_shrunk or shown.trace is not failure.trace):
             steps = shown.steps(type(self).__name__)[1:] if can_replay else []
         factory = "" if self.command else self._capabilities.implementation.name

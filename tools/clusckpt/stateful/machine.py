@@ -365,9 +365,15 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         coverage.can_reset = self._can_reset()
 
     def _try_fixed(self, examples: Examples, drawn: Case) -> bool:
-        """Run the fixed programs that are due. Return whether any ran."""
+        """Run the fixed programs that are due. Return whether any ran.
+
+        The fifth example runs the catalogue. Once the small histories are due, each example runs
+        them up to the first long program: of short, long, short, long, it runs two. The replay of a
+        saved example runs all until one fails, because it cannot know which one failed.
+        """
         fixed = examples.fixed
         if fixed.failed is not None:  # Hypothesis is replaying the failure.
+            # `__init__` has already reset the system to the simplest cluster, with data.
             if fixed.failed.cluster != self._simplest or fixed.failed.is_empty:
                 self._start(fixed.failed)
             self._make_calls([fixed.failed.events])
@@ -391,8 +397,8 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             self._run_program(Case(program.start.cluster, {}, ()), program, is_unused=not has_run)
             is_complete = len(self._run.lines) == len(program.events)
             examples.coverage.histories_run += histories if is_complete else 0
-            # A subclass's own rules still get their example.
             has_run = True
+            # The histories replace the walk, but a subclass's own rules still get their example.
             self._has_run_histories = has_one_rule(type(self)) and not is_replay
             is_due = is_short
         if has_run:

@@ -4,7 +4,7 @@ A choice may excuse a line only if the situation that it is about has occurred. 
 search for combinations of choices small: most violations have no such ambiguity, or one or two.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import product
 from typing import Final
 
@@ -45,18 +45,20 @@ _ONLY_DATA: Final = frozenset({A.A30, A.A31, A.A33, A.A39})
 
 
 def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
-    """Return the ambiguities whose choice could change the first violation of a report."""
+    """Return the ambiguities whose choice could change the first violation of a report.
+
+    For example, a trace adds a checkpoint, and a later line shows a wrong value. If the add has no
+    status, A6 is relevant: the key may have been missing, and the add refused. With status 0 it is
+    not. spec/reference/ambiguities.md describes each ambiguity.
+    """
     violation = report.violation
-    last_step = report.violating_step
     if violation is None:
         return set()
     places = _Places(trace.header)
     found = set[A]()
-    unanswered = set[A]()
+    unanswered = set[A]()  # those about calls without a status
     last = None
-    for line in report.run or trace.lines:
-        if not last_step and line.number > violation.line:
-            break
+    for line in _until(report.run or trace.lines, violation, report.violating_step):
         last = line
         event = line.event
         if line.observed or not isinstance(event, events.RegistryWrite):
@@ -66,8 +68,6 @@ def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
             # These decide more than a status, so a later line can be the first to show them.
             found |= about & {A.A8, A.A33, A.A41}
             unanswered |= about if line.returned is None else set()
-        if last_step and isinstance(line, Step) and line.rank == last_step.rank:
-            break
     if last is None:
         return found
     part = violation.mismatch.part if violation.mismatch else None
@@ -79,15 +79,27 @@ def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
         found |= unanswered | ({A.A35} if part is Part.BACKUP else set())
     seen = last.observed or Observation()
     if call_failed(last) or "Failed" in (*seen.states.values(), *seen.groups.values()):
-        found |= {A.A26, A.A27}
+        found |= {A.A26, A.A27}  # A failed restore or a missing copy may be the cause.
     if places.had_blocked_start:
-        found |= {A.A25, A.A26, A.A28}
+        found |= {A.A25, A.A26, A.A28}  # These say what follows a failed restore.
     # In a long history of instances, an optional overwrite at any moment would explain any loss.
     is_busy = (
         trace.history and trace.history.is_long_with_shared_keys and places.is_in_use(violation)
     )
     found.update(() if is_busy else places.early_restores(violation, seen))
     return found if _may_depend_on_data(trace.header, last, part) else found - _ONLY_DATA
+
+
+def _until(
+    lines: Iterable[TraceLine], violation: Violation, last_step: Step | None
+) -> Iterator[TraceLine]:
+    """Yield the lines up to a violation. The steps of a run need not be in file order."""
+    for line in lines:
+        if not last_step and line.number > violation.line:
+            return
+        yield line
+        if last_step and isinstance(line, Step) and line.rank == last_step.rank:
+            return
 
 
 def _may_depend_on_data(header: Header, line: TraceLine, part: Part | None) -> bool:

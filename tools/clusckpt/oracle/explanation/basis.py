@@ -101,7 +101,7 @@ class _BasisWatcher:
 
     def before(self, position: Position) -> None:
         """Stop at a cost limit, or remember the trees that the line can change."""
-        is_enough = bool(self._coverage.rules) and self._lines >= MAX_BASIS_LINES
+        is_enough = bool(self._coverage.exercised) and self._lines >= MAX_BASIS_LINES
         self.is_done = is_enough or self._states > MAX_BASIS_STATES
         is_write = isinstance(position.line.event, events.RegistryWrite)
         is_needed = position.may_restore and not (self.is_done or is_write)

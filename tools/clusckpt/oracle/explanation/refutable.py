@@ -1,6 +1,7 @@
 """Which kinds of result can refute which rule."""
 
 from collections.abc import Mapping
+from itertools import chain
 from typing import Final
 
 from clusckpt_model.names import fold
@@ -38,6 +39,12 @@ REFUTABLE_BY: Final[Mapping[RuleID, tuple[str, ...]]] = {
 }
 """The results that can test each rule: a status, or a part of an observation."""
 
+RESTATED: Final = {
+    RuleID.CAPTURE_ONLINE: RuleID.KB_CAPTURE_ONLINE,
+    RuleID.RESTORE_BEFORE_ONLINE: RuleID.KB_RESTORE_AT_ONLINE,
+}
+"""The rules that KB174070 states again. What tests one tests the other."""
+
 STATE_RULES: Final[dict[type, RuleID]] = {
     events.OnlineClusterResource: RuleID.ONLINE_STATES,
     events.OfflineClusterResource: RuleID.OFFLINE_STATES,
@@ -67,3 +74,9 @@ def could_reach_dll(line: TraceLine) -> bool:
 def has_service_status(line: TraceLine) -> bool:
     """Return whether a line has a status from the Cluster service, not from other Windows APIs."""
     return line.returned is not None and line.event.traits.origin != "application"
+
+
+def shows_backed_up_copy(seen: Observation) -> bool:
+    """Return whether the files of a backup include the stored copy of a key or a container."""
+    files = chain(*seen.backup_files.values())
+    return any(name.upper().endswith((".CPT", ".CPR")) for name in files)

@@ -27,6 +27,9 @@ def polled_result(log: Log, request: Moment, group: Group) -> tuple[Moment | Non
     """Return the poll that shows a request carried out, and whether one shows that it was not.
 
     Only the next poll counts, those within the pending time, and those during a move.
+
+    After `1 move G N2 1722`, `2 poll G N1`, a third line `3 poll G N2` gives that poll and False.
+    With `900 poll G N2` instead, the result is None and True: it is too late to be that move.
     """
     is_move = _is_move(log, request, group)
     if is_move:
@@ -37,7 +40,9 @@ def polled_result(log: Log, request: Moment, group: Group) -> tuple[Moment | Non
     for later in later_lines(log, request, group):
         is_crash = isinstance(later.line.event, events.NodeCrash)
         is_repeated = is_move and _is_move(log, later, group)
+        # That status can mean that the first move is still in progress.
         is_repeated &= status_of(later.line) != Status.ERROR_INVALID_STATE
+        # From here on, something other than the request could explain the result.
         if is_crash or (without_result and (is_repeated or not log.is_near(request, later))):
             break
         has_result = _shows_result(log, request, group, later)

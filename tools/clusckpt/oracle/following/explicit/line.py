@@ -229,21 +229,23 @@ def has_finished(candidate: Candidate, event: AnyEvent, *, is_class: bool = Fals
     is left on the node that has just crashed, and one that changed its owner has started there.
     After a restore of the database, no start is due: the cluster forms with every resource offline.
     In a class, its node has also taken over every group that it can host.
+
+    So a crash of N1 has not finished while a resource is still there and N2 could host it. If N2 is
+    down too, it has.
     """
     state = candidate.state
-    if is_class and isinstance(event, events.RestoreClusterDatabase | events.NodeCrash):
-        for group, entry in state.groups.items():  # An empty group can get a resource later.
-            is_restore = isinstance(event, events.RestoreClusterDatabase)
-            is_left = is_restore or entry.owner == fold(event.node)
-            if is_left and failover_targets(state, group):
-                return False
+    is_restore = isinstance(event, events.RestoreClusterDatabase)
     crashed = fold(event.node) if isinstance(event, events.NodeCrash) else None
+    if is_class:
+        for group, entry in state.groups.items():  # An empty group can get a resource later.
+            if (is_restore or entry.owner == crashed) and failover_targets(state, group):
+                return False
     for name, resource in state.resources.items():
         match resource.state:
             case ResourceState.ONLINE_PENDING:
                 providers = transitive_dependencies(state, [name])
                 is_due = not any(state.resources[other].state in STOPPED for other in providers)
-            case ResourceState.OFFLINE if not isinstance(event, events.RestoreClusterDatabase):
+            case ResourceState.OFFLINE if not is_restore:
                 is_due = should_auto_start(state, name) and candidate.touches(
                     Part.OWNER, resource.group
                 )

@@ -177,6 +177,10 @@ class Component(Struct, frozen=True):
 
         In a sample, only the cells take steps here; `sampling` advances the control state.
 
+        For example, N1 has crashed while a resource was online there. The result also has the
+        resource on N2: offline, starting and online. If `FailoverClusterGroup` is excluded, it has
+        only the first state.
+
         Args:
             online: resources that were seen online; states in which they are not may be left out.
             with_log: whether states that differ only in their log entries are kept apart.
@@ -184,6 +188,7 @@ class Component(Struct, frozen=True):
             excluded: the kinds of step that the service does not take.
             failover_restarts: whether a failed resource leaves a running node only to restart.
         """
+        # A low limit asks for a quick attempt, and large shared cells make every step slow.
         if max_controls < MAX_PRODUCTS and self.precision < Precision.SAMPLED:
             weight = max(map(shared_weight, self.products), default=0)
             if weight > max_controls * _SHAPES_PER_CONTROL:
@@ -198,7 +203,7 @@ class Component(Struct, frozen=True):
             product = self.with_closed_cells(waiting.popleft())
             similar = known[candidate_key(product.control, with_log=with_log)]
             if not insert_product(similar, product):
-                continue
+                continue  # All its states are known, and so are their successors.
             state = product.control.state
             possible = self.model.control_events(state)
             if excluded:
@@ -211,12 +216,12 @@ class Component(Struct, frozen=True):
             successors = [
                 after
                 for event in possible
+                # Only the exact precision, which is 0, follows a capture in two steps.
                 if not (self.precision and isinstance(event, events.TakeSnapshot))
                 for after in take_step(product, event)
             ]
             # Steps of a large control state are slow, so fewer of them are explored.
-            resources = product.control.state.resources.values()
-            size = sum(1 + len(resource.checkpoints) for resource in resources)
+            size = sum(1 + len(resource.checkpoints) for resource in state.resources.values())
             count += 1 + len(successors) * size // _SMALL_CONTROL
             count += sum(
                 states.weight for cell, states in product.cells.items() if len(cell.resources) > 1

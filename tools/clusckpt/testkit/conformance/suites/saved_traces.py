@@ -9,7 +9,6 @@ from clusckpt.oracle import judge
 from clusckpt.oracle.common import system_header
 from clusckpt.testkit.conformance.suites.result import Finding, Result
 from clusckpt.testkit.conformance.suites.session import Session
-from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, Trace
 
@@ -17,7 +16,7 @@ from clusckpt_spec.formats.trace import Header, Trace
 def session_header(header: Header, session: Session) -> Header:
     """Return a header that records how a session checks traces at this point."""
     own_choices = {reading.name: session.own_choices(reading) for reading in session.readings}
-    return system_header(header, own_choices, is_class=isinstance(session.system, ObjectSystem))
+    return system_header(header, own_choices, is_class=session.is_class)
 
 
 def saved_trace(finding: Finding, result: Result) -> Trace:
