@@ -1,19 +1,24 @@
-"""Record the CPU time of each test, report the most expensive files, and list the slow tests.
+"""Record the CPU time and peak memory of each test, report the highest, and list the slow tests.
 
-    pytest --cpu-times FILE                            append the time of each test to FILE
+    pytest --cpu-times FILE                            append the costs of each test to FILE
     python -m tests.support.costs FILE                 print the most expensive test files
     python -m tests.support.costs FILE --mark-slow     add the slow tests to tests/slow.txt
 
 The time of a test includes the programs that it starts and waits for. A fixture or a cache that
 tests share is charged to the first of them. So after marking, measure `.ci/check` again: another
 test may now be the first. It writes its times to .venv/cpu-times-check.jsonl.
+
+The memory of a test is the peak resident size of its worker during that test, in MiB. It includes
+what earlier tests left behind, but no child process. Only Linux reports it; elsewhere it is 0.
 """
 
 import argparse
 import json
 import os
+import re
 import sys
 from collections import Counter, defaultdict
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -29,18 +34,37 @@ SHARED_PROCESSES = {}
 
 def pytest_addoption(parser):
     """Add the option that turns the recording on."""
-    parser.addoption("--cpu-times", metavar="FILE", help="append the CPU time of each test to FILE")
+    parser.addoption("--cpu-times", metavar="FILE", help="append the costs of each test to FILE")
 
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_protocol(item):
     """Append one line for a test. Lines are short, so those of several workers do not mix."""
+    name = item.config.option.cpu_times
+    if not name:
+        yield
+        return
+    reset_peak_memory()
     start = _cpu_seconds()
     yield
-    if name := item.config.option.cpu_times:
-        record = json.dumps([item.nodeid, round(_cpu_seconds() - start, 2)])
-        with (item.config.invocation_params.dir / name).open("a", encoding="utf-8") as file:
-            file.write(f"{record}\n")
+    record = json.dumps([item.nodeid, round(_cpu_seconds() - start, 2), peak_memory()])
+    with (item.config.invocation_params.dir / name).open("a", encoding="utf-8") as file:
+        file.write(f"{record}\n")
+
+
+def reset_peak_memory():
+    """Set the peak resident size of this process to its current size; see proc(5)."""
+    with suppress(OSError):
+        Path("/proc/self/clear_refs").write_bytes(b"5")
+
+
+def peak_memory():
+    """Return the peak resident size of this process in MiB, or 0 if it is not reported."""
+    try:
+        found = re.search(rb"VmHWM:\s*(\d+) kB", Path("/proc/self/status").read_bytes())
+    except OSError:
+        return 0
+    return int(found[1]) // 1024 if found else 0
 
 
 def _cpu_seconds():
@@ -51,15 +75,17 @@ def _cpu_seconds():
 
 def report(records):
     """Yield the lines of a table of the most expensive files, and then the total."""
-    seconds, counts = Counter(), Counter()
-    for test_id, cost in records:
+    seconds, counts, peaks = Counter(), Counter(), Counter()
+    for test_id, cost, memory in records:
         path = test_id.partition("::")[0]
         seconds[path] += cost
         counts[path] += 1
-    yield "CPU seconds  tests  file"
+        peaks[path] = max(peaks[path], memory)
+    yield "CPU seconds  tests  peak MiB  file"
     for path, cost in seconds.most_common(REPORTED_FILES):
-        yield f"{cost:11.0f}  {counts[path]:5}  {path}"
-    yield f"{seconds.total():11.0f}  {counts.total():5}  all {len(seconds)} files"
+        yield f"{cost:11.0f}  {counts[path]:5}  {peaks[path]:8}  {path}"
+    peak = max(peaks.values(), default=0)
+    yield f"{seconds.total():11.0f}  {counts.total():5}  {peak:8}  all {len(seconds)} files"
 
 
 def with_slow_tests(listed, records):
@@ -69,7 +95,7 @@ def with_slow_tests(listed, records):
     """
     cases = defaultdict(set)
     slow = set(listed)
-    for test_id, cost in records:
+    for test_id, cost, *_ in records:
         cases[function_of(test_id)].add(test_id)
         if cost > MAX_FAST_SECONDS:
             slow.add(test_id)
