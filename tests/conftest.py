@@ -68,6 +68,15 @@ def pytest_collection_finish() -> None:
     gc.set_threshold(100_000, 50)
 
 
+def pytest_runtest_logfinish():
+    """Free what a test left behind.
+
+    The oracle's caches are cyclic. With the high thresholds above, those of hundreds of tests
+    would otherwise pile up. The young generations are enough, and cost little to scan.
+    """
+    gc.collect(1)
+
+
 @pytest.fixture
 def machine_steps(monkeypatch):
     """Let a machine print its calls on `state`, as it does if no pytest test fits in the report."""

@@ -1,13 +1,20 @@
 """Work that the factored follower saves, counted in steps of the reference model."""
 
+import gc
+import weakref
 from unittest.mock import patch
 
 import pytest
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.oracle.blame import report_of
+from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
-from clusckpt.oracle.following.factored.transitions import Transitions, shared_transitions
+from clusckpt.oracle.following.factored.transitions import (
+    Transitions,
+    shared_transitions,
+    transitions_for,
+)
 from clusckpt_spec.formats import events
 from tests.support.oracle.factored.clusters import header, line
 from tests.support.oracle.factored.comparison import compare
@@ -74,3 +81,13 @@ def test_a_deletion_in_a_burst_agrees_with_the_reference(roots, key, returned):
             lines = [ONLINE, *before, line(deletion, returned)]
             reference, _ = compare(header({"A": roots}), lines, WINDOWS_OBSERVED_RULES)
             assert reference.kind is not VerdictKind.UNDECIDED
+
+
+def test_the_caches_of_a_budget_are_shared_within_it_and_end_with_it():
+    with work_budget(10):
+        caches = weakref.ref(transitions_for(WINDOWS_OBSERVED_RULES))
+        with work_budget(5):
+            assert transitions_for(WINDOWS_OBSERVED_RULES) is caches()
+    gc.collect()
+
+    assert caches() is None

@@ -26,7 +26,7 @@ class OutOfWork(Exception):
     """The work budget is exhausted."""
 
 
-@dataclass(eq=False, slots=True)
+@dataclass(eq=False, slots=True, weakref_slot=True)
 class Budget:
     """The units that a search may spend, and how many it has spent."""
 

@@ -19,7 +19,7 @@ from functools import lru_cache
 from itertools import islice
 from operator import itemgetter
 from typing import Any, Final
-from weakref import WeakValueDictionary
+from weakref import WeakKeyDictionary, WeakValueDictionary
 
 from msgspec import Struct, structs
 
@@ -410,19 +410,28 @@ class Transitions:
         return self.row(state, shape.cell)[0]
 
 
+_MAX_RULEBOOKS: Final = 32
+
+_BY_BUDGET: Final = WeakKeyDictionary[Budget, Callable[..., Transitions]]()
+"""No later check can use the caches of a budget, so they are dropped with it."""
+
+
 def transitions_for(rules: Rulebook, *, restores_succeed: bool = False) -> Transitions:
     """Return shared caches: minimization and conformance runs follow many similar traces.
 
     A cached step is free, so a work budget starts with empty caches to be reproducible.
     """
-    return shared_transitions(rules, outermost_budget(), restores_succeed=restores_succeed)
+    budget = outermost_budget()
+    if budget is None:
+        return shared_transitions(rules, restores_succeed=restores_succeed)
+    if budget not in _BY_BUDGET:
+        _BY_BUDGET[budget] = lru_cache(_MAX_RULEBOOKS)(Transitions)
+    return _BY_BUDGET[budget](rules, restores_succeed=restores_succeed)
 
 
-@lru_cache(maxsize=32)
-def shared_transitions(
-    rules: Rulebook, _budget: Budget | None, *, restores_succeed: bool
-) -> Transitions:
-    """Return the caches for a rulebook within one budget."""
+@lru_cache(_MAX_RULEBOOKS)
+def shared_transitions(rules: Rulebook, *, restores_succeed: bool) -> Transitions:
+    """Return the caches for a rulebook outside any budget."""
     return Transitions(rules, restores_succeed=restores_succeed)
 
 
