@@ -7,11 +7,13 @@ without reading the test generators.
 
 from copy import deepcopy
 from dataclasses import dataclass, field
+from functools import lru_cache
 
 ROOT = "root"
 CONTAINER = "container"
 
 
+@lru_cache(maxsize=4096)
 def upper(name):
     return "".join(c.upper() if len(c.upper()) == 1 else c for c in name)
 
@@ -78,7 +80,7 @@ class FullReplicator:
 
     def list_subkeys(self, node, key):
         wanted = upper(key)
-        parts = (path.rpartition("\\") for path in self.keys[node])
+        parts = (path.rpartition("\\") for path in self.keys[node] if path.startswith(wanted))
         return [name for parent, _, name in parts if parent == wanted]
 
     def open_handle(self, node, key):
