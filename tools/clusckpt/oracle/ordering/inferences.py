@@ -21,14 +21,17 @@ def inferences(definition: Definition, run: Sequence[Taken]) -> list[InferenceRe
 
     Most failures are a hidden step. But a poll can also show one that moves no data, such as that
     of a disk or of a stop that has saved, and the guards take no step for those.
+
+    Each record lies between the last line about its group and the line that shows it. So
+    `1 online A 0`, `20 poll G N1`, `40 poll G N2` gives one failover, between the two polls.
     """
     log = definition.log
     found = [*_retried_requests(log)] if log.allows_failures else []
-    if not (log.allows_failures and log.has_polls) and not any(
-        taken.action.is_inferred for taken in run
-    ):
+    polls_may_show_failures = log.allows_failures and log.has_polls
+    if not (polls_may_show_failures or any(taken.action.is_inferred for taken in run)):
         return found
     last_lines: dict[Group, int] = {}
+    # The lines that are accounted for. A poll must not repeat the hidden step that it shows.
     shown: set[tuple[int, Group]] = set()
     for position, taken in enumerate(run):
         moment = taken.moment

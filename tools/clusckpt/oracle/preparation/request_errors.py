@@ -234,7 +234,11 @@ def _just_before(log: Log, request: Moment, poll: Moment) -> float:
 
 
 def _outside_meanings(log: Log, request: Moment, group: Group) -> list[Meaning]:
-    """Return the meanings of an error that has a cause outside the model."""
+    """Return the meanings of an error that has a cause outside the model.
+
+    `1 move G N2 5960` is refused. With the transport error 1722, only the reply may be lost, so it
+    is uncertain for the pending time. If `9 poll G N2` follows, either is carried out by second 9.
+    """
     is_transport = status_number(request.line.returned or 0) in TRANSPORT_ERRORS
     is_move = isinstance(request.line.event, events.MoveClusterGroup)
     if not (is_transport or is_move):
@@ -243,6 +247,7 @@ def _outside_meanings(log: Log, request: Moment, group: Group) -> list[Meaning]:
     if not (is_transport or result):
         return [REFUSED]
     if not (log.is_timed and request.line.at is not None):
+        # Without times, the poll only says which meaning is more likely.
         return [_CARRIED_OUT, REFUSED] if result else [REFUSED, _CARRIED_OUT]
     if result:
         until = max(request.end, result.end + log.skew)
@@ -251,6 +256,7 @@ def _outside_meanings(log: Log, request: Moment, group: Group) -> list[Meaning]:
     later = [other for other in nearby if other and precedes(request, other)]
     if (later and without_result) or any(_repeats_move(log, request, other) for other in later):
         return [REFUSED]  # The operator has seen that nothing happened.
+    # What happens after the next request is taken as the work of that one.
     until = min([request.end + log.pending_time, *(other.begin for other in later)])
     return [Meaning("uncertain", max(request.end, until))]
 
