@@ -38,7 +38,13 @@ from clusckpt.stateful.operations import Operations
 from clusckpt.stateful.printing import cluster_notes, event_text
 from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.shrinking import require_number_of_resets
-from clusckpt.stateful.starts import DEFAULT_CLUSTER, first_registry, has_third_node, simplest
+from clusckpt.stateful.starts import (
+    DEFAULT_CLUSTER,
+    NO_CLUSTERS,
+    first_registry,
+    has_third_node,
+    simplest,
+)
 from clusckpt.stateful.strategies import is_built_in, registry_values, roots_of
 from clusckpt.stateful.unused_settings import unused_settings
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
@@ -139,7 +145,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         self._swarm = bytes(SWARM_BYTES)
         self._is_skipped = False
         self._has_run_histories = False
-        self._clusters: st.SearchStrategy[Cluster | None] = st.none()
+        self._clusters: st.SearchStrategy[Cluster | None] = NO_CLUSTERS
         self._release_initializers = postpone_initializers(self, "_begin_example")
         self._invariant_checks = self._own_steps = self._resets = 0
         self._calls: list[AnyEvent] = []

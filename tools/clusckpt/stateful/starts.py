@@ -27,6 +27,9 @@ DEFAULT_CLUSTER: Final = Cluster(
     (Resource("R1", "G1", registry_checkpoints=(RegistryCheckpoint("Software\\App"),)),),
 )
 
+NO_CLUSTERS: Final = st.none()
+"""What a machine with one fixed cluster draws. It is one object, so that `simplest` caches it."""
+
 
 def first_registry(cluster: Cluster) -> dict[str, WrittenTree]:
     """Return a registry for each node that has every root, with data of its own."""
@@ -49,6 +52,7 @@ def simplest(strategy: st.SearchStrategy[Any], fits: Callable[[Any], bool] | Non
     """Return a strategy's simplest value that satisfies `fits`, or None if none is found.
 
     The search runs in another thread, because Hypothesis does not allow one test inside another.
+    Hypothesis makes a full garbage collection for each new thread, so the result is cached.
     """
     how = hypothesis.settings(
         database=None,
