@@ -15,6 +15,7 @@ from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_model.initial import initial_state
+from clusckpt_model.logs.placements import Placements
 from clusckpt_model.names import Folded, fold, overlap
 from clusckpt_model.rules import MSCS_PAGE_RULES, Part
 from clusckpt_model.steps.codes.call import container_text, input_bytes, registry_path
@@ -73,7 +74,7 @@ def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
     part = violation.mismatch.part if violation.mismatch else None
     found |= {*_about_call(last, places)}
     if part in {Part.REGISTRY, Part.CONTAINER}:
-        found.discard(A.A33)  # The copy of a removed checkpoint is never restored.
+        found -= {A.A33, A.A42}  # The copy that a removal or a deletion leaves is never restored.
         found |= unanswered & {A.A6}  # A refusal that nobody saw must not excuse lost data.
     else:
         found |= unanswered | ({A.A35} if part is Part.BACKUP else set())
@@ -150,6 +151,7 @@ class _Places:
         self._start = start = initial_state(header)
         self._groups = {name: resource.group for name, resource in start.resources.items()}
         self._owners = {name: group.owner for name, group in start.groups.items()}  # if known
+        self._placements = Placements(start)
         self._started: set[Folded] = set()
         self._arrived: set[tuple[Folded, Folded]] = set()
         # Normally a start overwrites an earlier restore, and the header has all roots.
@@ -168,6 +170,8 @@ class _Places:
         event = line.event
         seen = line.observed or Observation()
         name = fold(getattr(event, "resource", ""))
+        for placed, placement in self._placements.follow(line).items():
+            self._groups[placed] = placement.group
         if isinstance(event, _START) and not call_failed(line):
             self._started |= {name, *self._providers(name)}
         elif isinstance(event, _STOP | _FAILURE):
@@ -241,7 +245,9 @@ class _Places:
         return is_plain and all(tree.get(add.input or "") is not None for tree in trees)
 
     def _providers(self, name: Folded) -> set[Folded]:
-        return transitive_dependencies(self._start, [name]) if name in self._groups else set()
+        placement = self._placements.latest.get(name)
+        has_any = placement and placement.dependencies  # A recreated resource has none.
+        return transitive_dependencies(self._start, [name]) if has_any else set()
 
     def _runs_on(self, resource: Folded, node: Folded) -> bool:
         return resource in self._started and self._owners.get(self._groups[resource]) == node
