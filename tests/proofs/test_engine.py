@@ -1,15 +1,16 @@
 """Every obligation holds, and obligations can fail and be unknown."""
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 import pytest
 
 from clusckpt_proofs import PROVED_READINGS, Kind, Result, Verdict, obligations, prove
 from clusckpt_proofs.proving import unbounded
+from clusckpt_proofs.proving.batches import discharge_all, plan_batches
 from clusckpt_proofs.proving.unbounded import unbounded_obligations
-from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.readings import KB174070, MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Transition
@@ -39,6 +40,24 @@ PAGE = (
 )
 
 
+def _prove_beyond_the_page(reading: Reading) -> Iterator[Verdict]:
+    """Discharge all obligations but those whose very terms are proved under `mscs-page`."""
+
+    def ids(terms: list[Term]) -> frozenset[int]:
+        return frozenset(term.get_id() for term in terms)
+
+    # The list keeps the terms alive, so that Z3 does not reuse their IDs.
+    of_the_page = [entry.refutation() for entry in obligations([MSCS_PAGE]) if entry.refutation]
+    proved = set(map(ids, of_the_page))
+    remaining = [
+        entry
+        for entry in obligations([reading])
+        if entry.refutation is None or ids(entry.refutation()) not in proved
+    ]
+    for batch in plan_batches(remaining):
+        yield from discharge_all(remaining[position] for position in batch)
+
+
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-INSTANCES")
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL", "CKPT-KB-SAVE-AT-OFFLINE", "CKPT-KB-RESTORE-AT-ONLINE")
@@ -56,7 +75,7 @@ def test_every_obligation_holds(reading: Reading) -> None:
 
     `recheck/test_whole_reading.py` asserts it of `windows-observed`, with certificates.
     """
-    verdicts = list(prove([reading]))
+    verdicts = list(_prove_beyond_the_page(reading) if reading is KB174070 else prove([reading]))
     wanting = [(one.name, one.story) for one in verdicts if one.result is not Result.HOLDS]
 
     assert verdicts

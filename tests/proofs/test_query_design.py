@@ -9,8 +9,9 @@ from z3 import And, Implies, Not
 
 from clusckpt import replay, rulebook
 from clusckpt.files.errors import UnusableInput
-from clusckpt_proofs import check_invariant
-from clusckpt_proofs.proving.unbounded import after_action, check_unsat
+from clusckpt_proofs import Kind, check_invariant
+from clusckpt_proofs.proving.batches import discharge_all, plan_batches
+from clusckpt_proofs.proving.unbounded import after_action, check_unsat, unbounded_obligations
 from clusckpt_proofs.queries import (
     OFFLINE,
     ONLINE,
@@ -232,11 +233,12 @@ def test_a_resource_stays_on_its_hosts():
 def test_invariants_stay_inductive_with_separate_hosts(without):
     """Under live-pair, a proof about a design assumes changed invariants."""
     specification = for_designs(specification_without(excluded_actions(without)))
-    system = TransitionSystem(specification, READINGS["live-pair"], unbounded())
+    every = unbounded_obligations(specification, READINGS["live-pair"])
+    steps = [obligation for obligation in every if obligation.kind is Kind.STEP]
     results = {
-        check_unsat(after_action(system, action, claim)).result
-        for action in specification.actions_under(system.reading)
-        for claim in system.invariants_after.values()
+        verdict.result
+        for batch in plan_batches(steps)
+        for verdict in discharge_all(steps[position] for position in batch)
     }
 
     assert results == {"holds"}

@@ -76,13 +76,17 @@ def test_example_is_proved_with_its_assumption():
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    ("query", "without", "cause"),
-    [(HAS_COPY, "fail_restore", "lose_copy"), (RULE_3, "lose_copy", "fail_restore")],
+    ("query", "without", "cause", "bounds"),
+    [
+        (HAS_COPY, "fail_restore", "lose_copy", None),
+        # The run has six steps. By default, every larger scope is first searched to five.
+        (RULE_3, "lose_copy", "fail_restore", Bounds(1, 1, 1)),
+    ],
     ids=["has_copy", "rule_3"],
 )
-def test_other_faults_still_happen(query, without, cause):
+def test_other_faults_still_happen(query, without, cause, bounds):
     """Removing one action neither removes another nor adds its lemma."""
-    result = check_invariant(query, without=without)
+    result = check_invariant(query, without=without, bounds=bounds)
 
     assert result.verdict == "violated"
     assert cause in result.steps
