@@ -95,6 +95,12 @@ RESTARTS = {
         5,
         _ONLY_N1,
     ),
+    "failed and stopped": _pair(
+        f"{_RESTORED}, 231 read N1 5, 300 read N1 1, 310 NodeJoin N2, 700 FailClusterResource A, "
+        "900 offline A 0, 910 poll A Offline, 920 NodeCrash N1, 990 read N2 ?",
+        2,
+        1,
+    ),
     "twice": _pair(f"{_RESTORED}, 900 restore N1, ? read N1 5, 2000 read N1 1", 1079, 1081),
     "sibling": _pair(
         f"{_BOTH}, ? read N1 5, 900 poll S Offline, 910 read N1 1", 409, 411, _SIBLING

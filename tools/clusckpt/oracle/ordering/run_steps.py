@@ -6,8 +6,9 @@ one call. Otherwise the call *opens* its group, which the model then leaves unfi
 step *closes* it.
 
 A group is translated *stepwise* if its application logs `Started` and `Stopped`, or if the run
-infers a failure or a failover in it: each start, stop, move and death of the run becomes a call. In
-any other group, the operator's requests stay as they are. For example:
+infers a failure or a failover in it: each start, stop, move and death of the run becomes a call. So
+is every group of a timed log that restores the database. In any other group, the operator's
+requests stay as they are. For example:
 
 | Line | Actions of the run | Steps of the model |
 |---|---|---|
@@ -388,10 +389,23 @@ class RunSteps:
         step = self._add(moment, observed=seen, **changes)
         if is_request and slow:
             self._open[slow[0]] = step
+        if group and group in self._stepwise and type(event) is events.OfflineClusterResource:
+            self._give_up_failed(position, group)
         if isinstance(event, events.RestoreClusterDatabase):  # It brings back persistent states.
             self._keep_offline(position, (*RUNNING, OFFLINE, FAILED, DELETED))
             for other in (candidate for candidate in slow if candidate in self._stepwise):
                 self._implied(position, _OBSERVE, **self._closing(other))
+
+    def _give_up_failed(self, position: int, group: Group) -> None:
+        """Take offline the failed resources that a request has stopped.
+
+        In `2 FailClusterResource A`, `3 offline A 0`, no hidden stop follows, because A is not
+        running. The model would keep it failed, and start it after the next failover.
+        """
+        _, _, before, after = self._run[position]
+        for member in group.members:
+            if member.state.value(before) == FAILED and not member.wanted.value(after):
+                self._implied(position, events.Died(member.name))
 
     def _keep_offline(self, position: int, earlier_states: Sequence[str]) -> None:
         """Keep the model from restarting an application, which only a `Started` line may do."""
