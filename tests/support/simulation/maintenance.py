@@ -34,7 +34,7 @@ class Maintainer(Operator):
 
     def rounds(self):
         ordinary = self.settings.actions
-        before = [ordinary] * self.rng.randint(0, 1)
+        before = self.rng.choice([[], [("move",)], [ordinary]])
         after = self.rng.choices([ordinary, ordinary, MAINTENANCE], k=self.rng.randint(0, 2))
         return [*before, MAINTENANCE, *after]
 
@@ -136,12 +136,14 @@ class Maintainer(Operator):
             yield from self.restore_while_idle(resource, refusal)
 
     def restore_while_idle(self, resource, refusal=None):
-        """Back up a running cluster, let an application write, and return to the backup."""
+        """Back up a running cluster while nothing writes, and later return to the backup."""
         cluster = self.cluster
+        yield from cluster.write(resource.process)
         yield from self.wait_until_idle()
         yield from self.back_up()
         backed_up = {each: deepcopy(each.copies) for each in cluster.resources.values()}
-        yield from cluster.write(resource.process)
+        if self.rng.random() < 0.6:  # Otherwise only a poll shows that the application lives.
+            yield from cluster.write(resource.process)
         yield from self.wait_until_idle()
         if refusal:
             yield from self.back_up(refusal)

@@ -125,6 +125,9 @@ class Settings:
         names = [name for name in LAYOUTS if name not in {"shared key", "nested keys"}]
         self.layout = LAYOUTS[rng.choice(names)]
         self.actions = COMMON + rng.choice([(), FAILURES, EVENTFUL])
+        # If an application rarely writes, a node that it has left still has the data of its copy.
+        # A lost edit then looks like a checkpoint that was added on that node.
+        self.threads = rng.choice([0, self.threads])
 
     @property
     def pending_timeout(self):

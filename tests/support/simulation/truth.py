@@ -175,6 +175,7 @@ def _is_shown(cluster, accident, polls):
     group, parts = accident.group, cluster.settings.polled_parts
     later = [other.time for other in cluster.accidents if other.group is group]
     later += [request.begin for request in cluster.requests if request.group is group]
+    later += [time for _, time, _ in cluster.replacements]  # A restore stops every resource.
     end = min((time for time in later if time > accident.time), default=inf)
     moves = [r for r in cluster.requests if r.group is group and r.target and r.status == 0]
     later_polls = [poll for poll in polls if accident.time < poll.time < end]
