@@ -285,7 +285,8 @@ def _observed_list(line: TraceLine, history: CheckpointHistory) -> set[Folded] |
         and control_code(event.code) is ControlCode.GET_CRYPTO_CHECKPOINTS
         and resource_of(event) == history.resource
     )
-    if line.observed is None or has_containers == bool(history.entry.root):
+    is_container = not history.entry.root
+    if line.observed is None or has_containers != is_container:
         return None
     for resource, listed in line.observed.checkpoints.items():
         if fold(resource) == history.resource:
