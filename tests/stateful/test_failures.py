@@ -18,6 +18,7 @@ from clusckpt.cli.demo_replicator import ReplicatorMachine
 from clusckpt.stateful import RuleBroken, clusters, machine, shrinking
 from clusckpt.stateful.coverage import UNREPORTED
 from clusckpt.stateful.failures import Artifacts
+from clusckpt.stateful.starts import simplest
 from tests.support.machines import bounded
 from tests.support.selection import sampled
 from tests.support.stateful.replicators import NeverSaves, Replicator, machine_for
@@ -358,6 +359,7 @@ def test_the_simplest_cluster_is_found_without_derandomize(monkeypatch):
         used.append(options["settings"].derandomize)
         return find(*arguments, **options)
 
+    simplest.cache_clear()  # An earlier test may have searched the same strategy.
     monkeypatch.setattr(hypothesis, "find", recording)
     monkeypatch.setattr(hypothesis.core, "global_force_seed", 0)
     state = counting(cluster=clusters(nodes=3, dependencies=False))[0]()
