@@ -54,7 +54,8 @@ def canonical_text(value: object) -> str:
     return repr(value)
 
 
-@lru_cache(maxsize=4096)
+# The text of a state includes every tree. With large trees, thousands of texts take a gigabyte.
+@lru_cache(maxsize=256)
 def _text_of_record(record: Any) -> str:  # noqa: ANN401 - of any class with fields
     """Serialize a record. The result is cached because successive states share most records."""
     kind = type(record)
