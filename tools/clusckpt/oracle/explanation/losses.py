@@ -147,9 +147,9 @@ class _Root:
         In `1 online A`, `2 set N1 5`, `3 poll A Failed`, the search may put the failure before the
         write. `write` then finds N1 in `_left`, and takes the write as at risk, not as offline.
         """
-        is_logged = isinstance(source_of(step).event, (*FAILURES, events.Stopped))
-        inference = self._inference(position, position)
-        if inference and not is_logged:
+        if isinstance(source_of(step).event, (*FAILURES, events.Stopped)):
+            return
+        if inference := self._inference(position, position):
             node = getattr(step, "node", None)  # Only the steps of a search have one.
             self._left[node] = inference
 
