@@ -61,7 +61,10 @@ def assumptions(
         named = _named_within_budget(
             trace, lines, ordinary, is_rewritten=bool(logged or accepted.run)
         )
-    if named is None or ordinary.violation is None:
+    # The accepted run of an incomplete log can contain the unusual step itself, such as a late
+    # restart. It then needs neither a cause nor a missing event, but the log is still not ordinary.
+    has_explanation = bool(named or logged)
+    if named is None or ordinary.violation is None or not has_explanation:
         return [*_with_advice(trace, logged), unnamed(trace, ordinary)]
     if logged:
         line = ordinary.violation.line
