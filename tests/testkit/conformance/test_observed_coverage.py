@@ -39,6 +39,7 @@ WAIT, MOVE, CRASH = (
     events.MoveClusterGroup("G", "N2"),
     events.NodeCrash("N1"),
 )
+FULL, FREED = events.QuorumChange("full"), events.QuorumChange("online")
 BINARY = RawValue("REG_BINARY", "00ff")
 
 
@@ -109,6 +110,11 @@ def session_of(observes=("registry", "states", "owners")):
             [[ONLINE, events.MoveClusterGroup("G", "N1"), write(), WAIT, CRASH]],
         ),
         ("a crash after a change", [ONLINE, write(), WAIT, CRASH], [[ONLINE, write(1), CRASH]]),
+        (
+            "an unwritable quorum",
+            [ONLINE, FULL, write(), FREED, MOVE],
+            [[ONLINE, FULL, FREED, write(), MOVE], [ONLINE, write(), FULL, FREED, MOVE]],
+        ),
     ],
 )
 def test_a_feature_counts_only_if_its_effect_was_observed(name, covering, others):

@@ -45,12 +45,15 @@ def covered_items(start: ResetParams, lines: Sequence[TraceLine]) -> frozenset[C
     covered |= {kind for kind, is_so in _KEYS.items() if is_so(data)}
     cluster = KnownCluster(start.cluster)
     called = list[AnyEvent]()
+    is_quorum_full = False
     for index, line in enumerate(lines[: moved[-1].line + 1] if moved else ()):
         if has_succeeded(line) and _has_effect(line.event, cluster, data):
             called.append(line.event)
+        if isinstance(line.event, events.QuorumChange) and has_succeeded(line):
+            is_quorum_full = line.event.quorum == "full"
         if isinstance(line.event, events.RegSetValueEx) and has_succeeded(line):
             later = (transfer for transfer in moved if transfer.line >= index)
-            covered.update(_at_write(line.event, cluster, called, later))
+            covered.update(_at_write(line.event, cluster, later, is_quorum_full=is_quorum_full))
         cluster.follow(line)
     covered |= {kind for kind, happened in _LIFECYCLES.items() if happened(called)}
     return frozenset(covered | {*_at_starts(start, lines)})
@@ -113,8 +116,9 @@ def _has_effect(event: AnyEvent, cluster: KnownCluster, data: _CheckpointedData)
 def _at_write(
     write: events.RegSetValueEx,
     cluster: KnownCluster,
-    called: Sequence[AnyEvent],
     later: Iterable[Transfer],
+    *,
+    is_quorum_full: bool,
 ) -> Iterator[CoverageItem]:
     """Yield the circumstances of a write that was later seen to be captured or overwritten."""
     key = key_path(write.key, write.view)
@@ -128,8 +132,7 @@ def _at_write(
     if not watched or write.value not in seen:
         return
     yield _CHANGE_ONLINE
-    quorums = [event.quorum for event in called if isinstance(event, events.QuorumChange)]
-    if quorums[-1:] == ["full"]:
+    if is_quorum_full:
         yield _UNWRITABLE_QUORUM
     for block, root in product(cluster.blocks, watched):
         if block.node == write.node and is_under(root, block.key):
