@@ -23,7 +23,7 @@ from tests.support.releases.released import RELEASES
 
 WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
 STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
-UNRELEASED = {"copy_remains_until_removal", "keys_are_generated_or_imported", "offline_saves_keys"}
+UNRELEASED: set[str] = set()
 """The claims that were added after the last release in `RELEASED`."""
 
 
