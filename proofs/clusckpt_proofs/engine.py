@@ -107,6 +107,19 @@ def prove(
     yield from map_batches(_verdicts, readings, only, jobs=jobs, done=done)
 
 
+def prove_safety(reading: Reading, done: ProgressCallback) -> Iterator[Verdict]:
+    """Discharge only the obligations of the invariants and the theorems, in this process.
+
+    This leaves out liveness, the collision schedules and the runs that show that no claim is
+    vacuous.
+    """
+    kinds = {Kind.INITIAL, Kind.STEP, Kind.THEOREM}
+    selected = [obligation for obligation in obligations([reading]) if obligation.kind in kinds]
+    for positions in plan_batches(selected):
+        yield from _verdicts([selected[position] for position in positions])
+        done(len(positions), len(selected))
+
+
 def check_rule_formulas(
     readings: Sequence[Reading] = PROVED_READINGS, only: RuleID | None = None
 ) -> Iterator[Verdict]:

@@ -357,6 +357,7 @@ def test_demo_prints_proved_rules_within_two_screens() -> None:
     assert result.exit_code == 0
     assert result.stdout.count("\n   proved  ") == 8
     assert "\n   proved  Theorem setting_survives\n" in result.stdout
+    assert "clusckpt prove also checks the rest" in result.stdout
     assert len(result.stdout.splitlines()) <= 48
 
 

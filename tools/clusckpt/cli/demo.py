@@ -15,10 +15,12 @@ from clusckpt.cli.conform_runner import temporary_hypothesis_home
 from clusckpt.cli.demo_replicator import ReplicatorMachine
 from clusckpt.cli.options import OutputOption
 from clusckpt.cli.output import open_output
+from clusckpt.cli.progress import transient_bar
 from clusckpt.design.api import review
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.coverage import CoverageWarning
+from clusckpt.testkit.hypothesis_internals import without_local_constants
 from clusckpt_spec.readings import MSCS_PAGE
 
 DESIGN = "page-example.yaml"
@@ -101,6 +103,7 @@ def _test(console: Console) -> bool:
     try:
         with (
             temporary_hypothesis_home(),
+            without_local_constants(),
             warnings.catch_warnings(action="ignore", category=CoverageWarning),
         ):
             run_state_machine_as_test(ReplicatorMachine, settings=settings)
@@ -114,10 +117,12 @@ def _test(console: Console) -> bool:
 
 
 def _prove(console: Console) -> bool:
+    from clusckpt_proofs.engine import prove_safety  # noqa: PLC0415 - imports z3
     from clusckpt_proofs.rule_verdicts import Truth, rule_verdicts  # noqa: PLC0415 - imports z3
 
     _print(console, "", "3. Proofs (Z3): Microsoft's seven rules, for a cluster of any size")
-    verdicts = list(prove.run_proofs([MSCS_PAGE], None))
+    with transient_bar("proving") as done:
+        verdicts = list(prove_safety(MSCS_PAGE, done))
     holding = {verdict.name for verdict in verdicts if verdict.result == "holds"}
     *formulas, theorem = rule_verdicts(MSCS_PAGE, None, holding)
     for verdict in (*(formula for formula in formulas if formula.is_published), theorem):
@@ -127,6 +132,7 @@ def _prove(console: Console) -> bool:
         "     What a resource wrote under its root while online is there whenever it is online "
         "again, on any node. The exceptions are a collision, a nested root, a removal, a database "
         "restore and a lost copy.",
+        "   clusckpt prove also checks the rest, such as liveness and that no claim is vacuous.",
         "   This is for the rules as published. To see where field reports differ, run: "
         "clusckpt prove --reading windows-observed --summary",
     )
