@@ -88,15 +88,18 @@ MODULES = (
     "tests.rule_links",
     "tests.screenshot",
     "tests.slips",
+    "tests.support.benchmarks.design_and_output",
     "tests.support.benchmarks.detection",
     "tests.support.benchmarks.fleet",
     "tests.support.benchmarks.generators",
     "tests.support.benchmarks.histories",
     "tests.support.benchmarks.oracle",
+    "tests.support.benchmarks.plain_bugs",
     "tests.support.benchmarks.review",
     "tests.support.benchmarks.watch",
     "tests.support.campaign",
     "tests.support.causes",
+    "tests.support.contract_tests",
     "tests.support.hives",
     "tests.support.hives.against_hivex",
     "tests.support.importers.printed_clusters",
@@ -162,6 +165,9 @@ DOCUMENTS = {
     "0.12.0/check.json": "clusckpt_spec.formats.check:CheckReport",
     "0.12.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.12.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.13.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.13.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.13.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -196,6 +202,8 @@ DATA += [name for name in DOCUMENTS if name.startswith("0.11.0/")]
 DATA += ["0.11.0/cluster.yaml", "0.11.0/trace-named-error.jsonl"]
 DATA += [name for name in DOCUMENTS if name.startswith("0.12.0/")]
 DATA += ["0.12.0/cluster.yaml", "0.12.0/trace-backup.jsonl", "0.12.0/trace-watched.jsonl"]
+DATA += [name for name in DOCUMENTS if name.startswith("0.13.0/")]
+DATA += sorted(f"0.13.0/{path.name}" for path in RELEASED.glob("0.13.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"

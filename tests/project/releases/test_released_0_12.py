@@ -14,6 +14,7 @@ from tests.support.releases.released import (  # noqa: F401 - a fixture
     documents,
     folder,
     in_folder,
+    verdicts_and_violations,
 )
 
 FILES = RELEASED / "0.12.0"
@@ -22,17 +23,11 @@ SmallDatabase = runpy.run_path(str(FILES / "small_database.py"))["SmallDatabase"
 
 @in_folder
 def test_traces_with_backups_keep_their_verdicts_and_rules():
-    def verdicts(report):
-        return [
-            (trace["verdict"], [(v["rule"], v["line"]) for v in trace.get("violations", ())])
-            for trace in report["traces"]
-        ]
-
     (then,) = documents(FILES / "check.json")
     paths = [trace["trace"] for trace in then["traces"]]
     now = as_json(clusckpt.check(*paths, reading="windows-observed", strict=True))
 
-    assert verdicts(now) == verdicts(then)
+    assert verdicts_and_violations(now) == verdicts_and_violations(then)
 
 
 @in_folder

@@ -23,7 +23,7 @@ from tests.support.programs import perl
 RELEASED = Path(__file__).parents[2] / "data" / "released"
 RELEASES = (
     RELEASED,
-    *(RELEASED / f"0.{minor}.0" for minor in range(2, 13)),
+    *(RELEASED / f"0.{minor}.0" for minor in range(2, 14)),
 )
 
 
@@ -169,3 +169,11 @@ def without_prose(document, prose=PROSE):
 def as_json(report):
     """Return a report as the command prints it with `--format json`."""
     return json.loads(msgspec.json.encode(report))
+
+
+def verdicts_and_violations(report):
+    """Return the verdict on each trace of a JSON report, with the violated rules and lines."""
+    return [
+        (trace["verdict"], [(v["rule"], v["line"]) for v in trace.get("violations", ())])
+        for trace in report["traces"]
+    ]
