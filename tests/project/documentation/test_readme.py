@@ -26,6 +26,18 @@ def blocks(language):
     return re.findall(rf"^```{language}\n(.*?)^```", README, re.DOTALL | re.MULTILINE)
 
 
+def sessions(program):
+    """Return the README's console blocks that run a program."""
+    return [block for block in blocks("console") if block.startswith(f"$ {program} ")]
+
+
+def missing_lines(block, output):
+    """Return the lines that a console block shows, and that the output lacks in that order."""
+    _, *shown = (line.strip() for line in block.splitlines() if line != "…")
+    printed = iter(line.strip() for line in output.splitlines())
+    return [line for line in shown if line not in printed]
+
+
 def test_the_two_commands_precede_the_first_section():
     """Both are scripts of the repository."""
     scripts = re.findall(r"^bash (\S+)", README.partition("\n## ")[0], re.MULTILINE)
@@ -38,10 +50,16 @@ def test_the_readme_is_short():
     assert len(README.split()) <= 1250
 
 
-def test_the_formula_is_that_of_the_specification():
-    (formula,) = blocks("text")
+@pytest.mark.parametrize(
+    "path", ["spec/clusckpt_spec/system/seven_rules.py", "model/clusckpt_model/rules"]
+)
+def test_the_core_has_about_the_stated_number_of_lines(path):
+    (stated,) = re.findall(rf"\({path}\) \(about ([\d,]+) lines", README)
+    source = REPOSITORY / path
+    files = source.glob("*.py") if source.is_dir() else [source]
+    lines = sum(file.read_text(encoding="utf-8").count("\n") for file in files)
 
-    assert formula in (REPOSITORY / "spec/README.md").read_text(encoding="utf-8")
+    assert lines == pytest.approx(int(stated.replace(",", "")), rel=0.1)
 
 
 def test_the_log_of_the_picture_leaves_no_doubt_about_the_rule():
@@ -55,11 +73,18 @@ def test_the_design_is_the_example_file():
     assert blocks("yaml") == [page("examples/cluster.yaml")]
 
 
+def test_the_query_and_the_machine_are_those_of_the_example_files():
+    query, machine, _ = blocks("python fragment")
+
+    assert query in page("examples/deleted_copy.py")
+    assert machine in page("examples/test_lost_setting.py")
+
+
 @pytest.mark.parametrize(
     ("bug", "outcome"), [("Replicator.restore = print", "failed"), ("", "passed")]
 )
 def test_the_pytest_example_fails_only_with_a_bug(pytester, bug, outcome):
-    (example,) = blocks("python fragment")
+    *_, example = blocks("python fragment")
     pytester.makepyfile(f"{page('examples/replicator.py')}\n{bug}\n{example}")
 
     pytester.runpytest_subprocess().assert_outcomes(**{outcome: 1})
@@ -67,8 +92,9 @@ def test_the_pytest_example_fails_only_with_a_bug(pytester, bug, outcome):
 
 def test_the_faulty_replicator_fails_with_names_as_they_were_written():
     """The example stores names in lower case."""
+    (block,) = sessions("pytest")
+    example = block.split()[2]
     # Without our conftest, the examples would depend on every literal in the source.
-    example = DOCS / "examples/test_lost_setting.py"
     arguments = [sys.executable, "-m", "pytest", "-p", "tests.conftest", example]
     done = subprocess.run(  # noqa: S603
         arguments, cwd=REPOSITORY, capture_output=True, encoding="utf-8", check=False
@@ -76,19 +102,19 @@ def test_the_faulty_replicator_fails_with_names_as_they_were_written():
 
     assert done.returncode == 1
     assert re.search(r"allowed  Software\\App\\.+ on N.: the key exists", done.stdout)
+    assert missing_lines(block, done.stdout) == []
 
 
-@pytest.mark.parametrize("block", blocks("console"), ids=lambda block: block.split()[2])
+@pytest.mark.parametrize("block", sessions("clusckpt"), ids=lambda block: block.split()[2])
 def test_commands_print_what_is_shown(block, monkeypatch):
-    """Each command finds a problem, and prints the quoted lines in order."""
+    """The query is proved, and each other command finds a problem."""
     monkeypatch.chdir(REPOSITORY)
-    command, *shown = (line.strip() for line in block.splitlines() if line != "…")
+    command = block.splitlines()[0]
     _, _, *words = [sys.executable if w == "python" else w for w in shlex.split(command)]
     done = run(*words)
-    printed = iter(line.strip() for line in done.stdout.splitlines())
 
-    assert done.returncode == 1
-    assert [line for line in shown if line not in printed] == []
+    assert done.returncode == (0 if words[0] == "prove" else 1)
+    assert missing_lines(block, done.stdout) == []
 
 
 def test_the_demo_shows_a_collision_and_a_shrunk_bug(tmp_path, monkeypatch):
