@@ -211,7 +211,7 @@ def test_recorded_log_is_read_when_cut_at_every_byte(encoding):
         ('{"at": 3, "call": "MoveClusterGroup"', {"Port": 7}, "undecided"),
     ],
 )
-def test_what_is_left_of_a_line_limits_what_it_explains(cut, values, verdict):
+def test_a_cut_line_explains_only_values_that_match_its_remains(cut, values, verdict):
     assert result(HEADER, RUNNING + cut, started(9, "N2", **values)) == f"{verdict}, cut line"
 
 

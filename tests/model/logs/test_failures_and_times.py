@@ -313,7 +313,9 @@ LOGGED = {
 
 @pytest.mark.parametrize(("lines", "allowed", "forbidden"), LOGGED.values(), ids=LOGGED)
 @pytest.mark.parametrize("allows_failures", [True, False])
-def test_what_lines_show_of_times(lines, allowed, forbidden, allows_failures):
+def test_steps_happen_only_at_times_that_the_lines_allow(
+    lines, allowed, forbidden, allows_failures
+):
     assert conforms([*lines, *allowed], allows_failures=allows_failures)
     assert not conforms([*lines, *forbidden], allows_failures=allows_failures)
 

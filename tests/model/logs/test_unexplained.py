@@ -193,7 +193,7 @@ INFERRED = {
 
 
 @pytest.mark.parametrize(("lines", "allowed", "forbidden"), INFERRED.values(), ids=INFERRED)
-def test_what_a_poll_lets_one_infer(lines, allowed, forbidden):
+def test_a_poll_allows_only_the_inferences_that_explain_it(lines, allowed, forbidden):
     assert conforms([*lines, *allowed])
     assert not conforms([*lines, *forbidden])
 

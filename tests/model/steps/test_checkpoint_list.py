@@ -136,7 +136,7 @@ def test_never_captured_copy_does_not_count_as_missing(choices: dict[str, str]) 
 
 @pytest.mark.rule("CKPT-KB-CAPTURE-AT-ADD")
 def test_failed_first_capture_is_retried_at_next_online() -> None:
-    """The first online finds no root, or a full quorum (A4)."""
+    """The first online finds no root (A4)."""
     cluster = cluster_with(**LATER)
     cluster.control("A", ADD, KEY)
     cluster.do(RegDeleteTree("N1", KEY))

@@ -408,7 +408,7 @@ def test_the_fixtures_are_used_as_they_were(
     assert checkpoint_oracle.text().count("OnlineClusterResource") == 2
 
 
-def test_what_is_installed_beside_the_code() -> None:
+def test_the_runners_and_the_extras_are_installed() -> None:
     """The test vector runners and the documented extras are still available."""
     runners = files("clusckpt").joinpath("data", "runners")
 

@@ -317,7 +317,7 @@ def test_only_queried_choices_are_tracked() -> None:
     assert choices == {AmbiguityID.A2: "saved"}
 
 
-def test_what_does_not_change_is_not_printed() -> None:
+def test_unchanged_symbols_are_not_printed() -> None:
     """A node join changes only the set of active nodes, so nothing else is printed."""
     printed = clause_under(ACTIONS["join"], MSCS_PAGE)
 
