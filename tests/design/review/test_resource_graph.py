@@ -7,12 +7,14 @@ import pickle
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import networkx as nx
 import pytest
 from msgspec.structs import replace
 
 import clusckpt
+from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.collisions import Relation
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.cluster import (
@@ -220,3 +222,13 @@ def test_the_example_draws_the_picture_of_the_guide(tmp_path):
 
     assert "Software\\Acme\\Billing</text>" in texts(tmp_path / "graph.svg")
     assert texts(tmp_path / "graph.svg") == texts(EXAMPLES.parent / "images/resource-graph.svg")
+
+
+def test_the_graph_needs_no_repairs(monkeypatch):
+    search = Mock()
+    monkeypatch.setattr("clusckpt.design.review.findings.repair_design", search)
+
+    graph = clusckpt.resource_graph(example_design(r"Software\Acme", instances=("A", "B")))
+
+    assert [*graph.edges] == [("A", "B")]
+    search.assert_not_called()

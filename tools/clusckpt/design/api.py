@@ -124,7 +124,7 @@ def resource_graph(
     """
     from clusckpt.design.review.resource_graph import graph_of  # noqa: PLC0415 - slow to import
 
-    options = ReviewOptions(rulebook(named_reading("resource_graph", reading)))
+    options = ReviewOptions(rulebook(named_reading("resource_graph", reading)), with_repairs=False)
     given = _read("resource_graph", design, more)
     with failed_outputs():
         return graph_of(review_design(given, options))

@@ -171,7 +171,8 @@ class Attribution:
         """Add to each repair the changes to the design that the proposed conflicts need."""
         live = [finding for finding in findings if finding.conflicts]
         in_design: dict[str, Repair] = {}
-        if len(live) <= MAX_REPAIRS and any(finding.proposed for finding in live):
+        is_wanted = self._options.with_repairs and len(live) <= MAX_REPAIRS
+        if is_wanted and any(finding.proposed for finding in live):
             with secondary_output("compute repairs", requested=False):
                 in_design = DesignRepairs(
                     self._union, self._versions, live, self._options

@@ -30,7 +30,7 @@ class ReviewOptions:
     `rules` selects the reading, and `strategy` the kind of repair to try first. A
     finding at least as severe as `fail_on` fails the review, unless `accepted` has its fingerprint.
     `failed` names nodes whose simultaneous failure is simulated; if it is empty, every node and
-    every pair of nodes is tried.
+    every pair of nodes is tried. `with_repairs=False` skips the slow search for repairs.
     """
 
     rules: Rulebook = MSCS_PAGE_RULES
@@ -38,6 +38,7 @@ class ReviewOptions:
     fail_on: FailOn = FailOn.TWO_FAILURES
     accepted: Mapping[str, Acceptance] = field(default_factory=dict)
     failed: tuple[str, ...] = ()
+    with_repairs: bool = True
 
     def fails(
         self, severity: Severity | Literal["advice", "note"], accepted: Acceptance | None

@@ -199,10 +199,11 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
     not_known = tuple(find_missing(given, analysis))
     not_proved = {name for entry in not_known for name in entry.resources}
     affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
+    with_repairs = options.with_repairs and given.versions is None
     review = Review(
         given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, affected))),
         options=options,
-        findings=find_findings(cluster, analysis, options, with_repairs=given.versions is None),
+        findings=find_findings(cluster, analysis, options, with_repairs=with_repairs),
         advice=(),
         failures=(),
         undecided=undecided,
