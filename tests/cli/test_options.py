@@ -1,14 +1,19 @@
 """`--reading` accepts the name of a built-in reading or the path of a file."""
 
+from copy import copy
 from importlib import resources
 from pathlib import Path
 
 import pytest
 import typer
 
-from clusckpt.cli.options import is_reading_path, resolve_reading
+import clusckpt
+from clusckpt.cli.options import resolve_reading
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.reading_file import is_reading_path
+from clusckpt.testkit.conformance import BadBudget
 from clusckpt_spec.readings import READINGS
+from clusckpt_spec.register import UnknownRule
 from tests.support.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
@@ -114,3 +119,55 @@ def test_output_is_utf_8_under_a_legacy_code_page(form: str) -> None:
 
     assert (result.stderr, result.returncode) == ("", 1)
     assert ("\ufeff" if form == "powershell" else "\N{BLACK UP-POINTING TRIANGLE}") in result.stdout
+
+
+def saved(path: Path, reading: str) -> Path:
+    path.write_text(reading, encoding="utf-8")
+    return path
+
+
+@pytest.mark.parametrize(
+    ("second", "status"),
+    [(OURS, 0), (OURS.replace("Seen", "Observed"), 0), (OURS.replace("mscs-page", "ms-cmrp"), 2)],
+    ids=["same", "other wording", "other choices"],
+)
+def test_readings_with_one_name_must_make_the_same_choices(tmp_path, second, status):
+    paths = saved(tmp_path / "a.toml", OURS), saved(tmp_path / "b.toml", second)
+
+    done = run("conform", "--dry-run", *(f"--reading={path}" for path in paths))
+
+    assert done.returncode == status
+    assert ('two different readings with the name "ours"' in done.stderr) == bool(status)
+
+
+@pytest.mark.parametrize(
+    ("space", "is_valid"),
+    [(r"\u00a0", True), (r"\u3000", True), (r"\u2028", False), (r"\n", False)],
+)
+def test_a_summary_may_have_any_space_but_no_line_break(tmp_path, space, is_valid):
+    path = saved(tmp_path / "a.toml", OURS.replace("The page", f"The{space}page"))
+
+    assert run("review", CLUSTER, "--reading", path).returncode == (1 if is_valid else 2)
+
+
+@pytest.mark.parametrize("kind", [str, Path])
+def test_the_library_reads_a_reading_file(tmp_path, kind):
+    path = kind(saved(tmp_path / "a.toml", OURS))
+
+    assert clusckpt.review(CLUSTER, reading=path).reading == "ours"
+    assert "ours" in str(clusckpt.check(TRACE, reading=path))
+
+
+@pytest.mark.parametrize(
+    ("keywords", "kind", "start"),
+    [
+        ({"budget": 0}, BadBudget, "invalid budget '0'"),
+        ({"require": ["NOPE"]}, UnknownRule, "unknown rule ID 'NOPE'"),
+    ],
+)
+def test_an_invalid_keyword_raises_both_documented_types(keywords, kind, start):
+    with pytest.raises(UnusableInput, match=f"^{start}") as raised:
+        clusckpt.conform(["adapter"], **keywords)
+
+    assert isinstance(raised.value, kind)
+    assert copy(raised.value).lines == raised.value.lines

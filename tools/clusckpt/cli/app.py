@@ -255,10 +255,10 @@ def _run_app() -> str | int | None:
         return INTERRUPTED
     except OutputClosed:
         return BROKEN_PIPE
-    except UnusableInput as error:
-        print_error(*error.lines)
     except UnknownRule as error:
         print_error(str(error))
+    except UnusableInput as error:
+        print_error(*error.lines)
     except Exception as error:  # noqa: BLE001 - the last resort
         # Checked first: describing an internal error imports modules, which needs memory too.
         if is_out_of_memory(error):

@@ -9,11 +9,9 @@ import typer
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.messages import quoted
 from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
-from clusckpt.files.reading_file import load_reading
+from clusckpt.files.reading_file import READING_SUFFIX, is_reading_path, load_reading
 from clusckpt_spec.formats.reading import READING_FORMAT
 from clusckpt_spec.readings import READINGS, Reading
-
-READING_SUFFIX = ".toml"
 
 
 class Format(StrEnum):
@@ -88,15 +86,6 @@ def resolve_reading(name: str) -> Reading:
         f"a {READING_FORMAT} file (it must end in {READING_SUFFIX} or contain a path separator)"
     )
     raise typer.BadParameter(message, param_hint="--reading")
-
-
-def is_reading_path(name: str) -> bool:
-    r"""Return whether a `--reading` value is a path. Only its spelling decides, not what exists.
-
-    >>> [is_reading_path(chosen) for chosen in ("mscs-page", "ours.toml", "./ours", "c:\\ours")]
-    [False, True, True, True]
-    """
-    return name.lower().endswith(READING_SUFFIX) or "/" in name or "\\" in name
 
 
 def open_pseudonyms(path: Path | None) -> Pseudonyms | None:

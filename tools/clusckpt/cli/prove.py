@@ -31,6 +31,7 @@ from clusckpt.cli.prove_report import (
 )
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.messages import escaped, quoted, shell_command
+from clusckpt.files.reading_file import require_distinct_names
 from clusckpt.files.secondary_output import errors_so_far, failed_outputs, secondary_output
 from clusckpt.files.trace_file import dump_trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
@@ -236,6 +237,7 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
             message = "cannot be combined with --only, --certificates or --explain"
             raise typer.BadParameter(message, param_hint="--invariant")
         readings = [resolve_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
+        require_distinct_names("--reading", readings)
         folder = counterexamples or Path("counterexamples")
         options = QueryOptions(scope, steps, timeout, without or (), design, resource or ())
         _warn_of_unused(named)

@@ -38,7 +38,7 @@ def review(
     witness: bool = False,
     fail: Sequence[str] = (),
     fail_on: str = "two-failures",
-    reading: str | Reading = MSCS_PAGE,
+    reading: str | Path | Reading = MSCS_PAGE,
     repair: str = "names",
 ) -> ReviewDocument:
     """Review a cluster, or the files and folders that describe one.
@@ -65,7 +65,10 @@ def review(
 
 
 def review_html(
-    document: ReviewDocument, design: Design, *more: str | Path, reading: Reading | None = None
+    document: ReviewDocument,
+    design: Design,
+    *more: str | Path,
+    reading: str | Path | Reading | None = None,
 ) -> str:
     """Render the result of `review` as the page that `clusckpt review --format html` writes.
 
@@ -106,7 +109,7 @@ def _is_review_of(document: object, cluster: Cluster) -> bool:
 
 
 def resource_graph(
-    design: Design, *more: str | Path, reading: str | Reading = MSCS_PAGE
+    design: Design, *more: str | Path, reading: str | Path | Reading = MSCS_PAGE
 ) -> "nx.Graph[str]":
     """Return a networkx Graph of resource names, whose edges are the collisions of `review`.
 

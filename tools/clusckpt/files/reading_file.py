@@ -4,7 +4,8 @@ A file names a built-in reading as its base and lists the differences, each with
 check yields its faults in document order, and `parse_reading` reports the first.
 """
 
-from collections.abc import Iterator
+import re
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 from types import MappingProxyType
@@ -24,6 +25,11 @@ from clusckpt_spec.ambiguities import AMBIGUITIES, LATER_QUESTIONS, AmbiguityID
 from clusckpt_spec.formats.reading import LONGEST_SUMMARY, READING_FORMAT, ProductTable, ReadingFile
 from clusckpt_spec.readings import READINGS, Product, Reading, dimension
 from clusckpt_spec.readings.consistency import contradictions
+
+READING_SUFFIX = ".toml"
+
+_TYPOGRAPHY = re.compile("[\u00a0\u00ad\u1680\u2000-\u200d\u202f\u205f\u2060\u3000]")
+"""Matches the spaces, joiners and soft hyphen of ordinary text, which `isprintable` rejects."""
 
 _AMBIGUITIES = f"{AmbiguityID.A1} to {list(AmbiguityID)[-1]}"
 
@@ -57,7 +63,8 @@ def _name_faults(file: ReadingFile) -> Iterator[LocatedFault]:
         problem = f"reserved name {quoted(file.name)} (used by a built-in reading)"
         yield ("name",), Fault(problem, f"a name other than {listed(READINGS)}", own)
     summary = file.summary
-    if not summary.strip() or not summary.isprintable() or len(summary) > LONGEST_SUMMARY:
+    plain = _TYPOGRAPHY.sub(" ", summary)
+    if not plain.strip() or not plain.isprintable() or len(summary) > LONGEST_SUMMARY:
         allowed = f"one line of 1 to {LONGEST_SUMMARY} characters"
         advice = "describe the reading in one line"
         yield ("summary",), Fault(f"invalid summary {quoted(summary)}", allowed, advice)
@@ -147,6 +154,30 @@ def _first_non_string(value: object) -> Location:
     entries = value if isinstance(value, list) else []
     indexes = (index for index, entry in enumerate(entries) if not isinstance(entry, str))
     return tuple(index for index in [next(indexes, None)] if index is not None)
+
+
+def is_reading_path(name: str) -> bool:
+    r"""Return whether the name of a reading is a path. Only its spelling decides, not what exists.
+
+    >>> [is_reading_path(chosen) for chosen in ("mscs-page", "ours.toml", "./ours", "c:\\ours")]
+    [False, True, True, True]
+    """
+    return name.lower().endswith(READING_SUFFIX) or "/" in name or "\\" in name
+
+
+def require_distinct_names(place: str, readings: Iterable[Reading]) -> None:
+    """Check that readings with one name make the same choices. Results are stored by name.
+
+    Raises:
+        UnusableInput: Two different readings have the same name.
+    """
+    by_name: dict[str, Reading] = {}
+    for reading in readings:
+        first = by_name.setdefault(reading.name, reading)
+        if (first.choices, first.product) != (reading.choices, reading.product):
+            problem = f"two different readings with the name {quoted(reading.name)}"
+            advice = 'change the "name" of one of them'
+            raise UnusableInput(place, None, problem, "a different name for each reading", advice)
 
 
 def load_reading(path: str | Path) -> Reading:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from itertools import chain, islice, takewhile, tee
+from pathlib import Path
 from typing import Any, Final, cast
 
 from clusckpt.files.conversion import plain
@@ -16,6 +17,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import closest, invalid
+from clusckpt.files.reading_file import is_reading_path, load_reading
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import LINE_CALLS, event_of, is_extended, line_of
@@ -38,10 +40,21 @@ from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, RunEvent
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.register import RuleID, UnknownRule, rule
 
 
 class UnusableArgument(UnusableInput, KeyError, ValueError):
     """An invalid argument. It is also a KeyError and a ValueError, as in the first release."""
+
+
+class UnusableRule(UnknownRule, UnusableInput):
+    """An unknown rule ID in an argument. Its text and `args` are those of an `UnknownRule`."""
+
+    def __init__(self, identifier: str, place: str = "") -> None:
+        """Initialize both base classes."""
+        advice = "to list the IDs, run: clusckpt rules"
+        UnusableInput.__init__(self, place, None, invalid(identifier), "a rule ID", advice)
+        UnknownRule.__init__(self, identifier)
 
 
 class _Outcomes(frozenset[Outcome]):
@@ -213,12 +226,26 @@ def rulebook(reading: Reading) -> Rulebook:
     return unchecked_rulebook(reading)
 
 
-def named_reading(place: str, given: str | Reading) -> Reading:
-    """Return a reading, given either the reading itself or the name of a built-in one.
+def named_rule(place: str, identifier: str) -> RuleID:
+    """Return the ID of the rule that an argument names.
 
     Raises:
-        UnusableInput: for anything else.
+        UnusableRule: if no rule has that ID.
     """
+    try:
+        return rule(str(identifier)).id
+    except UnknownRule as error:
+        raise UnusableRule(error.identifier, place) from None
+
+
+def named_reading(place: str, given: str | Path | Reading) -> Reading:
+    """Return a reading, given the reading itself, the name of a built-in one or a file's path.
+
+    Raises:
+        UnusableInput: for anything else, or if the file is not a valid reading.
+    """
+    if isinstance(given, Path) or (isinstance(given, str) and is_reading_path(given)):
+        return load_reading(given)
     reading = READINGS.get(given, given) if isinstance(given, str) else given
     _require_reading(place, reading)
     return cast("Reading", reading)

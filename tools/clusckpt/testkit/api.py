@@ -14,9 +14,10 @@ from clusckpt.files.conversion import to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.interrupts import interruptible
 from clusckpt.files.locations import FileLine
+from clusckpt.files.reading_file import require_distinct_names
 from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.oracle import PRODUCT_READINGS
-from clusckpt.oracle.api import named_reading, require_iterable
+from clusckpt.oracle.api import named_reading, named_rule, require_iterable
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.conformance import Budget, Plan, run
 from clusckpt.testkit.conformance.generators import search
@@ -34,7 +35,6 @@ from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
 from clusckpt_spec.formats.conformance import ConformanceReport
 from clusckpt_spec.readings import Reading
-from clusckpt_spec.register import rule
 
 Suite = Literal["random", "quick"]
 Disruption = Literal["crashes", "quorum-loss", "database-restore"]
@@ -43,10 +43,25 @@ DEFAULT_BUDGET: Final = 200
 DEFAULT_TIMEOUT: Final = 60.0
 
 
+class UnusableBudget(search.BadBudget, UnusableInput):
+    """An invalid `budget` argument. Its text and `args` are those of a `BadBudget`."""
+
+    def __init__(self, message: str) -> None:
+        """Initialize both base classes."""
+        allowed = "a number of programs or seconds"
+        advice = 'use budget=200 or budget="60s"'
+        UnusableInput.__init__(self, "conform", None, "an invalid budget", allowed, advice, message)
+        search.BadBudget.__init__(self, message)
+
+    def __str__(self) -> str:
+        """Return the message without a place."""
+        return self.summary
+
+
 def conform(  # noqa: PLR0913 - the options of the command
     system: Factory | SystemUnderTest | Sequence[str],
     *,
-    readings: Iterable[str | Reading] = PRODUCT_READINGS,
+    readings: Iterable[str | Path | Reading] = PRODUCT_READINGS,
     budget: int | str = DEFAULT_BUDGET,
     seed: int = 0,
     suite: Suite = "random",
@@ -99,7 +114,7 @@ def conform(  # noqa: PLR0913 - the options of the command
     )
     plan = plan_for(
         tuple(named_reading("conform", reading) for reading in readings),
-        search.budget(str(budget)),
+        _budget(budget),
         seed=seed,
         key_prefix=key_prefix,
         require=require,
@@ -136,6 +151,13 @@ def conform(  # noqa: PLR0913 - the options of the command
         return report(result)
 
 
+def _budget(limit: int | str) -> Budget:
+    try:
+        return search.budget(str(limit))
+    except search.BadBudget as error:
+        raise UnusableBudget(str(error)) from None
+
+
 def plan_for(  # noqa: PLR0913 - the options of the command
     readings: tuple[Reading, ...],
     budget: Budget,
@@ -158,19 +180,20 @@ def plan_for(  # noqa: PLR0913 - the options of the command
     them. An error in `exclude` is reported at `exclude_place`.
 
     Raises:
-        UnusableInput: if the key prefix or an exclusion cannot be used.
+        UnusableInput: if the readings, the key prefix or an exclusion cannot be used.
         UnknownRule: if a rule ID does not exist.
     """
+    require_distinct_names("conform", readings)
     return Plan(
         readings or PRODUCT_READINGS,
         budget,
         seed,
-        rules=frozenset(rule(name).id for name in rules),
+        rules=frozenset(named_rule("conform", name) for name in rules),
         database=database,
         keep_going=keep_going,
         by_hand=by_hand,
         sandbox=Sandbox.under(key_prefix),
-        required=frozenset(rule(name).id for name in require),
+        required=frozenset(named_rule("conform", name) for name in require),
         shrink=shrink is not False,
         max_shrinks=MAX_SHRINKS if max_shrinks is None else max_shrinks,
         excluded_inputs=(*input_kinds(exclude, exclude_place), *predicates_in(exclude)),
