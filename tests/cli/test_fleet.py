@@ -18,7 +18,7 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli import review_fleet as module
 from clusckpt.cli.app import app
 from clusckpt.cli.review import validate_options
-from clusckpt.design.fleet.results import FILE_NAME
+from clusckpt.design.fleet.discovery import DATABASE_NAME
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema
 from tests.support.design.fleet.cases import colliding, sound, written
@@ -79,7 +79,7 @@ def test_fleet_review_reports_bad_inputs_and_resumes(odd: Path, tmp_path: Path) 
     assert "10 clusters: 1 failed, 7 undecided (6 could not be read), 2 passed" in page
     assert "can lose data after one node fails" in first.stdout
     assert {row["cluster"]: row["status"] for row in rows} == {"a": 1, **open_ones, "z": 0}
-    assert both == [*WRITTEN, FILE_NAME, "summary.html"]
+    assert both == [*WRITTEN, DATABASE_NAME, "summary.html"]
     assert not (output / "clusters.parquet").exists()
     assert json.loads(again.stdout)["listed"][0] == rows[0]
     assert run(*options, "--format", "html").stdout == page
@@ -97,7 +97,7 @@ def test_unreadable_file_gives_status_3(tmp_path: Path) -> None:
 def test_ctrl_c_ends_every_process(tmp_path: Path) -> None:
     """An interrupted run prints how to resume, and leaves no process behind."""
     write_fleet(tmp_path / "fleet", 400)
-    results = tmp_path / "results" / FILE_NAME
+    results = tmp_path / "results" / DATABASE_NAME
     # In the background a shell has Ctrl-C ignored, which whoever it starts inherits.
     heard = "from signal import *; signal(SIGINT, default_int_handler)"
     program = f"{heard}; from clusckpt.cli import main; main()"

@@ -112,7 +112,8 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
     contains the clusters that most need attention, worst first, and `findings` the findings of the
     first of those. `severities` has the totals, `keys` the widely shared keys, and `names` the
     repeated cluster names. `alerts` counts the clusters with each headline warning. `errors` lists
-    the outputs that are missing because of an error.
+    the outputs that are missing because of an error. `accepted` counts the findings and warnings
+    that a baseline accepts, and `notes` names those whose acceptance has expired.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -130,3 +131,5 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
     findings: tuple[FindingRow, ...] = ()
     alerts: dict[str, int] = {}
     errors: tuple[str, ...] = ()
+    accepted: int = 0
+    notes: tuple[str, ...] = ()

@@ -76,11 +76,35 @@ def test_fleet_path_must_be_an_existing_folder(folder: Path) -> None:
     )
 
 
-def test_results_folder_is_excluded_from_the_fleet(folder: Path) -> None:
-    """The results folder may be inside the fleet folder; nothing else is excluded."""
-    found = clusters_in(folder, results=folder / "site" / "." / ".." / "site")
+@pytest.mark.parametrize("pattern", ["*", "*/*", "**/*.*"])
+@pytest.mark.parametrize("output", ["results", "new/results", "site/results", "site/one/results"])
+def test_results_are_never_input(folder: Path, pattern: str, output: str) -> None:
+    def read(results: Path | None) -> list[object]:
+        return [
+            read_cluster(folder, path, Task()) for path in clusters_in(folder, pattern, results)
+        ]
 
-    assert [relative_name(folder, path) for path in found] == ["a.json", "b.json"]
+    expected = read(None)
+    (folder / output).mkdir(parents=True)
+    for name in ("fleet.sqlite", "clusters.jsonl", "findings.parquet", "summary.html"):
+        (folder / output / name).touch()
+
+    assert read(folder / output) == expected
+    assert read(None) == expected
+
+
+def test_a_file_that_is_only_named_like_a_result_is_input(folder: Path) -> None:
+    (folder / "summary.html").touch()
+
+    assert folder / "summary.html" in clusters_in(folder)
+
+
+@pytest.mark.parametrize("pattern", ["*", "*/*"])
+def test_output_folder_with_a_cluster_is_rejected(folder: Path, pattern: str) -> None:
+    (folder / "site" / "fleet.sqlite").touch()
+
+    with pytest.raises(UnusableInput, match=r"a cluster of the fleet .*w\.txt"):
+        clusters_in(folder, pattern, folder / "site" / ".." / "site")
 
 
 def test_symlinks_are_reported_and_not_followed(folder: Path) -> None:

@@ -7,9 +7,8 @@ import msgspec
 import pytest
 
 from clusckpt.design.fleet import results as module
-from clusckpt.design.fleet.discovery import ClusterFiles, clusters_in
+from clusckpt.design.fleet.discovery import DATABASE_NAME, ClusterFiles, clusters_in
 from clusckpt.design.fleet.results import (
-    FILE_NAME,
     Results,
     ResultStream,
     open_results,
@@ -101,7 +100,7 @@ def test_results_are_written_to_disk_within_a_second(
         results.add(ClusterResult(msgspec.structs.replace(reviewed.cluster, cluster="b")))
         # What stands in the file now, as a copy of it after a crash shows.
         (tmp_path / "copy").mkdir()
-        (tmp_path / "copy" / FILE_NAME).write_bytes((tmp_path / FILE_NAME).read_bytes())
+        (tmp_path / "copy" / DATABASE_NAME).write_bytes((tmp_path / DATABASE_NAME).read_bytes())
     with open_results(tmp_path / "copy") as results:
         assert [row.cluster for row in results.clusters()] == ["a"]
         assert tuple(results.findings()) == reviewed.findings
@@ -116,25 +115,25 @@ def test_concurrent_run_on_same_results_is_rejected(tmp_path: Path) -> None:
 
         assert len(results.fingerprints()) == 2
     assert str(refusal.value) == (
-        f"{tmp_path / FILE_NAME}: got results that cannot be written or resumed "
+        f"{tmp_path / DATABASE_NAME}: got results that cannot be written or resumed "
         f"(database is locked); {REFUSED}"
     )
 
 
 def test_unrelated_file_is_rejected_and_left_unchanged(tmp_path: Path) -> None:
     """The file has the name of the results file but other contents."""
-    (tmp_path / FILE_NAME).write_text("my letters " * 100)
+    (tmp_path / DATABASE_NAME).write_text("my letters " * 100)
     with pytest.raises(UnusableInput) as refusal, open_results(tmp_path):
         pass
 
     assert_facts(
         str(refusal.value),
-        f"{tmp_path / FILE_NAME}:",
+        f"{tmp_path / DATABASE_NAME}:",
         "cannot be written",
         "not a database",
         REFUSED,
     )
-    assert (tmp_path / FILE_NAME).read_text().startswith("my letters")
+    assert (tmp_path / DATABASE_NAME).read_text().startswith("my letters")
 
 
 def test_file_is_rejected_as_results_folder(tmp_path: Path) -> None:

@@ -35,6 +35,7 @@ from clusckpt.design.review.options import FailOn
 from clusckpt.design.review.pseudonyms import with_pseudonyms
 from clusckpt.design.review.report import accepted_on, notes_on
 from clusckpt.files.baseline_file import load_baseline
+from clusckpt.files.messages import escaped
 from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.review import ReviewDocument
@@ -234,7 +235,7 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
         from clusckpt.cli.review_fleet import FleetOptions, run_fleet_review
         from clusckpt.design.fleet.task import Task
 
-        options = FleetOptions(fleet, glob, jobs, timeout, scheduler, parquet, form, output)
+        options = FleetOptions(fleet, glob, jobs, timeout, scheduler, parquet, form, output, known)
         raise typer.Exit(run_fleet_review(options, Task(repair, fail_on, accepted)))
     given = read_design(files or ())
     pseudonyms = open_pseudonyms(stand_ins)
@@ -343,6 +344,9 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
     if form is ReviewFormat.DIFF:
         for line in left_out(document):
             stderr_console().print(line)
+    if form not in {ReviewFormat.HTML, ReviewFormat.MARKDOWN, ReviewFormat.SARIF}:
+        for note in document.notes:  # These formats have no place for it.
+            stderr_console().print(f"baseline: {escaped(note)}")
     return _with_errors(form, renderers[form](), document.errors)
 
 

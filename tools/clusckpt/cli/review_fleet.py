@@ -33,6 +33,7 @@ from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import errors_so_far, secondary_output
+from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.fleet import FleetSummary
 
 WRITERS: Final[Mapping[str, Callable[[Console, FleetSummary], None]]] = {
@@ -55,6 +56,7 @@ class FleetOptions:
     parquet: bool
     form: ReviewFormat
     output: Path | None
+    baseline: Baseline | None
 
 
 def run_fleet_review(options: FleetOptions, task: Task) -> int:
@@ -91,7 +93,7 @@ def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
         with transient_bar("reviewing", len(clusters)) as advance:
             done = partial(advance, 1, len(clusters))
             review_fleet(options.folder, clusters, task, results, reviewers, done)
-        summary = summarize(str(options.folder), results)
+        summary = summarize(str(options.folder), results, options.baseline)
         if options.output is not None:
             for write in write_tables:
                 with secondary_output("write the result tables"):

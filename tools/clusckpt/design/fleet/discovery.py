@@ -4,14 +4,17 @@ By default each entry of the folder is one cluster: a single file, or a subfolde
 under it. A glob pattern can select other entries. Exports of one cluster from different days count
 as separate clusters unless they are in the same subfolder.
 
-Symbolic links are not followed. Every file that is skipped is reported with a reason.
+Symbolic links are not followed. The results of a fleet review are never input. Every other file
+that is skipped is reported with a reason.
 """
 
+import re
 import stat
 from collections.abc import Iterator
 from dataclasses import dataclass
 from hashlib import sha256
-from itertools import islice
+from itertools import filterfalse, islice
+from os.path import lexists, realpath
 from pathlib import Path
 
 from clusckpt.design.fleet.task import Task
@@ -25,6 +28,18 @@ EVERY_ENTRY = "*"
 
 MAX_FILES = 10_000
 """The maximum number of files read for one cluster."""
+
+DATABASE_NAME = "fleet.sqlite"
+"""The first file that a review writes, by which its results folder is recognized later."""
+
+_RESULT_NAME = re.compile(
+    r"""fleet\.sqlite(?:-journal)? | summary\.html | (?:clusters|findings)\.(?:jsonl|parquet)
+      | \.clusckpt-\w+\.part                                          # an interrupted write
+      | \.git(?:ignore|keep) | \.DS_Store | desktop\.ini | Thumbs\.db  # added by other tools
+    """,
+    re.VERBOSE,
+)
+"""Matches the names of the files in a results folder."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,10 +63,11 @@ def clusters_in(
     Args:
         folder: the fleet folder.
         pattern: selects the clusters; anything inside a match is part of that cluster.
-        results: the output folder, which is excluded if it is inside the fleet folder.
+        results: the output folder, which may be inside the fleet folder.
 
     Raises:
-        UnusableInput: the folder does not exist, or nothing matches the pattern.
+        UnusableInput: the folder does not exist, nothing matches the pattern, or the output folder
+            is or contains a cluster.
     """
     if not folder.is_dir():
         advice = "check the folder name"
@@ -61,18 +77,33 @@ def clusters_in(
         entry = _first_symlink(folder, path) or path
         if not any(parent in clusters for parent in entry.parents):
             clusters[entry] = None
-    if results is not None:
-        place = results.resolve()
-        clusters = {
-            entry: None
-            for entry in clusters
-            if place not in (entry.resolve(), *entry.resolve().parents)
-        }
+    clusters = {entry: None for entry in clusters if not _is_output(entry, results)}
     if not clusters:
         came = f"no entry that matches {quoted(pattern)}"
         allowed = "a pattern that matches files or subfolders, such as *.json or */*"
         raise UnusableInput(str(folder), None, came, allowed, "change or omit --glob")
     return tuple(clusters)
+
+
+def _is_output(entry: Path, results: Path | None) -> bool:
+    """Return whether an entry has nothing but the results of this review or of an earlier one.
+
+    Raises:
+        UnusableInput: the entry is in the output folder, and has other files.
+    """
+    target = Path(realpath(entry))
+    if results is None or not target.is_relative_to(realpath(results)):
+        return all(map(_is_result, _files(entry))) and any(_files(entry))
+    for file in _files(target):
+        if not _RESULT_NAME.fullmatch(file.name):
+            came = f"an output folder with a cluster of the fleet (the file {quoted(file.name)})"
+            allowed = "a new folder, or one that has only the results of a fleet review"
+            raise UnusableInput(str(results), None, came, allowed, "choose another --output")
+    return True
+
+
+def _is_result(file: Path) -> bool:
+    return bool(_RESULT_NAME.fullmatch(file.name)) and lexists(file.with_name(DATABASE_NAME))
 
 
 def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
@@ -86,7 +117,7 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
     files: list[FileContents] = []
     refused: list[UnusableInput] = []
     remaining_bytes = FILE_LIMIT
-    paths = list(islice(_files(path), MAX_FILES + 1))
+    paths = list(islice(filterfalse(_is_result, _files(path)), MAX_FILES + 1))
     for file in paths[:MAX_FILES]:
         name = relative_name(folder, file)
         try:

@@ -13,15 +13,13 @@ from time import monotonic
 
 import msgspec
 
-from clusckpt.design.fleet.discovery import ClusterFiles, read_cluster, relative_name
+from clusckpt.design.fleet.discovery import DATABASE_NAME, ClusterFiles, read_cluster, relative_name
 from clusckpt.design.fleet.rows import ClusterResult
 from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
-
-FILE_NAME = "fleet.sqlite"
 
 SAVED_AFTER_S = 1.0
 """The minimum interval between automatic commits, in seconds."""
@@ -110,7 +108,7 @@ def open_results(folder: Path) -> Iterator[Results]:
     Raises:
         UnusableInput: the database cannot be read or written, or another run has locked it.
     """
-    path = folder / FILE_NAME
+    path = folder / DATABASE_NAME
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:

@@ -13,10 +13,11 @@ from clusckpt.design.fleet.results import Results
 from clusckpt.design.fleet.rows import GRADES
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.difference_text import WORST_IS_PROPOSED
-from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
+from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED, expiry_note
 from clusckpt.design.review.text_layout import indented, plain, section, table
 from clusckpt.files.messages import counted
 from clusckpt_model.names import Folded, fold
+from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.fleet import (
     FLEET_FORMAT,
     ClusterRow,
@@ -48,12 +49,13 @@ MAX_EXAMPLES = 5
 """Limit on the example clusters named for a key."""
 
 
-def summarize(folder: str, results: Results) -> FleetSummary:
+def summarize(folder: str, results: Results, baseline: Baseline | None = None) -> FleetSummary:
     """Return the summary of a fleet.
 
     Args:
         folder: the fleet folder as the user wrote it.
         results: the stored rows.
+        baseline: the baseline of the review, if any.
     """
     statuses = Counter(row.status for row in results.clusters())
     listed = worst_first(results.clusters())
@@ -75,7 +77,15 @@ def summarize(folder: str, results: Results) -> FleetSummary:
         findings=tuple(chain.from_iterable(islice(rows, MAX_FINDINGS) for rows in detailed)),
         alerts=dict(Counter(alert for row in results.clusters() for alert in row.alerts)),
         errors=tuple(islice(errors, MAX_CLUSTERS)),
+        accepted=sum(row.accepted for row in results.clusters()),
+        notes=_expiry_notes(baseline, results.findings()) if baseline else (),
     )
+
+
+def _expiry_notes(baseline: Baseline, rows: Iterable[FindingRow]) -> tuple[str, ...]:
+    entries = {entry.fingerprint: entry for entry in baseline.accepted}
+    expired = {row.fingerprint for row in rows if row.fingerprint in entries and not row.accepted}
+    return tuple(expiry_note(entries[fingerprint]) for fingerprint in sorted(expired))
 
 
 def severities(rows: Iterable[ClusterRow]) -> tuple[SeverityCount, ...]:
@@ -203,6 +213,7 @@ def fleet_text(summary: FleetSummary) -> RenderableType:
         *_titled_table("Keys shared in several clusters", ("key", "clusters", "examples"), keys),
         *_titled_table("Worst clusters", ("cluster", "name", "worst finding"), worst),
         *section("Open", left_open),
+        *section("Baseline", summary.notes),
         *section(
             "Duplicate cluster names (possibly one cluster exported on different days)", names
         ),
@@ -224,7 +235,8 @@ def status_line(summary: FleetSummary) -> str:
     )
     totals = ", ".join(f"{number} {text}" for number, text in counts if number)
     alerts = (f"; in {number}, {alert}" for alert, number in sorted(summary.alerts.items()))
-    return f"{counted(summary.clusters, 'cluster')}: {totals}{''.join(alerts)}"
+    accepted = f"; {counted(summary.accepted, 'finding')} accepted" if summary.accepted else ""
+    return f"{counted(summary.clusters, 'cluster')}: {totals}{accepted}{''.join(alerts)}"
 
 
 def open_reasons(row: ClusterRow) -> Iterator[str]:

@@ -49,7 +49,7 @@ from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import listed
 from clusckpt_model.names import fold
-from clusckpt_spec.formats.baseline import Baseline
+from clusckpt_spec.formats.baseline import Accepted, Baseline
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Acceptance, Failover, NotKnown
 
@@ -332,6 +332,9 @@ def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
         if entry.fingerprint not in acceptances:
             yield f"{entry.fingerprint} is accepted but was not found: remove it from the baseline"
         elif acceptances[entry.fingerprint] is None:
-            yield (
-                f"the acceptance of {entry.fingerprint} expired after {entry.until}: {entry.reason}"
-            )
+            yield expiry_note(entry)
+
+
+def expiry_note(entry: Accepted) -> str:
+    """Return the note for a baseline entry that no longer accepts its finding."""
+    return f"the acceptance of {entry.fingerprint} expired after {entry.until}: {entry.reason}"

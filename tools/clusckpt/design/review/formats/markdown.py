@@ -134,6 +134,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     for caution in review.cautions:
         yield from (code(caution), "")
     yield from _section("Errors", map(code, review.errors))
+    yield from _section("Baseline", map(code, review.notes))
     findings = open_findings(review)
     detailed = detailed_findings(findings)
     for finding in detailed:

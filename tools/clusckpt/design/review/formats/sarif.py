@@ -135,8 +135,9 @@ class _LogBuilder:
         yield from map(self._unreadable, review.unreadable)
 
     def _notifications(self) -> Iterator[JsonObject]:
-        """Yield a notification for each error, each difference and each acceptance."""
-        yield from ({"level": "warning", "message": _message(text)} for text in self.review.errors)
+        """Yield a notification for each error, baseline note, difference and acceptance."""
+        for text in (*self.review.errors, *self.review.notes):
+            yield {"level": "warning", "message": _message(text)}
         for sentence in difference_sentences(self.review.differences[:MAX_RESULTS]):
             yield {"level": "note", "message": _message(sentence)}
         findings: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
