@@ -5,7 +5,7 @@ import json
 from pathlib import Path
 
 import pytest
-from z3 import Implies
+from z3 import And, Implies
 
 import clusckpt
 from clusckpt.files.errors import UnusableInput
@@ -193,3 +193,16 @@ def test_default_limit_does_not_count_seconds(monkeypatch):
 
     assert check_invariant(query, design=design).verdict == "violated"
     assert check_invariant(query, design=design, timeout=60).verdict == "unknown"
+
+
+def test_a_run_names_and_observes_a_root_that_the_search_left_out():
+    @reachable()
+    def site_runs_on_n2(s):
+        return And(s.online("Site"), s.owner("Site") == "N2")
+
+    result = check_invariant(site_runs_on_n2, design=DATA / "reviewer/one-role.yaml")
+    registries = result.trace.header.registry, result.trace.lines[-1].observed.registry
+    keys = [[*tree] for registry in registries for tree in registry.values()]
+
+    assert "3. restore Software\\Site of Site" in str(result)
+    assert keys == [["Software\\Site"]] * 4

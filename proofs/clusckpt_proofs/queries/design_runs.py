@@ -6,30 +6,33 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import accumulate, groupby, product
 from operator import attrgetter
-from typing import Final
+from typing import Final, TypeVar
 
 from msgspec.structs import replace
 
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.oracle.common import Policy
 from clusckpt.oracle.decision import BudgetedLines, decide
-from clusckpt_model.names import Folded, fold, join_path, parse_path
+from clusckpt_model.names import Folded, fold, join_path, overlap, parse_path
 from clusckpt_model.rules import rulebook
+from clusckpt_proofs.agreement.scope import VALUE_NAME
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.design import Design, DesignPart, Member, folded_path
 from clusckpt_proofs.queries.design_system import HOSTS
-from clusckpt_proofs.queries.formulas import normalized, opened
+from clusckpt_proofs.queries.formulas import normalized, opened, quantified_sorts
 from clusckpt_proofs.queries.names import names_in
 from clusckpt_proofs.queries.query import Query
 from clusckpt_proofs.queries.replay import StartedCluster, violating_trace
 from clusckpt_proofs.queries.whole_design import Element, WholeDesign
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
-from clusckpt_spec.formats.trace import Header, Trace, TraceLine
+from clusckpt_spec.formats.trace import Header, Observation, ObservedKey, Trace, TraceLine
 from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.terms import Term
+
+_Data = TypeVar("_Data")
 
 _SORTS = {action.name: [sort for _, sort in action.parameters] for action in CHECKPOINTS.actions}
 
@@ -39,6 +42,8 @@ _WORK: Final = {
     **dict.fromkeys(("begin_offline", "save", "complete_offline"), "stop"),
 }
 """What each action is a part of. Any other is named by itself."""
+
+_ROOT_ACTIONS: Final = ("restore", "save")
 
 
 class GroupSteps:
@@ -53,15 +58,25 @@ class GroupSteps:
         """Take a step if the design allows it, and return whether it does."""
         convert = folded_path if "key" in _SORTS[action] else fold
         if is_taken := self._whole.take(action, fold(member.name), *map(convert, rest)):
-            self.taken.append((_WORK.get(action, action), member, rest))
+            self.taken.append((self._work_of(action, member), member, rest))
         return is_taken
+
+    def _work_of(self, action: str, member: Member) -> str:
+        """Name a step. A restore or save counts as a start or stop only if that began here."""
+        work = _WORK.get(action, action)
+        has_begun = bool(self.taken) and self.taken[-1][:2] == (work, member)
+        return action if action in _ROOT_ACTIONS and not has_begun else work
 
     def lines(self, before: int) -> Iterator[str]:
         """Yield a line for each start, stop or move in a group, such as `3-6. start Disk, IP`."""
         for (work, group), same in groupby(self.taken, lambda step: (step[0], step[1].group)):
             steps = [*same]
-            text = f"{work} {abbreviated_list([*dict.fromkeys(m.name for _, m, _ in steps)])}"
-            if work in {"move", "failover"}:
+            members = abbreviated_list([*dict.fromkeys(m.name for _, m, _ in steps)])
+            text = f"{work} {members}"
+            if work in _ROOT_ACTIONS:
+                roots = abbreviated_list([root for _, _, (root,) in steps])
+                text = f"{work} {roots} of {members}"
+            elif work in {"move", "failover"}:
                 text = f"{text} to {steps[0][2][0]}, with the group {group}"
             last = f"-{before + len(steps)}" if steps[1:] else ""
             yield f"{before + 1}{last}. {text}"
@@ -297,9 +312,46 @@ class DesignRun:
         )
         if not (trace := violating_trace(small, run, formula, title, is_step=is_step)):
             return None
-        return accepted_trace(self._whole_header(trace.header), trace.lines, run.program.reading)
+        unused = self._unused_keys(formula)
+        lines = tuple(self._with_design_keys(line, unused) for line in trace.lines)
+        return accepted_trace(self._whole_header(trace.header, unused), lines, run.program.reading)
 
-    def _whole_header(self, small: Header) -> Header:
+    def _unused_keys(self, formula: Term) -> set[str]:
+        """Return the spare keys that matter neither to the formula, nor to a step or another key.
+
+        A sort cannot be empty, so a part without roots has such a key.
+        """
+        if "Key" in quantified_sorts(formula):
+            return set()
+        used = {
+            self._keys[number]
+            for action, numbers in self._run.steps
+            for sort, number in zip(_SORTS[action], numbers, strict=True)
+            if sort == "key"
+        }
+        spare = {*self._keys} - {*self._part.roots} - used
+        return {key for key in spare if self._overlapping_keys(key) == [key]}
+
+    def _overlapping_keys(self, path: str) -> list[str]:
+        return [key for key in self._keys if overlap(folded_path(key), folded_path(path))]
+
+    def _with_design_keys(self, line: TraceLine, unused: Collection[str]) -> TraceLine:
+        """Observe the members' roots that the part leaves out, instead of the `unused` keys."""
+        seen = line.observed or Observation()
+        # These roots are empty in the header, and no step of the part can change them.
+        others: dict[str, ObservedKey] = {
+            root: {VALUE_NAME: None}
+            for member in self._part.members
+            for root in self._design.by_name[fold(member.name)].roots
+            if not self._overlapping_keys(root)
+        }
+        registry = {node: _without(tree, unused) | others for node, tree in seen.registry.items()}
+        stored = {
+            name: kept for name, copies in seen.stored.items() if (kept := _without(copies, unused))
+        }
+        return replace(line, observed=replace(seen, registry=registry, stored=stored))
+
+    def _whole_header(self, small: Header, unused: Collection[str]) -> Header:
         """Return the header of a part's trace, extended to the whole design."""
         members = self._design.by_name
         paths = self._elements["key"]
@@ -311,10 +363,14 @@ class DesignRun:
                 p for key, p in zip(self._keys, paths, strict=True) if tree and key not in tree
             ]
             present = (r for r in roots if not any(folded_path(r)[: len(p)] == p for p in absent))
-            registry[node] = {root: {} for root in present} | (tree or {})
+            registry[node] = {root: {} for root in present} | _without(tree or {}, unused)
         return replace(
             small, cluster=with_written_roots(self._design, self._cluster), registry=registry
         )
+
+
+def _without(by_key: Mapping[str, _Data], keys: Collection[str]) -> dict[str, _Data]:
+    return {key: data for key, data in by_key.items() if key not in keys}
 
 
 def _key_paths(run: FiniteRun, roots: Sequence[str]) -> tuple[str, ...]:
