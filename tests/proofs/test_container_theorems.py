@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from msgspec import structs
-from z3 import And, BoolVal, Not, Or
+from z3 import And, BoolVal, ForAll, If, Not, Or
 
 from clusckpt_proofs import Result, obligations
 from clusckpt_proofs.examples import small_witness_runs
@@ -22,18 +22,21 @@ from clusckpt_spec.system.containers.guarantees import (
     keys_survive,
     offline_saves_keys,
 )
-from clusckpt_spec.system.containers.state import online, pending, stopping
+from clusckpt_spec.system.containers.state import in_phase, online, pending, stopping
 from clusckpt_spec.system.containers.theorems import (
     copy_remains_until_removal,
     keys_are_generated_or_imported,
+    stop_ends_by_call_or_fault,
 )
-from tests.support.commands import run
+from clusckpt_spec.system.symbols import OFFLINE, OFFLINE_PENDING, bound
+from tests.support.commands import run, unwrapped
 
 SURVIVAL = keys_survive.name
 RULE_6 = instances_overwrite_keys.name
 SAVE = offline_saves_keys.name
 REMAINS = copy_remains_until_removal.name
 FRAME = keys_are_generated_or_imported.name
+ENDS = stop_ends_by_call_or_fault.name
 
 
 def named(generated, end):
@@ -85,6 +88,19 @@ def without_saving(step, s, resource):
 
 def straight_from_online(step, s, resource):
     return replace(step, guard=Or(step.guard, online(s, resource)))
+
+
+def ending_every_stop(step, s, *_):
+    def phase(r):
+        return If(stopping(s, r), OFFLINE, step.after.phase(r))
+
+    return replace(step, after=step.after.updated(phase=phase))
+
+
+def never_pending_while_a_node_is_down(step, s, resource):
+    (n,) = bound(s, "node", "n")
+    phase = If(ForAll([n], s.active(n)), OFFLINE_PENDING, OFFLINE)
+    return replace(step, after=in_phase(step.after, resource, phase))
 
 
 def marking_all_as_saved(step, s, resource, *_):
@@ -140,6 +156,14 @@ def test_the_save_is_claimed_under_the_readings_that_have_it():
         (SAVE, KB174070, "accept_offline", keeping("crypto_copy")),
         (SAVE, WINDOWS_OBSERVED, "accept_offline", marking_all_as_saved),
         (SAVE, WINDOWS_OBSERVED, "save_container", marking_all_as_saved),
+        (SAVE, WINDOWS_OBSERVED, "accept_offline", never_pending_while_a_node_is_down),
+        (SAVE, WINDOWS_OBSERVED, "run_offline", ending_every_stop),
+        (SAVE, WINDOWS_OBSERVED, "run_terminate", ending_every_stop),
+        (SAVE, WINDOWS_OBSERVED, "fail_resource", ending_every_stop),
+        (SAVE, WINDOWS_OBSERVED, "stop_node", ending_every_stop),
+        (ENDS, KB174070, "accept_offline", never_pending_while_a_node_is_down),
+        (ENDS, MSCS_PAGE, "run_offline", ending_every_stop),
+        (ENDS, MSCS_PAGE, "run_offline", straight_from_online),
         (FRAME, WINDOWS_OBSERVED, "stop_node", wiping_the_node),
     ],
 )
@@ -178,7 +202,7 @@ def test_the_witness_of_rule_6_needs_two_instances(monkeypatch):
     assert named(witness_obligations(CONTAINERS, MSCS_PAGE), RULE_6).answer().result is Result.FAILS
 
 
-@pytest.mark.parametrize("theorem", [SURVIVAL, RULE_6, SAVE, REMAINS, FRAME])
+@pytest.mark.parametrize("theorem", [SURVIVAL, RULE_6, SAVE, REMAINS, FRAME, ENDS])
 def test_the_recheck_rejects_a_witness_that_stops_a_step_early(theorem):
     witness = named(witness_obligations(CONTAINERS, KB174070), theorem).answer().run
     earlier = structs.replace(witness.shows, step=witness.shows.step - 1)
@@ -190,9 +214,10 @@ def test_the_recheck_rejects_a_witness_that_stops_a_step_early(theorem):
 @pytest.mark.parametrize(
     ("missing", "expected"),
     [
-        (f"theorem/{SURVIVAL}/stop_node", ["not proved", "proved"]),
-        (f"theorem/{RULE_6}/run_online", ["proved", "not proved"]),
-        ("step/copies_can_be_exported/stop_node", ["not proved", "not proved"]),
+        (f"theorem/{SURVIVAL}/stop_node", ["not proved", "proved", "proved"]),
+        (f"theorem/{RULE_6}/run_online", ["proved", "not proved", "proved"]),
+        (f"theorem/{REMAINS}/run_online", ["proved", "proved", "not proved"]),
+        ("step/copies_can_be_exported/stop_node", ["not proved"] * 3),
     ],
 )
 def test_a_verdict_needs_every_obligation_and_invariant(missing, expected):
@@ -209,3 +234,5 @@ def test_prove_prints_the_exceptions_of_the_reading():
     assert done.returncode == 0
     assert f"collision, removal, failed restore ({SURVIVAL})" in done.stdout
     assert f"new keys, collision, failed restore ({RULE_6})" in done.stdout
+    assert f"none ({REMAINS})" in done.stdout
+    assert f"crash, failure, termination, new keys, collision ({SAVE})" in unwrapped(done.stdout)

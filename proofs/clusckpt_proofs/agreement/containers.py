@@ -18,7 +18,7 @@ from clusckpt_model.rules import Move
 from clusckpt_model.state import CheckpointKind, CheckpointName, ClusterState, Container
 from clusckpt_model.steps import Outcome
 from clusckpt_proofs.agreement.abstraction import Abstraction
-from clusckpt_proofs.agreement.scope import COPIES, DATABASE, ENDS, ONLINE, FiniteScope
+from clusckpt_proofs.agreement.scope import COPIES, DATABASE, ENDS, NODES, ONLINE, FiniteScope
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl, CryptGenKey
@@ -153,6 +153,17 @@ CONTAINER_SCOPES: tuple[FiniteScope, ...] = (
     ContainerScope("two containers", 1, 1, _TWO, 1, left_out=_UNMODELLED),
     # Rule 6 needs two resources that have stored different keys, and so two exportable contents.
     ContainerScope("containers, two resources", 1, 2, _ONE, 2, left_out=_UNMODELLED),
+    # The stop of one resource must neither end nor save that of another.
+    ContainerScope(
+        "containers, two saves",
+        1,
+        2,
+        _ONE,
+        2,
+        WINDOWS_OBSERVED,
+        left_out=_UNMODELLED | NODES | ENDS,
+    ),
+    ContainerScope("containers, two stops", 1, 2, _ONE, 0, WINDOWS_OBSERVED, left_out=_UNMODELLED),
     ContainerScope("containers, two nodes", 2, 1, _ONE, 1, left_out=_UNMODELLED),
     ContainerScope("containers, two hosts", 2, 2, _ONE, 0, left_out=_UNMODELLED | ONLINE | ENDS),
     *(

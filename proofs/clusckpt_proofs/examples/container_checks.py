@@ -129,6 +129,9 @@ _SAVING: Final[Mapping[str, Schedule]] = {
         ("remove_crypto_checkpoint", (R1, CONTAINER)),
         ("run_offline", (R1,)),
     ),
+    "crash": (*_UNSAVED, ("stop_node", (N1,))),
+    "failure": (*_UNSAVED, ("fail_resource", (R1,))),
+    "termination": (*_UNSAVED, ("accept_offline", (R1,)), ("run_terminate", (R1,))),
     "new keys": (*_UNSAVED, *_stop(R1, _generate(N1, NEW))),
     "collision": (*_UNSAVED, *_stop(R1, *_TOGETHER, *_start(R2))),
 }

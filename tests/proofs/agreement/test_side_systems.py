@@ -31,6 +31,8 @@ PINNED = {
     "containers, new keys": (120, 80, 1854, 435),
     "two containers": (304, 204, 5707, 1327),
     "containers, two resources": (2136, 1024, 57512, 8925),
+    "containers, two saves": (892, 892, 20216, 5785),
+    "containers, two stops": (459, 239, 10977, 1618),
     "containers, two nodes": (1314, 544, 26620, 3936),
     "containers, two hosts": (1178, 496, 26730, 2880),
     "containers, kb174070": (120, 80, 1854, 435),

@@ -36,6 +36,11 @@ class ContainerEvent(Symbols):
     stops_in_order: Symbol = symbol(
         Role.EVENT, "resource -> bool", "stops_in_order(r): the Offline entry point of r completes"
     )
+    terminates: Symbol = symbol(
+        Role.EVENT, "resource -> bool", "terminates(r): the Terminate entry point of r runs"
+    )
+    fails: Symbol = symbol(Role.EVENT, "resource -> bool", "fails(r): a fault makes r fail")
+    crashes: Symbol = symbol(Role.EVENT, "node -> bool", "crashes(n): node n crashes")
 
 
 def container_event(s: ContainerState) -> ContainerEvent:
@@ -58,5 +63,8 @@ def container_definitions(action: str, s: ContainerState, *given: Term) -> dict[
         "remove_crypto_checkpoint": {"unlists": named},
         "delete_resource": {"unlists": lambda r, _: named(r)},
         "run_offline": {"stops_in_order": named},
+        "run_terminate": {"terminates": named},
+        "fail_resource": {"fails": named},
+        "stop_node": {"crashes": named},
     }
     return events.get(action, {})

@@ -137,17 +137,25 @@ def saving(s: ContainerState, t: ContainerState, r: Term, p: Term, d: Term) -> G
     """Return the statement of `offline_saves_keys`."""
     e = container_event(s)
     host = s.host(r)
-    exceptions = {"removal": e.unlists(r, p)}
+    is_unsaved = Not(s.crypto_saved(r, p)) if saves_while_pending(s.reading) else online(s, r)
+    exceptions = {
+        "removal": e.unlists(r, p),
+        "crash": And(e.crashes(host), is_unsaved),
+        "failure": And(e.fails(r), is_unsaved),
+    }
     if saves_while_pending(s.reading):
-        is_replaced_unsaved = And(Not(s.crypto_saved(r, p)), Not(has_keys(t, host, p, d)))
+        is_replaced_unsaved = And(is_unsaved, Not(has_keys(t, host, p, d)))
+        exceptions["termination"] = And(e.terminates(r), is_unsaved)
         exceptions["new keys"] = And(e.generates(host, p), is_replaced_unsaved)
         exceptions["collision"] = And(_another_imports(s, r, p, host), is_replaced_unsaved)
-    # Any step out of online counts, so that a stop cannot avoid its save by never being pending.
+    # The start and the end are changes of state, whichever action makes them. So a stop cannot
+    # avoid its save by never being pending, or by ending without its own Offline.
     leaves_online = And(online(s, r), Not(online(t, r)))
+    is_over = Or(e.stops_in_order(r), Not(stopping(t, r)))
     can_be_saved = And(s.crypto_checkpoint(r, p), has_keys(s, host, p, d), s.exportable(d))
     return Guarantee(
         start=And(leaves_online, can_be_saved),
-        conclusion=Implies(e.stops_in_order(r), _is_stored(t, r, p, d)),
+        conclusion=Implies(is_over, _is_stored(t, r, p, d)),
         superseded=Not(Or(online(s, r), stopping(s, r))),
         exceptions=exceptions,
         superseded_by="stop is over",
@@ -163,7 +171,7 @@ def saving(s: ContainerState, t: ContainerState, r: Term, p: Term, d: Term) -> G
     d="data",
 )
 def offline_saves_keys(s: ContainerState, t: ContainerState, r: Term, p: Term, d: Term) -> Claim:
-    """When Offline completes, the copy has the exportable keys that the host had at the request.
+    """When a stop ends, the copy has the exportable keys that the host had when it began.
 
     This is the induction step. The invariant says that, while the resource is offline pending, the
     host has the keys until the save, and the stored copy has them from then on.

@@ -60,6 +60,21 @@ def saves_last_until_offline(s: ContainerState, t: ContainerState, r: Term, p: T
     return Claim({"saved": s.crypto_saved(r, p), "goes on": goes_on}, t.crypto_saved(r, p))
 
 
+@step_theorem(RuleID.OFFLINE_STATES, RuleID.CRYPTO_CONTAINERS, r="resource")
+def stop_ends_by_call_or_fault(s: ContainerState, t: ContainerState, r: Term) -> Claim:
+    """A stop ends only with the resource's Offline or Terminate, its failure or its host's crash.
+
+    Without a failure or a crash, an online resource becomes offline pending first.
+    """
+    e = container_event(s)
+    is_called = And(stopping(s, r), Or(e.stops_in_order(r), e.terminates(r)))
+    ends = And(t.phase(r) != s.phase(r), Not(stopping(t, r)))
+    return Claim(
+        {"has started": Or(online(s, r), stopping(s, r)), "ends": ends},
+        Or(is_called, e.fails(r), e.crashes(s.host(r))),
+    )
+
+
 @step_theorem(RuleID.CRYPTO_CONTAINERS, RuleID.DELETE_CRYPTO, r="resource", p="key")
 def copy_remains_until_removal(s: ContainerState, t: ContainerState, r: Term, p: Term) -> Claim:
     """A container has a stored copy until its checkpoint is removed or its resource is deleted."""
@@ -86,6 +101,7 @@ def keys_are_generated_or_imported(s: ContainerState, t: ContainerState, n: Term
 CONTAINER_STEP_THEOREMS = (
     copies_are_taken_of_the_host,
     saves_last_until_offline,
+    stop_ends_by_call_or_fault,
     copy_remains_until_removal,
     keys_are_generated_or_imported,
 )
