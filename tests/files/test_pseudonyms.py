@@ -32,8 +32,7 @@ def _outcome(given: ReviewInput) -> tuple[int, list[tuple[str, int]], list[str]]
     """Return the result of a review without any names."""
     found = document_of(review_design(given, ReviewOptions(rules=MSCS_PAGE_RULES)))
     kinds = sorted((one.severity, len(one.resources)) for one in found.findings)
-    # A pseudonym hides an unusual spelling too.
-    return found.status, kinds, [one.id for one in found.advice if one.id != "doubtful-key"]
+    return found.status, kinds, [one.id for one in found.advice]
 
 
 @pytest.mark.parametrize("design", DESIGNS, ids=lambda one: one.name)

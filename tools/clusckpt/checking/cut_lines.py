@@ -202,6 +202,7 @@ class _Completions:
     def _fits(self, cut: CutLine, value: object, field: str = "call") -> bool:
         """Return whether a field can have a value, judging by its start if it is the cut one."""
         start = cut.left.start.upper()
+        value = cut.real_value(value)
         if field != cut.left.field or isinstance(value, dict) or not _ONE_SPELLING.fullmatch(start):
             return True
         if field == "call" and not any(f'"{name.upper()}'.startswith(start) for name in LINE_CALLS):

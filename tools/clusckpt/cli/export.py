@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from enum import StrEnum
+from functools import partial
 from importlib import resources
 from pathlib import Path
 from typing import Annotated
@@ -107,9 +108,13 @@ def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: Pseudo
         console.print(f"warning: {doubt.sentence}")
     if to is Target.CLUSTER:
         cluster = given.with_open_lists()
-        return dump_cluster(pseudonyms.cluster(cluster) if pseudonyms else cluster)
+        if pseudonyms:
+            cluster = pseudonyms.consistently(partial(pseudonyms.cluster, cluster))
+        return dump_cluster(cluster)
     trace = _trace_from_logs(given, skew, console)
-    return dump_trace(pseudonyms.whole_trace(trace, given.files[0]) if pseudonyms else trace)
+    if pseudonyms:
+        trace = pseudonyms.consistently(partial(pseudonyms.whole_trace, trace, given.files[0]))
+    return dump_trace(trace)
 
 
 def _trace_from_logs(given: ReviewInput, skew: float, console: Console) -> Trace:

@@ -32,7 +32,7 @@ from clusckpt.design.review import (
 )
 from clusckpt.design.review.comparison import compare_with_earlier
 from clusckpt.design.review.options import FailOn
-from clusckpt.design.review.pseudonyms import with_pseudonyms
+from clusckpt.design.review.pseudonyms import review_with_pseudonyms
 from clusckpt.design.review.report import accepted_on, notes_on
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt.files.messages import escaped
@@ -239,10 +239,6 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
         raise typer.Exit(run_fleet_review(options, Task(repair, fail_on, accepted)))
     given = read_design(files or ())
     pseudonyms = open_pseudonyms(stand_ins)
-    if pseudonyms is not None:
-        given = with_pseudonyms(given, pseudonyms)
-        fail = [pseudonyms.node(node) for node in fail]
-        save_pseudonyms(pseudonyms, stand_ins)
     review_options = ReviewOptions(
         rules=rulebook(resolve_reading(reading)),
         strategy=repair,
@@ -250,7 +246,12 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
         accepted=accepted,
         failed=tuple(fail),
     )
-    reviewed = review_design(given, review_options)
+    if pseudonyms is None:
+        reviewed = review_design(given, review_options)
+    else:
+        reviewed = review_with_pseudonyms(given, review_options, pseudonyms)
+        given = reviewed.given
+        save_pseudonyms(pseudonyms, stand_ins)
     notes = tuple(notes_on(known, reviewed)) if known else ()
     witnessed = witness or form is ReviewFormat.HTML
     document = msgspec.structs.replace(_document(reviewed, witnessed=witnessed), notes=notes)

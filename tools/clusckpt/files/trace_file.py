@@ -4,7 +4,7 @@ A trace is read line by line, so only the length of each line is limited.
 """
 
 import re
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
@@ -109,11 +109,16 @@ MAY_BE_EXTENDED: Final = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class CutLine:
-    """What is `left` of a line that a crash cut short. `index` complete lines precede it."""
+    """What is `left` of a line that a crash cut short. `index` complete lines precede it.
+
+    The start of a name has no pseudonym. In a trace with pseudonyms, `real_value` therefore
+    converts a value back, so that it can be compared with the start of the field that was cut.
+    """
 
     number: int
     index: int
     left: CutObject
+    real_value: Callable[[object], object] = lambda value: value
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.design.coverage.checkpoints import Checkpoints, ResourceKey, has_known_group
-from clusckpt.files.pseudonyms import SQL_RESOURCE_NAME
+from clusckpt.files.pseudonyms import SQL_AGENT_TYPE, SQL_RESOURCE_NAME
 from clusckpt.importers.facts import NodeRegistry
 from clusckpt_model.names import Folded, FoldedPath, Path, fold, fold_path, join_path, parse_path
 from clusckpt_model.registry import EMPTY_KEY, canonical, find, put_key
@@ -108,7 +108,7 @@ class SqlServer:
         agents = {
             fold(r.group)
             for r in resources
-            if fold(r.type or r.name).startswith("SQL SERVER AGENT")
+            if fold(r.type or r.name).startswith(fold(SQL_AGENT_TYPE))
         }
         self.instances = [
             instance
@@ -174,7 +174,11 @@ class SqlServer:
             for _, root in self._by_id[other]
         ):
             return None
-        ids = dict.fromkeys((name, *filter(str.isdecimal, own)))
+        # SQL Server 2005 numbers its instances, so an upgraded one has two IDs.
+        numbered = (
+            other for other in own for key, _ in self._by_id[other] if key.version == _VERSION_2005
+        )
+        ids = dict.fromkeys((name, *numbered))
         roots = tuple(root for each in ids for root in self._by_id.get(each, ()))
         return Instance(resource, name, roots, has_agent)
 

@@ -5,12 +5,12 @@ A key shared by five instances is a single finding, because it is repaired as a 
 
 import hashlib
 import json
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import PurePath
 from typing import Literal
 
-from clusckpt.design.advice import ALL_ADVICE, places_of_advice
+from clusckpt.design.advice import ALL_ADVICE, Place, places_of_advice
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.collisions import Analysis, Cause, Conflict, Separated
 from clusckpt.design.collisions.conflicts import incompletely_known
@@ -22,6 +22,7 @@ from clusckpt.design.repairs import Repair, repair_design
 from clusckpt.design.review.descriptions import abbreviated_list, natural_key
 from clusckpt.design.review.evidence import EVIDENCE_ADVICE, evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.merging import ListedKey
 from clusckpt.design.review.misread_keys import reasons_not_to_repair, with_source_doubts
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.files.secondary_output import secondary_output
@@ -186,12 +187,21 @@ def advice_places(
         for warning, where in evidence_warnings(given, failovers)
     }
     doubts = (doubt for facts in given.facts for doubt in facts.doubts)
-    found = places_of_advice(given.exported(), whole=whole)
+    found = dict(places_of_advice(given.exported(), whole=whole))
+    for name, keys in given.spelling_advice.items():
+        found[name] = tuple(_places_of_hidden_keys(given.cluster, keys))
     from_design: AdvicePlaces = {
         name: [((fold(p.resource.name), fold(p.checkpoint)), str(p)) for p in places]
         for name, places in with_source_doubts(found, given.cluster, doubts).items()
     }
     return {**from_evidence, **from_design}
+
+
+def _places_of_hidden_keys(cluster: Cluster, keys: Container[ListedKey]) -> Iterator[Place]:
+    for resource in cluster.resources:
+        for entry in dict.fromkeys((*resource.registry_checkpoints, *resource.required_keys)):
+            if (fold(resource.name), fold(entry.key)) in keys:
+                yield Place(resource, entry, fold(entry.key), "(in its real spelling)")
 
 
 def find_advice(

@@ -64,6 +64,9 @@ class ReviewInput:
     `versions`, and `differences` are those between them. `with_reported_owners` names the groups
     for which the output has the possible owners of every member that exists. `omitted_roles`
     refute that the design lists every resource.
+
+    Pseudonyms hide how keys are spelt. With them, `spelling_advice` has the resources and keys to
+    which each piece of advice about spelling applies, by its ID.
     """
 
     cluster: Cluster
@@ -87,6 +90,7 @@ class ReviewInput:
     versions: Versions | None = None
     with_reported_owners: frozenset[Folded] = frozenset()
     omitted_roles: tuple[str, ...] = ()
+    spelling_advice: Mapping[str, frozenset[ListedKey]] = field(default_factory=dict)
 
     def of_real_cluster(self, versions: Versions) -> "ReviewInput":
         """Return the input for the cluster that exists, on which no script has run."""

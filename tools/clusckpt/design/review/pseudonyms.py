@@ -1,42 +1,93 @@
 """Anonymize a review input: replace names with pseudonyms and hide registry value contents."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 from typing import Final
 
 from msgspec import structs
 
+from clusckpt.design.advice import places_of_advice
+from clusckpt.design.advice.catalog import LONG_PATH
+from clusckpt.design.advice.mistakes import DOUBTFUL_KEY
 from clusckpt.design.collisions.corrections import PossibleCollision
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
-from clusckpt.design.review.merging import Unreadable
+from clusckpt.design.review.merging import ListedKey, Unreadable
+from clusckpt.design.review.misread_keys import with_source_doubts
+from clusckpt.design.review.options import ReviewOptions
 from clusckpt.design.review.real_cluster import DesignFact
+from clusckpt.design.review.report import Review, review_design
 from clusckpt.design.review.versions import Versions
-from clusckpt.files.pseudonyms import Pseudonyms
+from clusckpt.files.pseudonyms import Pseudonyms, UnsuitableMapping, changed_result_error
 from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.native_formats import facts_of_cluster
-from clusckpt_model.names import SEPARATOR, Path, fold, fold_path, join_path, parse_path
+from clusckpt_model.names import SEPARATOR, Path, fold, join_path
 from clusckpt_model.registry import ALTERNATE, RegistryKey, Value, canonical
 from clusckpt_model.registry.views import CURRENT_CONTROL_SET
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.review import Difference, DifferenceKind, Overwritten, Restore
 
 _NO_CONTENT: Final = frozenset({"no such key", "no such value", "there", "created", "deleted"})
 
+_ABOUT_SPELLING: Final = (DOUBTFUL_KEY, LONG_PATH)
 
-def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
-    """Return the same design and evidence with pseudonyms. File names and texts are left out."""
+
+def review_with_pseudonyms(
+    given: ReviewInput, options: ReviewOptions, stand_ins: Pseudonyms
+) -> Review:
+    """Review a design with pseudonyms, and confirm the result on the real names.
+
+    Raises:
+        UnusableInput: the pseudonyms would change the result.
+    """
+    hidden = _hidden_review(given, options, stand_ins)
+    quick = replace(options, with_repairs=False)
+    real = review_design(given, quick)
+    if _result(hidden) == _result(real):
+        return hidden
+    if _result(_hidden_review(given, quick, Pseudonyms())) == _result(real):
+        problem = "a mapping that changes the result of this review"
+        raise UnsuitableMapping(problem)
+    if hidden.status != real.status:
+        raise changed_result_error(given.files[0])
+    caution = "The findings or warnings differ from those of a review without --stand-ins."
+    return replace(hidden, cautions=(caution, *hidden.cautions))
+
+
+def _result(review: Review) -> tuple[int, list[str], list[str]]:
+    """Return the parts of a result that have no names."""
+    severities: list[str] = [finding.severity for finding in review.findings]
+    return review.status, severities, [found.advice.id for found in review.advice]
+
+
+def _hidden_review(given: ReviewInput, options: ReviewOptions, stand_ins: Pseudonyms) -> Review:
+    reading = options.rules.reading
+    filters = (*reading.product.exclude_keys, *reading.product.ignore_subkeys)
+    hidden, hidden_reading = stand_ins.consistently(
+        lambda: (with_pseudonyms(given, stand_ins, filters), stand_ins.reading(reading))
+    )
+    failed = tuple(map(stand_ins.node, options.failed))
+    return review_design(hidden, replace(options, rules=rulebook(hidden_reading), failed=failed))
+
+
+def with_pseudonyms(
+    given: ReviewInput, stand_ins: Pseudonyms, filters: Iterable[str] = ()
+) -> ReviewInput:
+    """Return the same design and evidence with pseudonyms. File names and texts are left out.
+
+    `filters` are the keys of the reading. Call this through `Pseudonyms.consistently`.
+    """
     hidden = stand_ins.cluster(given.exported())
     facts = facts_of_cluster(hidden)
-    hide = _Pseudonyms(stand_ins, given.cluster)
+    hide = _Pseudonyms(stand_ins, given, filters)
     sightings = tuple(hide.sighting(seen) for each in given.facts for seen in each.sightings)
     edits = tuple(hide.early_edit(edit) for each in given.facts for edit in each.early_edits)
     return replace(
         design_of({WITHOUT_FILE: replace(facts, sightings=sightings, early_edits=edits)}),
-        unreadable=tuple(dict.fromkeys(hide.unreadable(p) for p in given.unreadable if p.decides)),
+        unreadable=tuple(dict.fromkeys(map(hide.unreadable, given.unreadable))),
         registries=tuple(map(hide.registry, given.registries)),
         restores=tuple(map(hide.restore, given.restores)),
         if_corrected=tuple(map(hide.doubt, given.if_corrected)),
@@ -48,42 +99,65 @@ def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
             for group, renamed in zip(given.cluster.groups, hidden.groups, strict=True)
             if fold(group.name) in given.with_reported_owners
         ),
-        omitted_roles=tuple(stand_ins.of("groups", role) for role in given.omitted_roles),
+        omitted_roles=tuple(stand_ins.group(role) for role in given.omitted_roles),
         uncounted=tuple(map(hide.uncounted, given.uncounted)),
         temporary=tuple(
-            tuple(stand_ins.of("groups", group) for group in pair) for pair in given.temporary
+            tuple(stand_ins.group(group) for group in pair) for pair in given.temporary
         ),
         node_of_file={
             hide.file(restore.live): stand_ins.node(given.node_of_file[restore.live])
             for restore in given.restores
             if restore.live in given.node_of_file
         },
+        listed=frozenset(
+            hide.checkpoint(resource.name, entry.key)
+            for resource in given.cluster.resources
+            for entry in resource.registry_checkpoints
+            if (fold(resource.name), fold(entry.key)) in given.listed
+        ),
+        spelling_advice=hide.spelling_advice(given),
     )
 
 
 class _Pseudonyms:
     """Replaces names with pseudonyms, and contents with numbers that preserve equality."""
 
-    def __init__(self, stand_ins: Pseudonyms, cluster: Cluster) -> None:
+    def __init__(self, stand_ins: Pseudonyms, given: ReviewInput, filters: Iterable[str]) -> None:
         self.stand_ins = stand_ins
-        self.design_levels = {
-            *fold_path((*PRODUCT_KEY, SETTINGS, ALTERNATE, CURRENT_CONTROL_SET))
-        } | {
-            fold(level)
-            for resource in cluster.resources
-            for entry in (*resource.registry_checkpoints, *resource.required_keys)
-            for level in parse_path(entry.key)
-        }
+        keys = [*PRODUCT_KEY, SETTINGS, ALTERNATE, CURRENT_CONTROL_SET, *filters]
+        keys += (restore.key for restore in given.restores)
+        keys += (seen.about for facts in given.facts for seen in facts.sightings)
+        for resource in given.cluster.resources:
+            keys += (entry.key for entry in resource.registry_checkpoints + resource.required_keys)
+        # An export must name these keys as the rest of the input does.
+        self.design_levels = {fold(level) for key in keys for level in key.split(SEPARATOR)}
         self.files: dict[str, str] = {}
         self.numbers: dict[bytes, int] = {}
 
     def file(self, path: str) -> str:
         return self.files.setdefault(path, f"export {len(self.files) + 1}")
 
+    def checkpoint(self, resource: str, key: str) -> ListedKey:
+        return fold(self.stand_ins.of("resources", resource)), fold(self.stand_ins.key(key))
+
+    def spelling_advice(self, given: ReviewInput) -> dict[str, frozenset[ListedKey]]:
+        doubts = (doubt for facts in given.facts for doubt in facts.doubts)
+        places = places_of_advice(given.cluster, _ABOUT_SPELLING)
+        places = with_source_doubts(places, given.cluster, doubts)
+        return {
+            advice.id: frozenset(
+                self.checkpoint(place.resource.name, place.checkpoint)
+                for place in places.get(advice.id, ())
+            )
+            for advice in _ABOUT_SPELLING
+        }
+
     def unreadable(self, part: Unreadable) -> Unreadable:
         resource = part.resource and self.stand_ins.of("resources", part.resource)
         reason = f"part of the input{resource and f' about {resource}'} could not be read"
-        return Unreadable(WITHOUT_FILE, None, "", reason, resource=resource)
+        if not part.decides:
+            reason = f"a minor {reason}"
+        return Unreadable(WITHOUT_FILE, None, "", reason, decides=part.decides, resource=resource)
 
     def versions(self, versions: Versions) -> Versions:
         disagreements = (
@@ -97,12 +171,13 @@ class _Pseudonyms:
         )
 
     def _fact(self, fact: DesignFact) -> DesignFact:
-        hide = partial(self.stand_ins.of, "groups" if fact.kind == "owner" else "resources")
+        resource = partial(self.stand_ins.of, "resources")
+        hide = self.stand_ins.group if fact.kind == "owner" else resource
         return DesignFact(fact.kind, fact.subject and hide(fact.subject))
 
     def difference(self, difference: Difference) -> Difference:
         resource = partial(self.stand_ins.of, "resources")
-        group = partial(self.stand_ins.of, "groups")
+        group = self.stand_ins.group
         subjects: dict[str, Callable[[str], str]] = {"preferred owners": group, "nodes": str}
         values: dict[DifferenceKind, Callable[[str], str]] = {
             "registry checkpoint": self.stand_ins.key,
@@ -128,7 +203,7 @@ class _Pseudonyms:
     def uncounted(self, removal: Uncounted) -> Uncounted:
         resource = removal.change.resource and "a resource"
         change = Change(Action.REMOVE_RESOURCE, resource, line=removal.change.line)
-        group = removal.group and fold(self.stand_ins.of("groups", removal.group))
+        group = removal.group and fold(self.stand_ins.group(removal.group))
         return Uncounted("a script", change, group, removal.reason)
 
     def doubt(self, doubt: PossibleCollision) -> PossibleCollision:
@@ -152,7 +227,7 @@ class _Pseudonyms:
         return EarlyEdit(
             self.stand_ins.key(edit.key),
             self.stand_ins.of("resources", edit.resource),
-            self.stand_ins.of("groups", edit.group),
+            self.stand_ins.group(edit.group),
             edit.recreated,
         )
 
@@ -189,7 +264,7 @@ class _Pseudonyms:
         levels = self.stand_ins.key(join_path(path)).split(SEPARATOR)
         return tuple(
             level
-            if level != name
+            if fold(level) != fold(name)
             or fold(name) in self.design_levels
             or (instance and depth <= len(instance.path))
             else self.stand_ins.of("keys", name)
