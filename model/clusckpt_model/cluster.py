@@ -24,7 +24,14 @@ from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 DEFAULT_BACKUP = "Backup"
 
-_HIVES = ("HKLM", "HKEY_", "COMPUTER\\HK", "MY COMPUTER\\HK")
+_HIVES = (
+    "HKLM",
+    "HKEY_",
+    "COMPUTER\\HK",
+    "MY COMPUTER\\HK",
+    "REGISTRY::",
+    "MICROSOFT.POWERSHELL.CORE\\REGISTRY::",
+)
 
 
 class CallRefused(RuntimeError):

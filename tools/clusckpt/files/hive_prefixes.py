@@ -17,9 +17,13 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation
 
 HIVE: Final = re.compile(
-    r"(?:(?:My )?Computer\\)?(?:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)", re.IGNORECASE
+    r"""(?: (?:My\ )? Computer\\                                # the address bar of regedit
+          | (?:Microsoft\.PowerShell\.Core\\)? Registry:: \\?  # a PowerShell provider path
+        )?
+        (?:HKLM:?|HKEY_LOCAL_MACHINE) (?:\\|\Z)""",
+    re.IGNORECASE | re.VERBOSE,
 )
-"""Matches the hive at the start of a key, or the hive alone. "Computer" is from regedit."""
+"""Matches the hive at the start of a key, or the hive alone."""
 
 Value = TypeVar("Value")
 
