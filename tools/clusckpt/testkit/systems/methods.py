@@ -76,6 +76,9 @@ a real cluster whose database a test must not restore.
 
 FEATURE_OF: Final = {name: feature for feature, names in FEATURES.items() for name in names}
 
+_FEATURE_READERS: Final = ("read_container", "checkpoints")
+"""The methods of features that clusckpt calls itself, even under `watch`."""
+
 _METHODS: Final = {kind: name for name, (kind, _) in ALL_OPERATIONS.items()}
 _CODES: Final = {
     ControlCode.ADD_REGISTRY_CHECKPOINT: "add_checkpoint",
@@ -156,15 +159,21 @@ def inherits_features(target: Any) -> bool:  # noqa: ANN401 - of the user's clas
     return target.checkpoint_features is target._default_features  # noqa: SLF001 - kept for this
 
 
-def _accepts_its_arguments(target: object, method: str) -> bool:
-    """Return whether an attribute can be called as the method of a feature is."""
+def _accepts_its_arguments(target: object, method: str, *, is_watched: bool) -> bool:
+    """Return whether an attribute can be called as the method of a feature is.
+
+    Under `watch`, the test calls the operations, so they may require further arguments.
+    """
     fields = ("node", "container") if method == "read_container" else FEATURE_OPERATIONS[method][1]
     try:
         found = getattr(target, method)
     except Exception:  # noqa: BLE001 - a property of the user's class
         return False
     try:
-        signature(found).bind(*fields)
+        if is_watched and method not in _FEATURE_READERS:
+            signature(found).bind_partial(*fields)
+        else:
+            signature(found).bind(*fields)
     except TypeError:
         return False
     except ValueError:  # A built-in function may have no signature.
@@ -172,7 +181,7 @@ def _accepts_its_arguments(target: object, method: str) -> bool:
     return True
 
 
-def declared_features(target: Any) -> frozenset[str]:  # noqa: ANN401 - of the user's class
+def declared_features(target: Any, *, is_watched: bool = False) -> frozenset[str]:  # noqa: ANN401 - of the user's class
     """Return the `checkpoint_features` of an object.
 
     An inherited feature is left out if the object uses the name of a method for something else.
@@ -186,7 +195,11 @@ def declared_features(target: Any) -> frozenset[str]:  # noqa: ANN401 - of the u
     features = target.checkpoint_features
     if inherits_features(target):
         replaced = own_names(target).intersection(FEATURE_OF)
-        unusable = (name for name in replaced if not _accepts_its_arguments(target, name))
+        unusable = (
+            name
+            for name in replaced
+            if not _accepts_its_arguments(target, name, is_watched=is_watched)
+        )
         return frozenset(features) - {FEATURE_OF[name] for name in unusable}
     place = f"{type(target).__name__}.checkpoint_features"
     allowed = f"a list with some of {listed(FEATURES)}"

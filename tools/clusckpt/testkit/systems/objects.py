@@ -149,7 +149,8 @@ def _names(method: str, result: object) -> list[str]:
 class ObjectSystem:
     """Translates events to method calls. Requests that would have to fail are not passed on.
 
-    With `plain_clusters`, clusters with dependencies or restricted owners are refused.
+    With `plain_clusters`, clusters with dependencies or restricted owners are refused. With
+    `is_watched`, the user's test makes the calls, and none is generated.
 
     Attributes:
         target: the object, between `reset` and `close`.
@@ -159,10 +160,13 @@ class ObjectSystem:
             are not tested in a cluster that starts with some.
     """
 
-    def __init__(self, factory: Factory, *, plain_clusters: bool = False) -> None:
+    def __init__(
+        self, factory: Factory, *, plain_clusters: bool = False, is_watched: bool = False
+    ) -> None:
         """Create no object before the first reset."""
         self._factory = factory
         self._plain_clusters = plain_clusters
+        self._is_watched = is_watched
         self.target: Any = None
         self.kind: type = object
         self.declared: frozenset[str] = frozenset()
@@ -249,7 +253,7 @@ class ObjectSystem:
         self._placement = Placement(start.cluster)
         self._listed = {}
         self._initial_resources = {fold(resource.name) for resource in resources}
-        self.declared = declared_features(self.target)
+        self.declared = declared_features(self.target, is_watched=self._is_watched)
         self.features = self.declared - {"containers"} if _has_containers(start) else self.declared
         if missing := [name for name in REQUIRED if not self.has(name)]:
             message = (
