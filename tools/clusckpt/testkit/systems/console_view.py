@@ -141,6 +141,7 @@ def _ask_key(
     """Ask for the values of a key. The first answer also shows whether the key exists.
 
     Pasted `reg query` output may include other values and keys, which are then not asked for.
+    `unseen` ends the questions about the key. The values that are known by then still count.
     """
     path = quoted_for_powershell(f"HKLM\\{key}")
     query = f"on {quoted_for_powershell(node)}: reg query {path}"
@@ -148,12 +149,16 @@ def _ask_key(
         there = ask(f"{query}: is the key there?", partial(_presence_fault, key=key))
         return _PRESENCE.get(there, None if is_not_found_message(there) else {})
     values: dict[str, WrittenValue | None] = {}
+    can_ask = True
     for name in names:
         if fold(key) not in printed or not printed[fold(key)].covers(name):
+            if not can_ask:
+                continue
             question = f"{query}: what is the value {describe_name(name)}? Enter {_VALUE}"
             answer = ask(question, partial(_value_fault, key=key, name=name))
             if answer == _UNSEEN:
-                return _UNSEEN
+                can_ask = False
+                continue
             if answer == _NO_KEY or (is_not_found_message(answer) and not values):
                 return None
             if not is_reg_query_output(answer):
@@ -161,7 +166,7 @@ def _ask_key(
                 continue
             printed |= printed_keys(answer, key, name)
         values[name] = printed[fold(key)].values.get(fold(name))
-    return values
+    return values or _UNSEEN
 
 
 _PRESENCE: Final[dict[str, ObservedKey | Literal["unseen"]]] = {
