@@ -11,7 +11,7 @@ LOG_INTERVAL: Final = 10.0
 """The minimum number of seconds between two lines of progress."""
 
 
-def progress_lines() -> Callable[[str], None]:
+def progress_lines(prefix: str = "") -> Callable[[str], None]:
     """Return a function that prints a line of progress to standard error, if one is due."""
     began = last = time.monotonic()
 
@@ -22,7 +22,7 @@ def progress_lines() -> Callable[[str], None]:
             is_terminal = getattr(sys.stderr, "rich_proxied_file", sys.stderr).isatty()
             if time.monotonic() - last >= (TERMINAL_INTERVAL if is_terminal else LOG_INTERVAL):
                 last = time.monotonic()
-                sys.stderr.write(f"{text}, {last - began:.0f} s\n")
+                sys.stderr.write(f"{prefix}{text}, {last - began:.0f} s\n")
                 sys.stderr.flush()
 
     return show

@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import counted
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import line_of
 from clusckpt.oracle.decision import Reconsider
@@ -57,6 +58,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     more: MoreCalls = lambda _: (),
     predicates: Sequence[Predicate] = (),
     noted_calls: Counter[object] | None = None,
+    programs_run: int = 0,
 ) -> Execution:
     """Run a program until it ends, the system faults, or every reading is violated.
 
@@ -72,6 +74,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
         more: generates calls after those of the program, from the results so far.
         predicates: exclude values, beside the kinds in `capabilities`.
         noted_calls: as for `CheckedRun`.
+        programs_run: the number of earlier programs, for the line of progress.
 
     Raises:
         UnusableInput: if the initial state is outside the sandbox; nothing is sent.
@@ -98,7 +101,8 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
             refused.append(refusal)
         if run is not None:
             names = ClusterNames.of(start.cluster)
-            run.show_progress = run.show_progress if sparing else progress_lines()
+            if not sparing:
+                run.show_progress = progress_lines(f"{counted(programs_run, 'program')} run; ")
             extend_run(system, capabilities, run, confined.events, names, sparing=sparing)
             further_calls = () if run.has_ended else more(run)
             for calls in further_calls:

@@ -248,9 +248,9 @@ class _QuickRun:
         try:
             stop = self._run_all()
             decided = tuple(self._decided())
-        except KeyboardInterrupt:
+        except KeyboardInterrupt as interrupt:
             stop = Stop.INTERRUPTED
-            shrinker.interrupted = True
+            shrinker.interrupt = interrupt
         except SystemLost:
             stop = Stop.SYSTEM_LOST
             shrinker.lost = True
@@ -289,6 +289,7 @@ class _QuickRun:
             # A released suite keeps its list of rules, like its cases.
             tested=Counter(rule for run in self._done.values() for rule in run.exercised),
             interrupted=shrinker.interrupted,
+            interrupt=shrinker.interrupt,
             suite=self._progress.suite,
             cases=records,
             decided=decided,

@@ -35,7 +35,13 @@ class Shrinker:
         """Set the limit for each failure. With 0, a failure is only run once more."""
         self._max_resets = max_resets
         self._is_late = is_late
-        self.interrupted = self.lost = False
+        self.interrupt: KeyboardInterrupt | None = None
+        self.lost = False
+
+    @property
+    def interrupted(self) -> bool:
+        """Whether the user has stopped the run."""
+        return self.interrupt is not None
 
     def shrunk(
         self, finding: Finding, run: Callable[[Program], Execution], *, repeats_first: bool = True
@@ -85,8 +91,8 @@ class Shrinker:
         except SystemLost:
             self.lost = True
             steady = False
-        except KeyboardInterrupt:
-            self.interrupted = True
+        except KeyboardInterrupt as interrupt:
+            self.interrupt = interrupt
         return replace(best, steady=steady, is_partly_shrunk=is_cut_short)
 
     def shrunk_fault(
@@ -118,8 +124,8 @@ class Shrinker:
                 best = replace(best, is_shrunk=True)
         except (_LimitReached, SystemLost):
             pass
-        except KeyboardInterrupt:
-            self.interrupted = True
+        except KeyboardInterrupt as interrupt:
+            self.interrupt = interrupt
         return best
 
     def _limited(
