@@ -2,6 +2,7 @@
 
 import re
 import textwrap
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, islice
 
@@ -86,6 +87,7 @@ def text(
         f'"clusckpt rules" lists {_all_rules(document)}'
         + ("" if coverage else "; --coverage lists what was tested"),
         *_warning_lines(document),
+        *([_case_counts(document)] if document.cases else ()),
         _summary(document),
     )
     return tuple(map(escaped, lines))  # Names and messages come from the implementation.
@@ -213,6 +215,16 @@ def _warning_lines(document: ConformanceReport) -> Iterator[str]:
     if document.shutdown_fault:
         yield f"warning: the adapter may not have cleaned up: {document.shutdown_fault}"
     yield from (f"error: {error}" for error in document.errors)
+
+
+def _case_counts(document: ConformanceReport) -> str:
+    """Count all cases. The verdict line counts those that ran, of which some may be skipped."""
+    verdicts = Counter(case.verdict for case in document.cases)
+    line = (
+        f"{counted(len(document.cases), 'case')} in all: {verdicts['conforms']} passed, "
+        f"{verdicts['violates']} failed, {verdicts['skipped']} skipped"
+    )
+    return f"{line}, {verdicts['undecided']} undecided" if verdicts["undecided"] else line
 
 
 def _summary(document: ConformanceReport) -> str:

@@ -28,6 +28,9 @@ class Stop(StrEnum):
     NO_PROGRAM_LEFT = "the implementation supports no further program"
     FAILURE = "the run stopped at a failure"
     REFUSES_EVERYTHING = "the run gave up, because the implementation kept refusing every program"
+    SERVICE_STOPPED = (
+        "the service may have stopped, because it no longer accepts a call that it accepted earlier"
+    )
     SYSTEM_LOST = "the run gave up, because the implementation kept failing or did not restart"
     INTERRUPTED = "the run was interrupted"
     UNKNOWN = "the run did not record why it stopped"

@@ -27,6 +27,7 @@ from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.suites.endings import Stop
+from clusckpt.testkit.conformance.suites.outages import Repeat
 from clusckpt.testkit.conformance.suites.quick_cases import BASIC_CALLS, CASES, SUITE, Case
 from clusckpt.testkit.conformance.suites.result import (
     Finding,
@@ -59,6 +60,7 @@ from clusckpt_spec.formats.conformance import NOT_SELECTED, CaseRecord, DecidedR
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from clusckpt_spec.register import RuleID
 
 
 @dataclass(frozen=True, slots=True)
@@ -286,8 +288,7 @@ class _QuickRun:
         return dataclasses.replace(
             result,
             stop=stop,
-            # A released suite keeps its list of rules, like its cases.
-            tested=Counter(rule for run in self._done.values() for rule in run.exercised),
+            tested=self._tested(records),
             interrupted=shrinker.interrupted,
             interrupt=shrinker.interrupt,
             suite=self._progress.suite,
@@ -297,6 +298,17 @@ class _QuickRun:
             traces=tuple(sorted(self._traces)),
             omits_cases=any(case.verdict == "skipped" and case.name in wanted for case in records),
         )
+
+    def _tested(self, records: Sequence[CaseRecord]) -> Counter[RuleID]:
+        """Count the cases that tested each rule. A skipped case tests none, even if it ran."""
+        tested = Counter[RuleID]()
+        for case in records:
+            if case.verdict == "conforms":
+                # A released suite keeps its list of rules, like its cases.
+                tested.update(self._done[case.name].exercised)
+            elif case.verdict != "skipped" and case.name in self._done:
+                tested.update(self._done[case.name].tested)
+        return tested
 
     @property
     def _is_complete(self) -> bool:
@@ -322,9 +334,15 @@ class _QuickRun:
                     self._run_stage(cases)
         if self._is_complete:
             self._discard_progress()
-        if self._session.refuses_everything(self._session.run_program):
-            return Stop.REFUSES_EVERYTHING
-        return Stop.NO_PROGRAM_LEFT
+        if self._plan.by_hand:  # A person is never asked to repeat a program.
+            return Stop.NO_PROGRAM_LEFT
+        return self._session.outages.outage(self._repeat) or Stop.NO_PROGRAM_LEFT
+
+    def _repeat(self, repeat: Repeat) -> None:
+        self._log("repeating earlier calls, to check that the cluster still works")
+        refusal = self._session.reset(repeat.shared_start or repeat.program.start)
+        if not refusal:
+            self._session.run_program(repeat.program, reset=False)
 
     def _run_stage(self, cases: list[Case]) -> None:
         """Run cases with one reset, and skip only those that the adapter cannot set up.
