@@ -31,6 +31,7 @@ class Stop(StrEnum):
     SERVICE_STOPPED = (
         "the service may have stopped, because it no longer accepts a call that it accepted earlier"
     )
+    SAVED_FAILURES_LEFT = "the time was up before every saved failure was replayed"
     SYSTEM_LOST = "the run gave up, because the implementation kept failing or did not restart"
     INTERRUPTED = "the run was interrupted"
     UNKNOWN = "the run did not record why it stopped"
