@@ -1,4 +1,4 @@
-"""One short program for each of Microsoft's seven rules, and one for key containers.
+"""One short program for each of Microsoft's seven rules, for key containers and for deleted values.
 
 A run begins with them. Each exposes the plain way to break its rule, also on a system that does
 not show its stored copies.
@@ -26,9 +26,11 @@ def rule_programs(
 ) -> Iterator[Program]:
     """Yield the programs of the selected rules, or of all, that a system has the operations for.
 
-    `start` has the one resource R1, in group G1 on the first node.
+    `start` has the one resource R1, in group G1 on the first node, where its root has the value v.
     """
     wanted = dict(entry for rule, entry in _PROGRAMS.items() if rule in selected or not selected)
+    if _capture in wanted:
+        wanted[_deleted_value] = ("delete_value",)
     return built_programs(wanted, start, operations)
 
 
@@ -45,6 +47,21 @@ def _capture(program: ProgramBuilder) -> None:
     program.probe_captures()
     if program.can_call("crash"):
         program.call("join", program.owner)
+
+
+def _deleted_value(program: ProgramBuilder) -> None:
+    """Many tools capture writes, but not deletions. A later write or a save would hide that."""
+    program.change_online()
+    program.call("delete_value", program.owner, program.root, "v")
+    program.call("wait")
+    if program.can_call("fail"):
+        program.call("fail", program.name)
+    elif program.can_call("crash") and program.other_node != program.owner:
+        program.call("crash", program.owner)
+        program.call("join", program.owner)
+    else:
+        program.move()
+    program.call("online", program.name)
 
 
 def _offline_change(program: ProgramBuilder) -> None:
