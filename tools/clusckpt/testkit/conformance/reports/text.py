@@ -15,6 +15,7 @@ from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.counterexample import fitted
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
+from clusckpt.testkit.conformance.reports.scope_changes import scope_changes
 from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, PASTE_TITLE
 from clusckpt.testkit.tested_rules import tested_lines
 from clusckpt_spec.formats.conformance import (
@@ -151,7 +152,9 @@ def _qualifications(document: ConformanceReport) -> Iterator[str]:
 def compared_verdicts(old: ConformanceReport, new: ConformanceReport) -> tuple[str, ...]:
     """Return the lines of `--diff` about the two runs as a whole. Two plain passes need none."""
     faults = (f"fault: {fault.kind} at {fault.method}: {fault.detail}" for fault in new.faults)
-    notes = [escaped(f"  {note}") for note in (*_qualifications(new), *faults)]
+    changes = scope_changes(old, new) if old.verdict == "violates" else ()
+    doubts = (f"no rule counts as fixed, because the new run has {change}" for change in changes)
+    notes = [escaped(f"  {note}") for note in (*_qualifications(new), *faults, *doubts)]
     if not notes and old.verdict == new.verdict == "conforms":
         return ()
     return (f"old report: {old.verdict}", f"new report: {new.verdict}", *notes)

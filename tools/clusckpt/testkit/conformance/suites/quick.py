@@ -28,7 +28,13 @@ from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.suites.endings import Stop
 from clusckpt.testkit.conformance.suites.outages import Repeat
-from clusckpt.testkit.conformance.suites.quick_cases import BASIC_CALLS, CASES, SUITE, Case
+from clusckpt.testkit.conformance.suites.quick_cases import (
+    BASIC_CALLS,
+    CASES,
+    LACKS_EVIDENCE,
+    SUITE,
+    Case,
+)
 from clusckpt.testkit.conformance.suites.result import (
     Finding,
     Plan,
@@ -448,7 +454,7 @@ class _QuickRun:
         left_out = ", ".join(sorted(calls.difference(self._session.capabilities.calls)))
         missing = case.missing_evidence(execution.trace.lines, +execution.unsupported)
         notes = (
-            f"a pass needs {missing}" if missing else left_out and f"ran without {left_out}",
+            f"{LACKS_EVIDENCE} {missing}" if missing else left_out and f"ran without {left_out}",
             refused and f"the adapter refused {refused}",
         )
         verdict: Final = "skipped" if missing else "conforms"

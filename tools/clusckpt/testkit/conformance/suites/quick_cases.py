@@ -27,6 +27,9 @@ EARLIER_SUITES: Final = ("quick/1", "quick/2", "quick/3")
 BASIC_CALLS: Final = ("RegSetValueEx", "OnlineClusterResource")
 """What every case needs beside its own `needs`."""
 
+LACKS_EVIDENCE: Final = "a pass needs"
+"""Begins the `detail` of a case that ran without a violation, but counts as skipped."""
+
 _STORED: Final = "an observation of stored copies"
 """The one entry of `needs_one_of` that is not the name of a call."""
 
