@@ -17,6 +17,7 @@ from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.settings import Settings
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt.testkit.hypothesis_internals import NO_CALL, is_abandoned, is_final_example
+from clusckpt.testkit.next_steps import NOT_REPRODUCIBLE
 from clusckpt.testkit.systems.inherited_features import inherited_feature_advice
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
@@ -99,7 +100,8 @@ class Ending(Settings):
 
         Suppose that an example breaks a rule. During the search, that failure is returned as it is.
         Hypothesis then runs a *final* example to print it, and there it is shrunk. If the final
-        example passes, because the bug is rare, the earlier failure is returned.
+        example passes, because the bug is rare, the earlier failure is returned. If the last
+        replay passes, the failure says so, and comes without a regression test.
         """
         examples = self._examples
         if examples is None:
@@ -111,6 +113,7 @@ class Ending(Settings):
         is_interrupted = isinstance(raised, KeyboardInterrupt)
         is_ignored = is_abandoned(raised)
         failure = self._failed(self._failure)
+        has_passed = failure is None and raised is None
         if not (is_interrupted or is_ignored):
             # The same draws may have failed before, and must then fail again.
             failure = examples.failure(failure)
@@ -124,10 +127,11 @@ class Ending(Settings):
             shrinking.add_example(self._resets, known, can_replay=can_replay, is_ignored=is_ignored)
             return failure
         if shrinking.would_lose_best(known):
-            return shrinking.unreplayed()
+            return shrinking.unreplayed(has_passed=has_passed)
         shown = failure
         if failure is not None and can_replay:
             shown = shrinking.reduced(failure, self._replay, self._simplest, self._own_value())
+            has_passed = self._replay(shown.case) is None
         elif failure is not None:
             shown = shrinking.strongest(failure)
         steps = [line for line in self._output if line != NO_CALL]
@@ -135,7 +139,10 @@ class Ending(Settings):
         if steps and shown and failure and (shown.is_shrunk or shown.trace is not failure.trace):
             steps = shown.steps(type(self).__name__)[1:] if can_replay else []
         factory = "" if self.command else self._capabilities.implementation.name
-        shrinking.add_final_notes(shown or known, steps, factory if can_replay else None)
+        if shown and has_passed:
+            shown.error.add_note(NOT_REPRODUCIBLE)
+        can_repeat = can_replay and not has_passed
+        shrinking.add_final_notes(shown or known, steps, factory if can_repeat else None)
         return shown
 
     def _failed(self, error: BaseException | None) -> Failure | None:

@@ -21,7 +21,7 @@ from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.printing import print_uncaptured
 from clusckpt.stateful.reduction import Case, reduce_case
 from clusckpt.testkit.hypothesis_internals import Engine
-from clusckpt.testkit.next_steps import PASTE_TITLE
+from clusckpt.testkit.next_steps import NOT_REPRODUCIBLE, PASTE_TITLE
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import WrittenValue
 
@@ -119,8 +119,11 @@ class Shrinking:
         is_separate = settings().report_multiple_bugs and final.cause in self._accepted_causes
         return is_weaker and not is_separate
 
-    def unreplayed(self) -> Failure | None:
-        """Return the shortest failure with its notes, for a run that cannot replay it."""
+    def unreplayed(self, *, has_passed: bool = False) -> Failure | None:
+        """Return the shortest failure with its notes, for a run that cannot replay it.
+
+        `has_passed` is true if Hypothesis ran the example again, and it did not fail.
+        """
         if self.best is None:
             return None
         self.is_reported = True
@@ -128,6 +131,8 @@ class Shrinking:
         reason = "Hypothesis did not replay this failure, so a simpler one may exist."
         for note in (*self.artifacts.trace_notes(failure.trace), reason):
             failure.error.add_note(note)
+        if has_passed:
+            failure.error.add_note(NOT_REPRODUCIBLE)
         return failure
 
     def strongest(self, failure: Failure) -> Failure:

@@ -14,6 +14,7 @@ from clusckpt_spec.formats.events import AnyEvent, Observe, RegistryWrite
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import RawValue
 
+NOT_REPRODUCIBLE = "Not reproducible: the implementation behaved differently on a rerun."
 PASTE_TITLE = "To keep it as a pytest test:"
 MAX_SHOWN_TEST = 1200
 """A regression test with more characters is only saved."""

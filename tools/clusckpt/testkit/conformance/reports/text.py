@@ -16,7 +16,7 @@ from clusckpt.pages.counterexample import fitted
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.conformance.reports.scope_changes import scope_changes
-from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, PASTE_TITLE
+from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, NOT_REPRODUCIBLE, PASTE_TITLE
 from clusckpt.testkit.tested_rules import tested_lines
 from clusckpt_spec.formats.conformance import (
     NOT_SELECTED,
@@ -368,7 +368,7 @@ def _findings(document: ConformanceReport, width: int) -> Iterator[str]:
                 f"   With what the adapter can observe, this is how a violation of {rules} appears."
             )
         if not finding.steady:
-            yield "   Not reproducible: the implementation behaved differently on a rerun."
+            yield f"   {NOT_REPRODUCIBLE}"
         if finding.partly_shrunk:
             yield f"   Shrinking was stopped early. To go on, {_how_to_shrink(finding)}."
         if finding.check:
