@@ -2,7 +2,6 @@
 
 import sys
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import ExitStack
 from typing import Any, Final
 from unittest import SkipTest
 
@@ -12,6 +11,7 @@ from hypothesis.errors import UnsatisfiedAssumption
 from clusckpt.files.messages import cut
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.coverage import Examples, started_examples
+from clusckpt.stateful.example_state import ExampleState
 from clusckpt.stateful.failures import Failure, start_lines
 from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.settings import Settings
@@ -35,13 +35,13 @@ class Ending(Settings):
     _adapter: ObjectSystem | ProcessSystem
     _capabilities: Capabilities
     _run: CheckedRun
+    _this_example: ExampleState
     _simplest: Cluster
+    """The cluster of a new machine: the given one, or the simplest that the strategy can draw."""
     _case: Case
+    """The cluster and the data with which the present program started."""
     _calls: list[AnyEvent]
-    _resets: int
-    _signals: ExitStack
-    _withholding: ExitStack
-    _output: list[str]
+    """The generated calls since then, without those of a subclass's rules."""
     _start: Callable[[Case], None]
     _make_calls: Callable[[Iterable[Sequence[AnyEvent]]], None]
     _knows_every_step: Callable[[], bool]
@@ -53,16 +53,14 @@ class Ending(Settings):
     """What `teardown` must raise. No call is made after it."""
     _violation: Failure | None = None
     """The latest violation, recorded at once because a subclass's rule may reset the machine."""
-    _outer_error: BaseException | None = None
-    """An exception that the caller was already handling when it created the machine."""
     _is_torn_down = False
 
     def teardown(self) -> None:
         """Close the system, record what the example covered, and raise its failure, if any."""
         __tracebackhide__ = True
-        raised = None if sys.exception() is self._outer_error else sys.exception()
+        raised = None if sys.exception() is self._this_example.outer_error else sys.exception()
         self._is_torn_down = True
-        self._withholding.close()
+        self._this_example.withholding.close()
         try:
             failure = self._conclude(raised)
         except BaseException as error:
@@ -89,8 +87,8 @@ class Ending(Settings):
             has_failed = self._failure or (self._examples and self._examples.coverage.has_failed)
             if has_failed and not self._is_torn_down:
                 Ending.teardown(self)
-            self._withholding.close()
-            self._signals.close()
+            self._this_example.withholding.close()
+            self._this_example.signals.close()
 
     def _conclude(self, raised: BaseException | None) -> Failure | None:
         """Record the end of an example, and return the failure that `teardown` must raise.
@@ -103,11 +101,12 @@ class Ending(Settings):
         example passes, because the bug is rare, the earlier failure is returned. If the last
         replay passes, the failure says so, and comes without a regression test.
         """
+        state = self._this_example
         examples = self._examples
         if examples is None:
             # Hypothesis can abandon an example before its first step, but after its reset.
             if raised is not None and (started := started_examples()):
-                started.shrinking.add_example(self._resets, None, can_replay=False)
+                started.shrinking.add_example(state.resets, None, can_replay=False)
             return None
         shrinking = examples.shrinking
         is_interrupted = isinstance(raised, KeyboardInterrupt)
@@ -124,7 +123,7 @@ class Ending(Settings):
         can_replay = self._knows_every_step() or examples.fixed.failed is not None
         can_replay &= failure is not None and not is_ignored
         if is_interrupted or not is_final_example():
-            shrinking.add_example(self._resets, known, can_replay=can_replay, is_ignored=is_ignored)
+            shrinking.add_example(state.resets, known, can_replay=can_replay, is_ignored=is_ignored)
             return failure
         if shrinking.would_lose_best(known):
             return shrinking.unreplayed(has_passed=has_passed)
@@ -134,7 +133,7 @@ class Ending(Settings):
             has_passed = self._replay(shown.case) is None
         elif failure is not None:
             shown = shrinking.strongest(failure)
-        steps = [line for line in self._output if line != NO_CALL]
+        steps = [line for line in state.output if line != NO_CALL]
         # Hypothesis has the steps of this example, which no longer fit a shrunk or other failure.
         if steps and shown and failure and (shown.is_shrunk or shown.trace is not failure.trace):
             steps = shown.steps(type(self).__name__)[1:] if can_replay else []
@@ -191,7 +190,7 @@ class Ending(Settings):
         examples = self._examples or started_examples()
         if examples and isinstance(raised, KeyboardInterrupt):
             examples.shrinking.report_interruption()
-        self._signals.close()
+        self._this_example.signals.close()
         try:
             self._adapter.close()
         except Exception as error:

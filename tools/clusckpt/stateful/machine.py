@@ -1,8 +1,6 @@
 """The state machine: Hypothesis draws the steps of a walk, and the oracle checks each result."""
 
-import sys
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import ExitStack
 from dataclasses import replace
 from functools import cache
 from signal import SIGTERM
@@ -30,6 +28,7 @@ from clusckpt.stateful.coverage import (
     missing_for_capture,
 )
 from clusckpt.stateful.ending import Ending
+from clusckpt.stateful.example_state import ExampleState
 from clusckpt.stateful.failures import start_lines
 from clusckpt.stateful.features import feature_operations, has_own_steps, helper_notes, rule_needs
 from clusckpt.stateful.fixed_programs import BEFORE_CATALOGUE
@@ -138,43 +137,40 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
     def __init__(self) -> None:
         """Set up the cluster. For a strategy, that is its simplest one until an example begins."""
         super().__init__()
-        self._outer_error = sys.exception()
+        self._this_example = ExampleState()
         if is_final_example():
             allow_other_draws()
-        self._is_in_burst = False
-        self._swarm = bytes(SWARM_BYTES)
-        self._is_skipped = False
-        self._has_run_histories = False
-        self._clusters: st.SearchStrategy[Cluster | None] = NO_CLUSTERS
+        # A subclass's `@initialize` rules need the drawn cluster, so they wait for ours.
         self._release_initializers = postpone_initializers(self, "_begin_example")
-        self._invariant_checks = self._own_steps = self._resets = 0
-        self._calls: list[AnyEvent] = []
-        kinds = input_kinds(self.excluded_inputs, "excluded_inputs")
-        self._excluded: tuple[Exclusion, ...] = (*kinds, *predicates_in(self.excluded_inputs))
-        self._signals = ExitStack()
-        self._withholding = ExitStack()
-        self._output = list[str]()
-        require_number_of_resets(self.max_shrinks)
-        if isinstance(self.cluster, st.SearchStrategy):
-            self._clusters = self.cluster
-            self.cluster = simplest(self.cluster)
-        if isinstance(self.cluster, Mapping):
-            self.cluster = msgspec.convert(self.cluster, Cluster)
-        self._simplest = self.cluster
-        self._case = Case(self.cluster, {}, ())
-        require_iterable(
-            "command", self.command, "a list of arguments", 'use ["python", "adapter.py"]'
-        )
+        self._read_settings()
+        self._case = Case(self._simplest, {}, ())
+        self._calls = []
         self._adapter = (
             ProcessSystem(self.command, timeout_s=self.timeout)
             if self.command
             else ObjectSystem(self.create_system)
         )
         try:
-            self.reset(self.cluster)
+            self.reset(self._simplest)
         except BaseException as error:
             self._end_before_first_step(error)
             raise
+
+    def _read_settings(self) -> None:
+        """Validate the class attributes, and derive the exclusions and the clusters from them."""
+        kinds = input_kinds(self.excluded_inputs, "excluded_inputs")
+        self._excluded: tuple[Exclusion, ...] = (*kinds, *predicates_in(self.excluded_inputs))
+        require_number_of_resets(self.max_shrinks)
+        self._clusters: st.SearchStrategy[Cluster | None] = NO_CLUSTERS
+        if isinstance(self.cluster, st.SearchStrategy):
+            self._clusters = self.cluster
+            self.cluster = simplest(self.cluster)
+        if isinstance(self.cluster, Mapping):
+            self.cluster = msgspec.convert(self.cluster, Cluster)
+        self._simplest = self.cluster
+        require_iterable(
+            "command", self.command, "a list of arguments", 'use ["python", "adapter.py"]'
+        )
 
     def reset(
         self, cluster: Cluster | Mapping[str, Any], registry: dict[str, WrittenTree] | None = None
@@ -194,7 +190,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         program = self._confined(Program(start, ()))
         self.cluster = program.start.cluster
         adapter = self._adapter
-        self._resets += 1
+        self._this_example.resets += 1
         if isinstance(adapter, ObjectSystem):
             adapter.reset(program.start)
             self._capabilities = adapter.initialize()
@@ -283,7 +279,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
                 run,
                 calls,
                 self._names,
-                in_burst=self._is_in_burst,
+                in_burst=self._this_example.is_in_burst,
             )
         if not run.has_ended or self._failure is not None:
             return
@@ -314,7 +310,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             hypothesis.reject()
 
     def _count_check(self) -> bool:
-        self._invariant_checks += 1
+        self._this_example.invariant_checks += 1
         return False
 
     @precondition(_count_check)
@@ -326,28 +322,29 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         cluster=_OWN_CLUSTERS, swarm=_random_bytes(SWARM_BYTES), tree=_random_bytes(TREE_BYTES)
     )
     def _begin_example(self, swarm: bytes, tree: bytes, cluster: Cluster | None = None) -> None:
+        state = self._this_example
         default = MAX_SHRINKS if self.command else MAX_SHRINKS_OF_A_CLASS
         limit = default if self.max_shrinks is None else self.max_shrinks
-        self._swarm = swarm
+        state.swarm = swarm
         self._examples = current_examples(type(self), limit, self._artifacts())
         self._excluded += self._examples.unwritable
         if not self._examples.coverage.examples and has_one_rule(type(self)):
             Engine().skip_mutations()
-        self._own_steps += 1
-        self._signals.enter_context(interruptible(SIGTERM))
+        state.own_steps += 1
+        state.signals.enter_context(interruptible(SIGTERM))
         if is_final_example():
-            self._output = self._withholding.enter_context(withheld_output())
+            state.output = state.withholding.enter_context(withheld_output())
         if type(self).teardown is not Ending.teardown:
             vars(self)["teardown"] = self._teardown_of_subclass
         self._release_initializers()
         # The effects of a subclass's own rules cannot be skipped.
-        self._is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
+        state.is_skipped = self._examples.is_mutation(swarm) and has_one_rule(type(self))
         # A reset would undo the work of an `@initialize` rule that could not be postponed.
-        case = self._drawn_case(cluster, b"" if self._is_skipped else tree)
-        has_used_system = self._invariant_checks <= 1 and self._try_fixed(self._examples, case)
+        case = self._drawn_case(cluster, b"" if state.is_skipped else tree)
+        has_used_system = state.invariant_checks <= 1 and self._try_fixed(self._examples, case)
         if (
-            self._invariant_checks <= 1
-            and not (self._failure or self._has_run_histories)
+            state.invariant_checks <= 1
+            and not (self._failure or state.has_run_histories)
             and (has_used_system or case != self._case)
         ):
             self._start(case)
@@ -377,6 +374,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         them up to the first long program: of short, long, short, long, it runs two. The replay of a
         saved example runs all until one fails, because it cannot know which one failed.
         """
+        state = self._this_example
         fixed = examples.fixed
         if fixed.failed is not None:  # Hypothesis is replaying the failure.
             # `__init__` has already reset the system to the simplest cluster, with data.
@@ -386,7 +384,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             return True
         if examples.coverage.has_failed or not self._can_reset():
             return False
-        is_replay = fixed.is_replay(self._swarm)
+        is_replay = fixed.is_replay(state.swarm)
         passed = examples.coverage.examples
         has_run = not fixed.has_run_catalogue and (is_replay or passed >= BEFORE_CATALOGUE)
         if has_run:
@@ -397,7 +395,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         if fixed.histories is None:
             fixed.histories = self._history_programs()
             examples.coverage.histories = sum(entry.histories for entry in fixed.histories)
-        is_due = fixed.is_due(passed, drawn.cluster) and not self._is_skipped
+        is_due = fixed.is_due(passed, drawn.cluster) and not state.is_skipped
         while (is_due or is_replay) and fixed.histories and not self._failure:
             program, histories, is_short = fixed.histories.pop(0)
             self._run_program(Case(program.start.cluster, {}, ()), program, is_unused=not has_run)
@@ -405,11 +403,11 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
             examples.coverage.histories_run += histories if is_complete else 0
             has_run = True
             # The histories replace the walk, but a subclass's own rules still get their example.
-            self._has_run_histories = has_one_rule(type(self)) and not is_replay
+            state.has_run_histories = has_one_rule(type(self)) and not is_replay
             is_due = is_short
         if has_run:
             failure = self._failed(self._failure)
-            fixed.record(self._swarm, failure.case if failure else None)
+            fixed.record(state.swarm, failure.case if failure else None)
         return has_run
 
     def _run_catalogue(self, examples: Examples) -> None:
@@ -532,17 +530,18 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         failure therefore only turns the remaining steps into no-ops, and `teardown` raises it.
         """
         self._printed = ()
+        state = self._this_example
         run = self._run
         first = len(self._calls)
-        self._own_steps += 1
+        state.own_steps += 1
         is_long = len(run.lines) >= _SHARE_OF_STEP_COUNT * hypothesis.settings().stateful_step_count
         is_long |= self._has_large_tree and len(run.lines) >= CALLS_ON_A_LARGE_TREE
-        if self._failure or self._is_skipped or self._has_run_histories or is_long:
+        if self._failure or state.is_skipped or state.has_run_histories or is_long:
             return
         if self._walk is None:
             mixes = self._feature_operations and not has_own_steps(type(self), CheckpointMachine)
             operations = self._generated_operations(with_features=bool(mixes))
-            self._walk = Walk(run, operations, self._swarm)
+            self._walk = Walk(run, operations, state.swarm)
         self._make_calls(self._walk.step(choices, value))
         self._printed = map(event_text, self._calls[first:])
 
@@ -561,7 +560,7 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
                     if is_unexpected_creation(event, self.system, self.cluster):
                         continue
                     self._calls.append(event)
-                    self._is_in_burst = continues_burst(confined, index)
+                    self._this_example.is_in_burst = continues_burst(confined, index)
                     name = method_of(event)
                     if name in OPERATIONS:
                         getattr(self, name)(*arguments_of(event))
@@ -570,15 +569,18 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
             self._failure = self._failure or error  # An override may raise after a violation.
         finally:
-            self._is_in_burst = False
+            self._this_example.is_in_burst = False
 
     def _knows_every_step(self) -> bool:
         """The steps of a subclass's own rules are unknown, so they cannot be made again."""
-        return self._can_reset() and self._invariant_checks == self._own_steps + 1
+        return (
+            self._can_reset()
+            and self._this_example.invariant_checks == self._this_example.own_steps + 1
+        )
 
     def _record_pass(self, examples: Examples) -> None:
         coverage = examples.coverage
-        if self._run.has_ended or self._is_skipped:
+        if self._run.has_ended or self._this_example.is_skipped:
             hypothesis.reject()  # undecided or skipped is not a pass: the example does not count
         coverage.add(self.cluster, self._run)
         names = (kind if isinstance(kind, str) else BY_PREDICATE for kind in self._excluded)

@@ -135,7 +135,12 @@ class Walk:
         self._choices = Choices(*bytes(STEP_BYTES))
         self._random = Random(0)  # noqa: S311 - not used for security
         self._only_value: WrittenValue | None = None
-        self._stale_node: str | None = None
+        self._next_target: str | None = None
+        """Where the next move goes, if a restore there has something to overcome.
+
+        That is the node that the group has just left, which has an older tree, or one on which the
+        walk has edited or blocked a key. A move clears it.
+        """
         self._must_crash = False
 
     @property
@@ -277,13 +282,18 @@ class Walk:
             yield from self._made([*preparation, WAIT])
         return [*change, *more[1]] if self._random.getrandbits(1) else [*more[1], *change]
 
-    def _made(self, bursts: Iterable[_Burst], node: str = "", *, lasts: bool = True) -> Bursts:
-        """Edit the registry of a node, by default the owner's. Data that `lasts` is captured."""
+    def _made(
+        self, bursts: Iterable[_Burst], node: str = "", *, is_captured: bool = True
+    ) -> Bursts:
+        """Edit the registry of a node, by default the owner's.
+
+        Only an edit that `is_captured` enters the walk's tree, because a restore undoes any other.
+        """
         for burst in bursts:
             # The scenarios delete roots, where the readings differ.
             calls = [event for event in burst if not self._deletes_a_root(event)]
             del calls[_MAX_SHARED_BURST if self._has_overlap else len(calls) :]
-            if lasts:
+            if is_captured:
                 for event in calls:
                     self._tree.apply(event)
             yield [_on_node(event, node or self._owner_for(event)) for event in calls]
@@ -309,15 +319,17 @@ class Walk:
                 # Only a restore elsewhere must succeed, and only a crash saves nothing before it.
                 self._must_crash = "crash" in self._operations and bool(random.getrandbits(1))
             else:
-                self._stale_node = node
+                self._next_target = node
             yield [call]
 
-    def _change(self, change: Sequence[_Burst], node: str = "", *, lasts: bool = True) -> Bursts:
+    def _change(
+        self, change: Sequence[_Burst], node: str = "", *, is_captured: bool = True
+    ) -> Bursts:
         moment = pick(("never", "never", "before", "after"), self._choices.focus * 64 % 256)
         yield from self._block(change) if moment == "before" else ()
-        yield from self._made(change, node, lasts=lasts)
+        yield from self._made(change, node, is_captured=is_captured)
         yield from self._block(change) if moment == "after" else ()
-        if lasts and one_in(3, self._choices.timing * 8 % 256) and _has_deletion(change):
+        if is_captured and one_in(3, self._choices.timing * 8 % 256) and _has_deletion(change):
             # The first write recreates what was deleted, and the second must be noticed there.
             for _ in range(2):
                 editor = self._editor(self._root, self._choices, one_value=True)
@@ -330,7 +342,7 @@ class Walk:
         if one_in(3, self._choices.handover):
             left = self._owner
             yield from self.move()
-            self._stale_node = left
+            self._next_target = left
 
     @property
     def _has_overlap(self) -> bool:
@@ -350,7 +362,7 @@ class Walk:
     def _exit(self) -> Bursts:
         yield from self._reconfigure("exit")
         yield from self._block() if one_in(3, self._choices.node * 96 % 256) else ()
-        goes_back = self._stale_node and one_in(2, self._choices.handover * 16 % 256)
+        goes_back = self._next_target and one_in(2, self._choices.handover * 16 % 256)
         leave = Walk.move if goes_back else pick(self._exits, self._choices.exit)
         yield from (Walk.crash_owner if self._must_crash else leave)(self)
         self._must_crash = False
@@ -386,9 +398,8 @@ class Walk:
         change = yield from self._prepared()
         yield from self._hand_over()
         if others := [node for node in self._cluster.up if node != self._owner]:
-            stale = self._stale_node
-            self._stale_node = stale if stale and stale in others else self._pick_node(others)
-            yield from self._change(change, self._stale_node, lasts=False)
+            self._next_target = self._target_among(others)
+            yield from self._change(change, self._next_target, is_captured=False)
         yield from self._exit()
 
     def while_offline(self) -> Bursts:
@@ -404,7 +415,7 @@ class Walk:
             yield from self._start()
         change = yield from self._prepared()
         yield from stop()
-        yield from self._change(change, lasts=self._resource in self._cluster.online)
+        yield from self._change(change, is_captured=self._resource in self._cluster.online)
         yield from self._exit() if one_in(2, self._choices.timing * 2 % 256) else self._start()
 
     def while_removed(self) -> Bursts:
@@ -477,12 +488,16 @@ class Walk:
     def move(self) -> Bursts:
         """Move the group. A node that is down joins first, as before a failback."""
         others = [node for node in self._cluster.nodes if node != self._owner] or [self._owner]
-        stale = self._stale_node
-        self._stale_node = None
-        target = stale if stale and stale in others else self._pick_node(others)
+        target = self._target_among(others)
+        self._next_target = None
         if target in self._cluster.down:
             yield [events.NodeJoin(target)]
         yield [events.MoveClusterGroup(self._group, target)]
+
+    def _target_among(self, nodes: Sequence[str]) -> str:
+        if self._next_target and self._next_target in nodes:
+            return self._next_target
+        return self._pick_node(nodes)
 
     def restart(self) -> Bursts:
         """Take the resource offline; the step ends by bringing it online again."""

@@ -96,6 +96,15 @@ _PATTERNS_FOR_AAB: Final = (
 )
 """Names that match "aab" in SQL, as a glob, as a regular expression or as a prefix."""
 
+_LATEST_VALUE_SHARE: Final = 80
+"""Of 256 edits, so many change the value that was changed last, or else another existing one."""
+
+_EXISTING_VALUE_SHARE: Final = 32
+"""Of 256 edits, so many change any existing value. The rest choose a key and a name afresh."""
+
+_TWIN_KEY_PROBABILITY: Final = 0.6
+"""How often the twin of an edit in a subkey has a similar key, and not a similar value name."""
+
 WAIT: Final = (CaptureDelayPasses(),)
 
 
@@ -142,12 +151,13 @@ class Editor:
         self._serial = serial
         self._only_value = only_value
         self._random = Random(choices.seed)  # noqa: S311 - not used for security
-        self._is_drawn = choices.drawn >= 128  # noqa: PLR2004 - half of the time
+        self._is_drawn = one_in(2, choices.drawn)
+        """Whether names and data are drawn at random, and not picked from the fixed lists."""
         latest = tree.latest if tree.latest and is_under(root, tree.latest[0]) else None
         existing = self._existing_values()
-        if latest and (one_value or choices.key < 80):  # noqa: PLR2004 - a weight
+        if latest and (one_value or choices.key < _LATEST_VALUE_SHARE):
             self._key, self._name = latest
-        elif existing and choices.key < 112:  # noqa: PLR2004 - a weight
+        elif existing and choices.key < _LATEST_VALUE_SHARE + _EXISTING_VALUE_SHARE:
             self._key, self._name = pick(existing, choices.name)
         else:
             self._key, self._name = self._new_slot()
@@ -165,7 +175,7 @@ class Editor:
     def twin(self) -> Callable[[AnyEvent], AnyEvent]:
         """Return a function that repeats a call on a sibling key or value with a similar name."""
         parent, _, last = self._key.rpartition(SEPARATOR)
-        is_key = len(self._key) > len(self._root) and self._random.random() < 0.6  # noqa: PLR2004 - a weight
+        is_key = len(self._key) > len(self._root) and self._random.random() < _TWIN_KEY_PROBABILITY
         own = last if is_key else self._name
         other = lookalike(self._random, own, fold) if self._is_drawn else f"{own}2"
         other = other if (is_key_name if is_key else is_value_name)(other) else f"{own}2"
