@@ -22,7 +22,10 @@ def pytest_runtest_makereport(
     error = call.excinfo.value if call.excinfo else None
     if error is None or (machine := _failed_machine(error)) is None:
         return None
-    from clusckpt.testkit.next_steps import PASTE_TITLE  # noqa: PLC0415 - slow to import
+    from clusckpt.testkit.next_steps import (  # noqa: PLC0415 - slow to import
+        NOT_REPRODUCIBLE,
+        PASTE_TITLE,
+    )
 
     notes: list[str] = getattr(error, "__notes__", [])
     steps = [note for note in notes if note.startswith(_STEPS)]
@@ -38,7 +41,9 @@ def pytest_runtest_makereport(
         return None
     # The test creates the class directly, so it lacks any preparation by `create_system`.
     if steps and not (tests and isinstance(getattr(machine, "create_system", None), type)):
-        report.longrepr.addsection("To repeat it with the machine:", "\n".join(steps))  # type: ignore[union-attr]
+        is_rare = NOT_REPRODUCIBLE in notes
+        title = "The steps that failed:" if is_rare else "To repeat it with the machine:"
+        report.longrepr.addsection(title, "\n".join(steps))  # type: ignore[union-attr]
     for test in tests:
         report.longrepr.addsection(*test.split("\n", 1))  # type: ignore[union-attr]
     return report
