@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
+from typing import Final, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -16,6 +17,7 @@ from clusckpt.files.trace_line import line_of
 from clusckpt.oracle.decision import Reconsider
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun, Execution
 from clusckpt.testkit.conformance.execution.observations import decisive_parts, observation_request
+from clusckpt.testkit.conformance.execution.subkey_cache import SubkeyCache
 from clusckpt.testkit.conformance.execution.subkeys import observe_trees
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
 from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX, Sandbox
@@ -29,6 +31,7 @@ from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.system import (
     Fault,
     FaultKind,
+    ListsSubkeys,
     SystemFault,
     SystemUnderTest,
     error_output,
@@ -43,6 +46,15 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 
 MoreCalls = Callable[[CheckedRun], Iterable[Sequence[AnyEvent]]]
 """Yields bursts of calls for a run. Each burst is made before the next one is requested."""
+
+_CALLS_WITH_FRESH_LISTS: Final = 16
+"""So many calls of each program reuse no list of subkeys, so that a short-lived key shows too."""
+
+_CALLS_THAT_REMOVE_NOTHING: Final = (
+    events.RegSetValueEx,
+    events.RegCreateKeyEx,
+    events.CaptureDelayPasses,
+)
 
 
 def execute(  # noqa: PLR0913 - all but four are optional keywords
@@ -100,15 +112,18 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
                 break
             refused.append(refusal)
         if run is not None:
-            names = ClusterNames.of(start.cluster)
             if not sparing:
                 run.show_progress = progress_lines(f"{counted(programs_run, 'program')} run; ")
-            extend_run(system, capabilities, run, confined.events, names, sparing=sparing)
-            further_calls = () if run.has_ended else more(run)
-            for calls in further_calls:
-                extend_run(system, capabilities, run, sandbox.calls(calls), names)
-                if run.has_ended:
-                    break
+            if reset:  # A case of the quick suite is not shrunk, so it must fail at the right call.
+                run.subkey_cache = SubkeyCache(cast("ListsSubkeys", system))
+            _run_to_the_end(
+                system,
+                capabilities,
+                run,
+                confined.events,
+                lambda run: map(sandbox.calls, more(run)),
+                sparing=sparing,
+            )
     except SystemFault as error:
         fault = error.fault
     run = run or judged(confined if fault else Program(confined.start, ()))
@@ -117,6 +132,26 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     execution = run.execution(fault)
     is_rejected = any(report.violation for report in execution.judgement.reports.values())
     return dataclasses.replace(execution, errors=error_output(system) if is_rejected else ())
+
+
+def _run_to_the_end(
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    run: CheckedRun,
+    calls: Sequence[AnyEvent],
+    more: MoreCalls,
+    *,
+    sparing: bool,
+) -> None:
+    names = ClusterNames.of(run.program.start.cluster)
+    extend_run(system, capabilities, run, calls, names, sparing=sparing)
+    if run.has_ended:
+        return
+    for burst in more(run):
+        extend_run(system, capabilities, run, burst, names)
+        if run.has_ended:
+            return
+    _follow(run, _recheck_subkeys(system, capabilities, run, names))
 
 
 def extend_run(
@@ -136,7 +171,11 @@ def extend_run(
     calls = [*calls_without((*capabilities.excluded_inputs, *run.predicates), calls)]
     run.program = Program(run.program.start, (*run.program.events, *calls))
     asked = ObserveParams() if in_burst else observation_request(run.program, capabilities.observes)
-    for line in _make_calls(system, capabilities, run, calls, asked, names, sparing=sparing):
+    _follow(run, _make_calls(system, capabilities, run, calls, asked, names, sparing=sparing))
+
+
+def _follow(run: CheckedRun, lines: Iterable[TraceLine]) -> None:
+    for line in lines:
         run.follow(line)
         if run.has_ended:
             break
@@ -204,6 +243,9 @@ def _make_calls(
         if next(event_faults(event, names), None) or not run.can_happen(event):
             run.skipped += 1
         else:
+            is_early = len(run.sent) < _CALLS_WITH_FRESH_LISTS
+            if is_early or not isinstance(event, _CALLS_THAT_REMOVE_NOTHING):
+                yield from _recheck_subkeys(system, capabilities, run, names)
             run.sent.append(event)
             run.show_progress(f"this program is at call {len(run.sent)} ({call_name(event)})")
             with _catch_unsupported() as refusals:
@@ -222,10 +264,26 @@ def _make_calls(
         beside = _observation_after(last, asked)
         if sparing:
             beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
-        seen, fault = observe_trees(system, capabilities, run.program, beside)
+        seen, fault = observe_trees(system, capabilities, run.program, beside, run.subkey_cache)
         yield _with_valid_keys(
             partial(_validated_line, number, last, answer, names=names), seen, run
         )
+        if fault:
+            raise fault
+
+
+def _recheck_subkeys(
+    system: SystemUnderTest, capabilities: Capabilities, run: CheckedRun, names: ClusterNames
+) -> Iterator[TraceLine]:
+    """Empty the cache of subkeys. If it has hidden a change, yield a line that shows the trees."""
+    if run.subkey_cache is None:
+        return
+    is_outdated = run.subkey_cache.is_outdated()
+    run.subkey_cache.clear()
+    if is_outdated:
+        asked = observation_request(run.program, capabilities.observes)
+        seen, fault = observe_trees(system, capabilities, run.program, asked)
+        yield _validated_line(len(run.lines) + 2, events.Observe(), Answer(), seen, names)
         if fault:
             raise fault
 

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from clusckpt.files.messages import quoted
 from clusckpt.testkit.conformance.execution.observations import named_roots
+from clusckpt.testkit.conformance.execution.subkey_cache import SubkeyCache
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.systems.system import (
     Fault,
@@ -24,7 +25,11 @@ NOT_CHECKED: Final = "extra subkeys were not checked: add list_subkeys(node, key
 
 
 def observe_trees(
-    system: SystemUnderTest, capabilities: Capabilities, program: Program, asked: ObserveParams
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    program: Program,
+    asked: ObserveParams,
+    cache: SubkeyCache | None = None,
 ) -> tuple[Observation, SystemFault | None]:
     """Observe a system. If it lists subkeys, add every other key that it has below a root.
 
@@ -38,10 +43,16 @@ def observe_trees(
     if LIST_SUBKEYS not in capabilities.calls or not registry:
         return seen, None
     roots = {key_path(key, view, platform) for _, key, view in named_roots(program)}
+    lister = cache or cast("ListsSubkeys", system)
     for node, tree in seen.registry.items():
-        if others := [*_other_keys(cast("ListsSubkeys", system), node, tree, roots, unlisted)]:
+        if cache:
+            cache.note_keys(node, {key for key in tree if tree[key] is not None})
+        if others := [*_other_keys(lister, node, tree, roots, unlisted)]:
             wanted = ObserveParams(registry={node: dict.fromkeys(others, ())})
             values = system.observe(wanted).registry.get(node, {})
+            if cache and cache.was_reused(node) and None in map(values.get, others):
+                cache.clear()  # An old list names a key that is gone.
+                return observe_trees(system, capabilities, program, asked, cache)
             registry[node] = tree | {key: values.get(key) or {} for key in others}
     # A pending restore can remove a key between the two requests.
     is_wrong = unlisted and system.observe(asked) == seen

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from itertools import takewhile
 from typing import Final, NamedTuple
 
-from clusckpt.testkit.conformance.execution.checked_run import Execution
+from clusckpt.testkit.conformance.execution.checked_run import Execution, calls_of
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.suites.endings import Ending, Stop
 from clusckpt.testkit.systems.system import Fault
@@ -60,7 +60,7 @@ class OutageDetector:
 
     def add_program(self, execution: Execution, ending: Ending) -> None:
         """Record which calls of a program were accepted, and which were refused."""
-        accepted = [line.event for line in execution.trace.lines]
+        accepted = calls_of(execution.trace.lines)
         for call in accepted:
             del self._refusing_programs[type(call).__name__]
         self._refusing_programs.update(execution.unsupported.keys())

@@ -9,7 +9,7 @@ from typing import Final
 from clusckpt.files.messages import counted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.explanation import coarse_subtraces
-from clusckpt.testkit.conformance.execution.checked_run import Execution
+from clusckpt.testkit.conformance.execution.checked_run import Execution, calls_of
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.reduction import shrink_program
 from clusckpt.testkit.conformance.suites.result import Finding
@@ -169,4 +169,4 @@ def _related_programs(finding: Finding) -> Iterator[Program]:
         if len(lines) not in seen:
             seen.add(len(lines))
             start = ResetParams(header.cluster, header.registry, header.containers)
-            yield Program(start, (*(line.event for line in lines), *ending))
+            yield Program(start, (*calls_of(lines), *ending))
