@@ -133,3 +133,17 @@ def test_the_machine_says_how_to_turn_off_an_inherited_feature():
         machine_summary(create_system=subclass(generate_keys=lambda _self, *_: unimplemented()))
 
     assert sum(ADVICE in note for note in raised.value.__notes__) == 1
+
+
+@pytest.mark.parametrize(
+    ("members", "lost"),
+    [
+        ({"back_up": lambda _self, _path: None}, None),
+        ({"restore_backup": lambda _self, _node, *, path: path}, None),
+        ({"create_resource": lambda _self, _resource, _group, _kind: None}, None),
+        ({"create_resource": lambda _self, _resource: None}, "deletion"),
+        ({"checkpoints": lambda _self, _resource, _kind: None}, "lists"),
+    ],
+)
+def test_under_watch_an_operation_may_require_further_arguments(members, lost):
+    assert declared_features(subclass(**members)(), is_watched=True) == {*FEATURES} - {lost}

@@ -254,3 +254,25 @@ def test_the_saved_trace_has_the_violation_although_a_rule_resets_the_machine(tm
     (trace,) = tmp_path.glob("*.jsonl")
 
     assert "wrong" in trace.read_text("utf-8")
+
+
+@pytest.mark.parametrize(("failures", "is_reproducible"), [(1, False), (2, False), (999, True)])
+def test_only_a_failure_that_its_last_replay_repeats_gets_a_test(failures, is_reproducible):
+    objects = count()
+
+    class Rare(Breakable):
+        def set_value(self, *arguments):
+            self.is_broken = self.is_broken or next(objects) < failures
+            super().set_value(*arguments)
+
+    def create_system(_machine, *arguments):
+        system = Breakable(*arguments)
+        system.__class__ = Rare  # Its initial values are right.
+        return system
+
+    error = outcome_of(type("Machine", (Base,), {"create_system": create_system}))
+    notes = "\n".join(error.__notes__)
+
+    assert isinstance(error, RuleBroken)
+    assert ("Not reproducible" not in notes) == is_reproducible
+    assert ("def test_regression" in notes) == is_reproducible

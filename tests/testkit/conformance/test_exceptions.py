@@ -91,6 +91,6 @@ def test_sigterm_prints_the_report(tmp_path):
 
 def test_a_long_program_shows_progress(monkeypatch, capsys):
     monkeypatch.setattr(progress, "LOG_INTERVAL", 0)
-    clusckpt.conform(Replicator, budget=1)
+    clusckpt.conform(Replicator, budget=2)
 
-    assert "this program is at call 2 (" in capsys.readouterr().err
+    assert "1 program run; this program is at call 2 (" in capsys.readouterr().err

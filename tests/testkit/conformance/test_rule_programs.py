@@ -95,3 +95,39 @@ class NumbersCopiesByCount(FullReplicator):
 def test_the_machine_replaces_the_first_of_three_checkpoints():
     with without_catalogue(), pytest.raises(RuleBroken):
         machine_summary(create_system=NumbersCopiesByCount, reading="windows-observed")
+
+
+class MissesDeletions(FullReplicator):
+    """A wait captures only if a value was written since the last one."""
+
+    has_write = False
+
+    def set_value(self, *arguments):
+        """Note the write."""
+        self.has_write = True
+        super().set_value(*arguments)
+
+    def wait(self):
+        """Capture only after a write."""
+        if self.has_write:
+            super().wait()
+        self.has_write = False
+
+
+@pytest.mark.parametrize(
+    "without",
+    [
+        ("stored", "NodeCrash"),
+        ("stored", "FailClusterResource"),
+        ("NodeCrash", "FailClusterResource"),
+    ],
+)
+@pytest.mark.parametrize(
+    ("kind", "verdict"), [(FullReplicator, "conforms"), (MissesDeletions, "violates")]
+)
+def test_the_first_programs_find_a_deletion_that_is_not_captured(without, kind, verdict):
+    adapter = Adapter(kind, without)
+    rules = frozenset({RuleID.CAPTURE_ONLINE})
+    plan = Plan((WINDOWS_OBSERVED,), Budget(2), rules=rules, shrink=False)
+
+    assert run(adapter, adapter.initialize(), plan).verdict == verdict

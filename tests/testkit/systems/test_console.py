@@ -11,6 +11,7 @@ import pytest
 from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.systems.command_lines import MANUAL_CALLS, command_line
 from clusckpt.testkit.systems.console import ConsoleSystem
+from clusckpt.testkit.systems.console_view import ask_observation
 from clusckpt.testkit.systems.prompts import MAX_ATTEMPTS, Dialogue
 from clusckpt.testkit.systems.system import FaultKind, SystemFault
 from clusckpt_spec.formats.adapter import Answer, ObserveParams, ResetParams
@@ -481,3 +482,13 @@ def test_invalid_session_path_is_rejected(tmp_path: Path) -> None:
         console([], tmp_path)
     with pytest.raises(UnusableInput, match="choose another --console"):
         system.call(OnlineClusterResource("R"))
+
+
+@pytest.mark.parametrize(
+    ("answers", "tree"), [(["999", "unseen"], {KEY: {"a": 999}}), (["unseen"], {})]
+)
+def test_unseen_keeps_the_values_that_were_entered_before_it(answers, tree):
+    replies = iter(answers)
+    wanted = ObserveParams(registry={"N1": {KEY: ("a", "b", "c")}})
+
+    assert ask_observation(lambda *_: next(replies), wanted, ("N1",)).registry == {"N1": tree}
