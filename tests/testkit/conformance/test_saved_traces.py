@@ -219,7 +219,7 @@ def test_passing_run_warns_about_coverage_gaps(only):
     document = report(result)
     result.tested.update([RuleID.CAPTURE_ONLINE, RuleID.RESTORE_BEFORE_ONLINE])
 
-    assert [line.partition(" (")[0] for line in text(document)[-3:-1]] == [
+    assert [line.partition(" (")[0] for line in text(document)[-4:-2]] == [
         "warning: capture was never tested",
         "warning: restore was never tested",
     ]
