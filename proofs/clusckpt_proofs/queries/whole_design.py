@@ -54,7 +54,27 @@ Step = tuple[str, tuple[Element, ...]]
 
 
 class WholeDesign:
-    """A run that grows step by step, from a start in which every resource is offline."""
+    """A run that grows step by step, from a start in which every resource is offline.
+
+    Attributes:
+        _reading: the reading that selects the actions and their definitions.
+        _data: the initial data of some keys, by node and path.
+        _actions: the names of the reading's actions, without the excluded ones.
+        _group: the group of each resource.
+        _first_owner: for each resource, the node that owns its group at the start.
+        _owners: the possible owners that the design lists for each resource.
+        _providers: for each resource, those on which it depends directly.
+        _roots: the registry checkpoint roots that the design lists for each resource.
+        _elements: what quantifiers range over, by sort name. The keys are the roots, those in
+            `_data`, an unused subkey of each of these, and an unused top-level key.
+        _likely: the elements that quantifiers try first, by sort name. It is empty until `violates`
+            evaluates a formula.
+        steps: the action name and the arguments of each step so far.
+        _entries: maps a state symbol and its arguments to its values after 0, 1, 2 and more steps.
+            Each list is computed only as far as it was read.
+        _rigid: a cached function that returns the value of a symbol that no step changes.
+        _mates: a cached function that returns the members of a resource's group, including itself.
+    """
 
     def __init__(
         self,

@@ -38,7 +38,23 @@ class Instruction:
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """The answer. Its fields are the JSON output; `confirmed` is false if it rests on free text."""
+    """The explanation of an incident. Its fields are the JSON output.
+
+    Attributes:
+        verdict: whether a checkpoint explains the incident.
+        confirmed: false if the answer rests on free text.
+        understood: the facts that were taken from the input, for the user to check.
+        happened: what happened, or else why that is undecided and what is possible.
+        why: how checkpoints work, or the source of a similar published case.
+        rule: the rule behind the cause, if a modelled cause was established.
+        good: where the correct value of the setting can still be found.
+        now: what to do now, in order.
+        avoid: how to prevent another such incident.
+        assumed: the assumptions that the input does not confirm.
+        question: the remaining questions for the user, as one text, which may be empty.
+        causes: the modelled cause that was established, or else those that are still possible.
+        steps: the steps of the incident in order, as far as the trace or the facts give them.
+    """
 
     verdict: Verdict
     confirmed: bool

@@ -77,7 +77,37 @@ class Unreadable:
 
 
 class DesignMerger:
-    """Accumulates the facts of several files into one design."""
+    """Accumulates the facts of several files into one design.
+
+    Attributes:
+        names, group_names: the name of each resource, and of each group, by normalized GUID.
+        _reported_name: the first cluster name in a file of cluster output, or an empty string.
+        _design: the result of `design`, or None before its first call.
+        cluster: what the files state about the name, nodes and platform of the cluster.
+        groups, resources: what the files state about each group and resource, by folded name.
+        unreadable: the parts that could not be read or used, and the contradictions between files.
+            The first call of `design` adds the invalid dependencies.
+        unclear_owners: the path and the reason for each list of owners that is unclear or
+            contradicted, by the folded name of its resource or group.
+        accepted: an ordered set with the path and number of each script line that is left out of
+            `unreadable` because the user has accepted it.
+        uncounted: the script changes that might have repaired a collision, but were not counted.
+        temporary: the group names of each pair that may collide only in the middle of a script. An
+            empty tuple means that some intermediate states were not analysed.
+        whole: the kinds of checkpoint that some file lists completely for all its resources. It is
+            empty if the files disagree about the name of the cluster.
+        _first_file: the path of the first merged file that lists a resource, by folded resource
+            name. Scripts with changes do not count.
+        _files: the facts of each file, by path.
+        omitted_roles: the roles that the output shows and the design lacks, if they can hide a
+            collision.
+        _output: what the cluster itself has reported, without designs and scripts.
+        _edits_checkpoints: whether a script has a change that adds or removes checkpoints.
+        every_resource: whether some file claims to list all resources, and no other lists more. A
+            script may add more, provided that their groups are known.
+        group_of: the group name of each resource, by folded resource name. An unknown group has a
+            placeholder name. The mapping is computed again after the changes of scripts.
+    """
 
     def __init__(self, files: Mapping[str, Facts], named_by: Collection[Facts] = ()) -> None:
         """Merge all files, after resolving GUIDs to the names in them, or in `named_by`."""

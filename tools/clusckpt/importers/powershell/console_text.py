@@ -184,8 +184,35 @@ def _ends_mid_row(lines: list[str]) -> bool:
 class _ConsoleParser:
     """A line-by-line parser that groups tables and lists under the commands that printed them.
 
-    `skipped` holds the numbers of the lines that were not understood, for the backstop. The
-    `_read_*` methods that return a bool return whether they consumed the line.
+    The `_read_*` methods that return a bool return whether they consumed the line.
+
+    Attributes:
+        outputs: what precedes the first command, and then the output of each command so far.
+        unread: the lines to report as unreadable, each with the reason.
+        skipped: the numbers of the lines that were not understood, for the backstop.
+        _prose: the number and text of the latest line of prose. It is (0, "") if there is none, or
+            if that line only named a command that was understood.
+        _command_lines: the line numbers of the command that is being read, until it ends.
+        _by_contents: whether the latest table lists checkpoints under a header whose spacing was
+            lost. Its rows are then split by their contents where possible, and not by position.
+        _double_spaced: whether the dashed line of the latest table is two lines below its header.
+        _tables: every table with a header so far. Rows are added to the last one.
+        _headerless: inside a table without a usable header, the kind of its rows and the reason to
+            report for them. A blank line, command, error or property resets it to None.
+        _possible_rows: the number, text and output of each line of prose that names a key and was
+            not otherwise handled. `finish` decides whether it may be a row.
+        _columns: the columns of the current table. A command, a Format-List entry or a truncated
+            header resets it to None, but a blank line does not.
+        _entry: the Format-List entry that is being read, if any.
+        _dashed_next: whether the next line is the dashed line of the header that was just read.
+        _command: the text of the latest command, with its continuation lines joined.
+        _prompted: whether that command had a prompt, and no prose has followed it.
+        _in_script: whether any line so far has had script syntax.
+        _in_guide: whether any line so far was a second-level Markdown heading.
+        _continues: whether `_command` ends with a pipe or a backtick, and so needs another line.
+        _after_gap: whether a blank line has followed the latest line of the current table.
+        _owners: the nodes of the /listowners output that is being read. Its object in `outputs`
+            shares this list. A blank line or a command resets it to None.
     """
 
     def __init__(self) -> None:

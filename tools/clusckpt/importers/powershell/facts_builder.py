@@ -115,7 +115,34 @@ def _is_about_others(output: CommandOutput) -> bool:
 
 
 class _FactsBuilder:
-    """Accumulates command outputs in file order."""
+    """Accumulates command outputs in file order.
+
+    Attributes:
+        _path: the file, for messages.
+        _inventory: the facts extracted from the objects so far, and the unreadable parts.
+        _skipped: the objects of unknown kind that do not look like checkpoints. They are kept only
+            to explain why a file has no usable data.
+        _cluster: tracks which cluster the file describes.
+        _platform: "x64" once an object has a property in `_FROM_CMDLETS` or a command has added a
+            checkpoint, and None until then.
+        _complete: the kinds of object for which some output is a complete list. Complete lists of
+            checkpoints are recorded in `_inventory` instead.
+        _assumed: a message for each output whose lists are only assumed to be complete.
+        _created: the names of the resources that commands in the file have created.
+        _owner_table: how the latest undamaged table of all resources' owners ends, if there is one.
+        _queried_groups: the names of the groups for which a command has listed something.
+        _output, _commands: the output that is being added, and its parsed commands.
+        _changed: whether any command may have changed the cluster, so that earlier rows may be
+            outdated.
+        _uncertain_edits: the report for each checkpoint edit whose effect is unknown. The key is
+            the folded resource and checkpoint or, if the checkpoint is unknown, the command's line
+            number and text. Adding that checkpoint removes the entry, and a complete list of all
+            checkpoints removes every entry.
+        _unapplied: maps the report for each change that was not applied to the kinds of list that
+            it may have outdated. A later complete list removes its kind, and the entry is dropped
+            when no kind is left.
+        _backstop: collects the mentions of checkpoints in skipped objects and unknown properties.
+    """
 
     def __init__(self, path: str, unread: Iterable[Unread]) -> None:
         self._path = path

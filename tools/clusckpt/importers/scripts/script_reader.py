@@ -99,7 +99,31 @@ def _read(contents: FileContents) -> Facts:
 
 
 class _ScriptReader:
-    """Applies the commands of a script in source order."""
+    """Applies the commands of a script in source order.
+
+    Attributes:
+        _source: the lines of the file, and the code in them.
+        _may_have_prose: whether the file may have sentences between its commands.
+        _script: the parsed code.
+        _variables: the statements that may change each variable.
+        _is_one_run: whether the commands run together, without a reader who chooses among them. It
+            becomes false at the first sentence of prose that parses as a command.
+        _near_database: whether the code names the key of the cluster database anywhere, except to
+            export or query it.
+        _rest: the bytes of the code, with spaces in place of the parts that were understood.
+        _resources: the folded names of the resources to which a checkpoint was added so far.
+        _changes: each change with its syntax node, in the order of reading. The node is None for a
+            change that `recover` found.
+        _added_on: the folded cluster argument of each checkpoint addition so far. A change can be
+            certain only if all of them equal its own.
+        _cluster: the short name of the first cluster that a checkpoint addition names, if any.
+        _unread: the report with the greatest possible effect for each line, by line number.
+        _changes_of: the changes of each applied command, by syntax node, for `early_edits`.
+        _without_text: the lines of code without strings, comments and printed text.
+        _functions: the names of the functions that the script defines, in lower case and without a
+            scope. The names in `CMDLETS` and "cluster" are left out.
+        _unparsed: the numbers of the lines with a syntax error.
+    """
 
     def __init__(self, source: Source, *, may_have_prose: bool) -> None:
         self._source = source

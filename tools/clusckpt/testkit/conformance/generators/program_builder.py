@@ -19,7 +19,22 @@ from clusckpt_spec.formats.values import WrittenValue
 
 
 class ProgramBuilder:
-    """Collects the calls of one program, and leaves out those that the system lacks."""
+    """Collects the calls of one program, and leaves out those that the system lacks.
+
+    Attributes:
+        start: the cluster and the data that the program starts with.
+        calls: the calls so far.
+        _operations: the names of the methods that may be called.
+        _own_value: the data of every registry write, or None to write a new number each time.
+        _numbers: increasing numbers that make value names, data and container keys unique.
+        name, group: the names of the resource that the program is about, and of its group.
+        owner: the node that is expected to own the group. `move` and `restore` update it.
+        _hosts: the nodes that can host the group.
+        root: the first root of the resource, or `DEFAULT_ROOT` if it starts without one.
+        second_root, third_root: two sibling keys of `root`, which a program can add as roots.
+        _keys, _containers: what `edit` changes, which is `root` and everything that was passed to
+            `add_root` or `add_container`. An entry stays when its checkpoint is removed.
+    """
 
     def __init__(
         self, start: ResetParams, operations: Collection[str], own_value: WrittenValue | None

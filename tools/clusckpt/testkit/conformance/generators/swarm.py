@@ -204,7 +204,25 @@ _REFUSED_CODES: Final = {
 
 
 class _Builder:
-    """Builds one program. R1 is the resource under test; R2 shares its key or depends on it."""
+    """Builds one program. R1 is the resource under test; R2 shares its key or depends on it.
+
+    Attributes:
+        _features: the features that the program combines.
+        _capabilities: what the adapter supports. Calls that it lacks are left out.
+        _random: the random number generator, which is shared with the `Swarm`.
+        _nodes: the names of all nodes.
+        _owner, _other: the expected owner of the group, and the target of the next `move`, which
+            swaps the two.
+        _view: the registry view of the main root, `_ROOT`.
+        _resources: the resource names in random order. R2 exists only if a feature needs it.
+        _extra: the additional roots of R1, which it has only with `Feature.MANY_ROOTS`.
+        _added_later: whether a control code adds the main root, which R1 then lacks at the start.
+        _values: increasing numbers for data, subkey names and the keys of `pairs_by_value`.
+        _events: the calls of the program so far.
+        _in_effect: the features that count for the next change. An operation counts from its first
+            use on, and those in `_OF_RESOURCES` stop counting after `Feature.RECREATE`.
+        _blocks: the open handles and denied permissions that are now on a subkey, until `_release`.
+    """
 
     def __init__(
         self, features: Sequence[Feature], capabilities: Capabilities, random: Random
