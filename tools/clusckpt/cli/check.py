@@ -171,8 +171,8 @@ def check(  # noqa: PLR0913 - each parameter is an option
         None if chosen is None else reading,
         by_all=reading == ALL,
         assume_failures=False if no_assume_failures else assume_failures or None,
-        # Each reading costs a full replay, and the text needs the others only for a violation.
-        other_readings=form is not CheckFormat.TEXT,
+        # Each reading costs a full replay, and only these formats list them all for a pass.
+        other_readings=form in {CheckFormat.JSON, CheckFormat.HTML},
         evidence=with_evidence,
         writes_slice=slices is not None,
         strict=strict,
