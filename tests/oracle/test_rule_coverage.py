@@ -121,7 +121,7 @@ def test_no_rule_counts_as_tested_past_the_work_budget() -> None:
     with work_budget(0):
         found = _grounds((ONLINE, None), (MOVE, seen))
 
-    assert found == VerdictBasis((), (), 0, is_whole=False)
+    assert found == VerdictBasis((), (), 0, is_whole=False, is_out_of_work=True)
 
 
 def test_a_violation_has_no_basis() -> None:

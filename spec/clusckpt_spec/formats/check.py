@@ -280,22 +280,25 @@ class UnreadableTrace(_Part, frozen=True):
 class CheckReport(_Part, Result, frozen=True):
     """The complete report. Every input is listed in either `traces` or `unreadable`.
 
-    `together` is set for several traces under several readings.
+    `together` is set for several traces under several readings. `required_not_tested` has the rules
+    of `--require` that no trace tested, unless one violates, and `how_to_test` the advice for each.
     """
 
     format: Literal["clusckpt-check/1"]
     traces: tuple[TraceReport, ...]
     together: TogetherReport | None = None
     unreadable: tuple[UnreadableTrace, ...] = ()
+    required_not_tested: tuple[str, ...] = ()
+    how_to_test: tuple[str, ...] = ()
 
     _renderer: ClassVar[str] = "clusckpt.checking.text:as_text"
 
     @property
     def status(self) -> int:
-        """The exit status: 2 unreadable, else 1 violation, else 3 without a verdict, else 0."""
+        """The exit status: 2 unreadable, else 1 violation, else 3 undecided or untested, else 0."""
         verdicts = {trace.verdict for trace in self.traces}
         if self.unreadable:
             return 2
         if "violates" in verdicts:
             return 1
-        return 3 if verdicts & {"undecided", "unspecified"} else 0
+        return 3 if self.required_not_tested or verdicts & {"undecided", "unspecified"} else 0

@@ -12,10 +12,11 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.logs import Log, grouped
 from clusckpt.files.messages import invalid
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle.api import checked_trace, named_reading
+from clusckpt.oracle.api import checked_trace, named_reading, require_iterable
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
+from clusckpt_spec.register import rule
 
 Source = Trace | str | Path
 
@@ -29,6 +30,7 @@ def check(
     other_readings: bool = True,
     strict: bool = False,
     budget: float = 1,
+    require: Iterable[str] = (),
 ) -> CheckReport:
     """Check traces or trace files, and return the document of `clusckpt check --format json`.
 
@@ -44,6 +46,7 @@ def check(
 
     Raises:
         UnusableInput: if an argument cannot be used.
+        UnknownRule: if a rule ID does not exist.
     """
     is_many = isinstance(trace, Iterable) and not isinstance(trace, str | Mapping)
     given: list[object] = [*trace, *more] if is_many else [trace, *more]  # type: ignore[misc]
@@ -59,6 +62,7 @@ def check(
             place = "check"
             allowed = "True or False"
             raise UnusableInput(place, None, invalid(flag), allowed, "pass a bool")
+    require_iterable("check", require, "a list of rule IDs", 'use require=["CKPT-CAPTURE-ONLINE"]')
     chosen = None if reading is None or reading == ALL else named_reading("check", reading)
     options = CheckOptions(
         chosen,
@@ -69,6 +73,7 @@ def check(
         evidence=evidence,
         strict=bool(strict),
         budget=checked_budget("check", budget),
+        required=frozenset(rule(str(name)).id for name in require),
     )
     checked = []
     unreadable = []

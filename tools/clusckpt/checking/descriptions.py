@@ -10,6 +10,7 @@ from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt.pages.seven_rules import RULE_7_NOTE, SUBJECTS
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
+    CheckReport,
     InferenceRecord,
     LogFile,
     ReadingReport,
@@ -94,15 +95,21 @@ def qualification(trace: TraceReport) -> str:
     limits = []
     if count := len(trace.assumptions):
         limits.append(f"only under {'an assumption' if count == 1 else f'{count} assumptions'}")
-    if trace.verdict == "conforms" and trace.rests_on and _tested_nothing(trace.rests_on):
+    if trace.verdict == "conforms" and tested_nothing(trace.rests_on):
         limits.append("no rule was tested")
     if trace.errors:
         limits.append("an internal error left the report incomplete")
     return f", but {', and '.join(limits)}" if limits else ""
 
 
-def _tested_nothing(basis: RestsOn) -> bool:
-    return not basis.rules and basis.first_lines is None
+def tested_nothing(basis: RestsOn | None) -> bool:
+    """Return whether a pass is known to have tested no rule."""
+    return basis is not None and not basis.rules and basis.first_lines is None
+
+
+def describe_untested(report: CheckReport) -> Iterator[tuple[str, str]]:
+    """Yield each required rule that no trace tested, with the advice for it."""
+    return zip(report.required_not_tested, report.how_to_test, strict=True)
 
 
 def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
@@ -145,7 +152,7 @@ def describe_coverage(
         return
     nothing = "none; no line has a return value or observation that a rule constrains"
     tested = f"{', '.join(basis.rules) or 'none'}{_examined_part(basis)}"
-    yield "rules tested", nothing if _tested_nothing(basis) else tested
+    yield "rules tested", nothing if tested_nothing(basis) else tested
     places = [
         f"{tree.root} on {tree.node}, which the cluster service wrote at "
         + describe_line(tree.line, files)

@@ -8,6 +8,7 @@ from msgspec import UNSET
 
 from clusckpt.checking.additions import SLICEABLE
 from clusckpt.checking.line_names import describe_line
+from clusckpt.checking.required_rules import how_to_test, untested_rules
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
@@ -38,6 +39,7 @@ def document_of(
     checked: Sequence[CheckedTrace], unreadable: Sequence[UnusableInput] = ()
 ) -> doc.CheckReport:
     """Return the report on some traces."""
+    untested = untested_rules(checked)
     return doc.CheckReport(
         doc.CHECK_FORMAT,
         tuple(map(_trace_report, checked)),
@@ -48,6 +50,8 @@ def document_of(
             )
             for error in unreadable
         ),
+        required_not_tested=tuple(required.value for required in untested),
+        how_to_test=tuple(how_to_test(required, checked) for required in untested),
     )
 
 

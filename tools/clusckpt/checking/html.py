@@ -90,6 +90,7 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         scripts=[SCRIPT],
         subjects=[_template_context(f"t{number}", *pair) for number, pair in pairs],
         together=report.together,
+        untested=[*descriptions.describe_untested(report)],
         symbols=SYMBOLS,
         describe_other_rule=describe_other_rule,
         cause_text=CauseText.of,

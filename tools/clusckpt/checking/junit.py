@@ -9,10 +9,12 @@ from clusckpt.checking.descriptions import (
     describe_assumptions,
     describe_counterexample,
     describe_coverage,
+    describe_untested,
     describe_warnings,
     microsoft_rules,
     qualification,
     reading_reports,
+    tested_nothing,
 )
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.checking.line_names import describe_line, for_readers, locate
@@ -36,6 +38,9 @@ def junit(report: CheckReport) -> str:
     for entry in report.unreadable:
         message = unreadable_error(entry).message
         add(_add_case(suite, entry.trace), "error", type="unreadable", message=message)
+    for required, advice in describe_untested(report):
+        message = f"the rule was not tested: {advice}"
+        add(_add_case(suite, f"--require {required}"), "error", type="untested", message=message)
     return suite_text(suite)
 
 
@@ -55,6 +60,8 @@ def _add_result(case: ET.Element, trace: TraceReport) -> None:
     if trace.verdict in INCONCLUSIVE:
         message = deciding.decisive or "the sources do not rule it out"
         add(case, "error", details, type=trace.verdict, message=message)
+    if tested_nothing(trace.rests_on):
+        add(case, "skipped", message="no rule was tested")
     add(case, "system-out", "\n".join(map(escaped, _output(trace))))
 
 

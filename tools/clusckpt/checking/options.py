@@ -10,6 +10,7 @@ from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt.oracle.common import Policy, is_from_system
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.register import RuleID
 
 ALL: Final = "all"
 """The name that selects every built-in reading."""
@@ -49,6 +50,9 @@ class CheckOptions:
         writes_slice: whether the slice will be written, which gives it a larger budget.
         strict: whether only the ordinary run may explain the trace.
         budget: the factor by which the work budget is multiplied.
+        required: the rules that some trace must test.
+        status_only: whether to leave out the advice, the slice and the other readings, on which
+            the exit status does not depend.
     """
 
     reading: Reading | None = None
@@ -60,6 +64,8 @@ class CheckOptions:
     writes_slice: bool = False
     strict: bool = False
     budget: float = 1
+    required: frozenset[RuleID] = frozenset()
+    status_only: bool = False
 
     @property
     def deciding(self) -> tuple[Reading, ...]:

@@ -13,6 +13,7 @@ from clusckpt.checking.descriptions import (
     describe_assumptions,
     describe_counterexample,
     describe_coverage,
+    describe_untested,
     describe_warnings,
     microsoft_rules,
     other_readings_note,
@@ -76,6 +77,13 @@ def show_report(console: Console, report: CheckReport, *, diagnose: bool = False
         _print_together(console, report, report.together)
     for entry in report.unreadable:
         console.print(f"[red]unreadable[/red] {_literal(unreadable_error(entry).message)}")
+    _print_untested(console, report)
+
+
+def _print_untested(console: Console, report: CheckReport) -> None:
+    for required, advice in describe_untested(report):
+        console.print(f"[yellow]required, but not tested:[/yellow] {required}")
+        _print(console, f"  {advice}")
 
 
 def _literal(text: str) -> str:

@@ -7,25 +7,18 @@ counts as a restore, and the nodes are not distinguished.
 from bisect import bisect
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from typing import Final
 
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, is_refused_write
+from clusckpt.oracle.explanation import added_root
 from clusckpt_model.logs.moments import orders_by_time
-from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, InvalidPath, fold, parse_path
+from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, fold, parse_path
 from clusckpt_model.registry import canonical, key_path
-from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
 
 MAX_NAMED_SUBKEYS: Final = 5
-
-_ADDED_VIEWS: Final[dict[ControlCode, View]] = {
-    ControlCode.ADD_REGISTRY_CHECKPOINT: "native",
-    ControlCode.ADD_REGISTRY_CHECKPOINT_64BIT: "native",
-    ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT: "32",
-}
 
 
 class WriteCoverage:
@@ -120,12 +113,9 @@ class _Scan:
             self._deleted[key_path(event.key, event.view, self._platform)] = index
             self._recent.clear()
         elif isinstance(event, events.ClusterResourceControl):
-            view = _ADDED_VIEWS.get(control_code(event.code))
-            if view and event.input and line.returned in SUCCESS_OR_OMITTED:
-                with suppress(InvalidPath):  # Some readings list a malformed root.
-                    self._roots[key_path(event.input, view, self._platform)].add(
-                        fold(event.resource)
-                    )
+            root = added_root(event, self._platform)
+            if root and line.returned in SUCCESS_OR_OMITTED:
+                self._roots[root].add(fold(event.resource))
         if line.observed:
             self._observe(index, line.observed)
 

@@ -33,6 +33,9 @@ ADDITION_SHARE: Final = 0.25
 REQUESTED_SHARE: Final = 100
 """The same, for a part that the user asked for."""
 
+REQUIRED_RULES_SHARE: Final = 2
+"""The same, for finding the required rules. That can replay all that the verdict took."""
+
 
 def check_trace(
     trace: TraceFile,
@@ -88,14 +91,16 @@ class _Additions:
         self._coverage = coverage
 
     @contextmanager
-    def _part(self, action: str, *, requested: bool = False) -> Iterator[None]:
+    def _part(
+        self, action: str, *, requested: bool = False, share: float = ADDITION_SHARE
+    ) -> Iterator[None]:
         """Guard a part on which the verdict does not depend. An invalid line is still an error."""
         with (
             secondary_output(
                 f"{action} for {self._trace.path}", requested=requested, reraise=(UnusableInput,)
             ),
             suppress(*(() if requested else (OutOfWork,))),
-            self._lines.budget(REQUESTED_SHARE if requested else ADDITION_SHARE),
+            self._lines.budget(REQUESTED_SHARE if requested else share),
         ):
             yield
 
@@ -122,10 +127,15 @@ class _Additions:
             with self._part("collect the evidence", requested=True):
                 checked = replace(checked, evidence=additions.collect_evidence(checked))
         if done.has_passed and done.deciding.report.kind is VerdictKind.CONFORMS:
-            with self._part("list the tested rules"):
+            share = REQUIRED_RULES_SHARE if options.required else ADDITION_SHARE
+            with self._part("list the tested rules", share=share):
                 found = done.deciding
-                basis = verdict_basis(trace.header, found.lines, checked.rules, found.follower)
+                basis = verdict_basis(
+                    trace.header, found.lines, checked.rules, found.follower, options.required
+                )
                 checked = replace(checked, basis=basis)
+        if options.status_only:
+            return checked
         checked = replace(checked, advice=tuple(self._advice(checked)))
         with self._part("build the slice", requested=options.writes_slice):
             checked = additions.with_slice(checked, progress)

@@ -28,6 +28,7 @@ from clusckpt.files.logs import Log, grouped
 from clusckpt.files.trace_file import TraceFile
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.readings import READINGS
+from clusckpt_spec.register import rule
 
 if TYPE_CHECKING:
     from rich.status import Status
@@ -104,6 +105,14 @@ Strict = Annotated[
         "this if you waited for each operation and logged every event.",
     ),
 ]
+Require = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--require",
+        metavar="RULE",
+        help="Exit with status 3 if no trace tested this rule. Repeatable.",
+    ),
+]
 BudgetFactor = Annotated[
     float,
     typer.Option(
@@ -133,6 +142,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
     traces: Traces,
     *,
     strict: Strict = False,
+    require: Require = None,
     reading: ReadingOption = None,
     diagnose: Diagnose = False,
     form: FormatOption = CheckFormat.TEXT,
@@ -159,7 +169,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
     --diagnose can find a lost setting in a conforming trace too.
 
     Exit status: 0 conforms, 1 violation, 2 unreadable trace (the others are still checked),
-    3 undecided or unspecified.
+    3 undecided, unspecified, or a required rule was not tested.
     """
     if slices is not None:
         from clusckpt.checking import slices as slice_files  # noqa: PLC0415 - slow to import
@@ -177,6 +187,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
         writes_slice=slices is not None,
         strict=strict,
         budget=checked_budget("--budget", budget),
+        required=frozenset(rule(name).id for name in require or ()),
     )
     checked = []
     unreadable = []

@@ -4,8 +4,8 @@ A restore at a restart on the same node could not expose any of these bugs:
 
 | Bug | What the trace must show |
 |---|---|
-| no restore after a move (rule 3) | data changes on a node at which its resource has arrived |
-| no overwrite by an arriving instance (rule 6) | the same, while another instance runs there |
+| no restore after a move (rule 3) | a value changes on a node at which its resource has arrived |
+| no overwrite by an arriving instance (rule 6) | a key or value does, while another runs there |
 | keys never arrive | keys appear on a node that lacked the container |
 """
 
@@ -65,6 +65,10 @@ class Arrivals:
             if has_run or origin != node or node in self._written:
                 unread.add(root)
 
+    def has_arrived(self, resource: Folded, node: Folded) -> bool:
+        """Return whether the latest start of a resource on a node followed one on another node."""
+        return resource in self._arrived.get(node, ())
+
     def note_write(self, node: Folded) -> None:
         """Record a write to the registry of a node."""
         self._written.add(node)
@@ -75,11 +79,14 @@ class Arrivals:
         self._unread.pop(node, None)
 
     def note_changed_key(
-        self, node: Folded, roots: Mapping[FoldedPath, Collection[Folded]]
+        self, node: Folded, roots: Mapping[FoldedPath, Collection[Folded]], *, in_value: bool
     ) -> None:
-        """Record a key that changed without a write. `roots` are above it, with their resources."""
+        """Record a key that changed without a write. `roots` are above it, with their resources.
+
+        Without `in_value`, only its existence changed, which does not show that data is restored.
+        """
         for root, resources in roots.items():
-            if self._arrived.get(node, set()).intersection(resources):
+            if in_value and self._arrived.get(node, set()).intersection(resources):
                 self.shown.add(RuleID.RESTORE_BEFORE_ONLINE)
             # Below two roots, the restore of the one that is not shared can explain the change.
             if (node, root) in self._met and len(roots) == 1:

@@ -8,6 +8,7 @@ from typing import Final
 from msgspec import structs
 
 from clusckpt.oracle.blame.violations import report_of
+from clusckpt.oracle.common.budget import is_out_of_work
 from clusckpt.oracle.explanation.refutable import has_service_status
 from clusckpt.oracle.explanation.rule_coverage import RuleCoverage
 from clusckpt.oracle.following.factored.follower import ProductFollower
@@ -46,13 +47,15 @@ class VerdictBasis:
     """What a conforming trace actually tested.
 
     `rules` are the rules that `RuleCoverage` counts as tested. `lines` is the number of lines
-    examined. `is_whole` is false if those are only the first lines of a long trace.
+    examined. `is_whole` is false if those are only the first lines of a long trace, and
+    `is_out_of_work` is true if the work budget is the reason.
     """
 
     rules: tuple[RuleID, ...]
     unread: tuple[UnreadTree, ...]
     lines: int
     is_whole: bool = True
+    is_out_of_work: bool = False
 
 
 def verdict_basis(
@@ -60,6 +63,7 @@ def verdict_basis(
     lines: Iterable[TraceLine],
     rules: Rulebook,
     create: FollowerFactory = follower_for,
+    required: frozenset[RuleID] = frozenset(),
 ) -> VerdictBasis | None:
     """Return what a conforming trace tested, within a cost limit, or None if it violates a rule.
 
@@ -69,8 +73,9 @@ def verdict_basis(
             including any that were assumed to be missing from the log.
         rules: the rulebook of a reading that explains them.
         create: creates the follower that accepted them.
+        required: until these rules are tested, only the work budget limits the cost.
     """
-    watcher = _BasisWatcher(header, rules)
+    watcher = _BasisWatcher(header, rules, required)
     report = report_of(
         follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
     )
@@ -90,19 +95,22 @@ def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> Verd
 class _BasisWatcher:
     """Collects the basis of a verdict from the first lines of a trace."""
 
-    def __init__(self, header: Header, rules: Rulebook) -> None:
+    def __init__(self, header: Header, rules: Rulebook, required: frozenset[RuleID]) -> None:
         """Start with no rule tested."""
         self.is_done = self._is_whole = False
         self._states = self._lines = 0
         self._coverage = RuleCoverage(header)
         self._rules = rules
+        self._required = required
         self._unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
+        self._owners: dict[Folded, Folded] = {}
         self._before: ClusterState | None = None
 
     def before(self, position: Position) -> None:
         """Stop at a cost limit, or remember the trees that the line can change."""
         is_enough = bool(self._coverage.exercised) and self._lines >= MAX_BASIS_LINES
-        self.is_done = is_enough or self._states > MAX_BASIS_STATES
+        is_at_limit = is_enough or self._states > MAX_BASIS_STATES
+        self.is_done = is_at_limit and self._required <= self._coverage.tested
         is_write = isinstance(position.line.event, events.RegistryWrite)
         is_needed = position.may_restore and not (self.is_done or is_write)
         self._before = position.sample() if is_needed else None
@@ -114,11 +122,26 @@ class _BasisWatcher:
         self._states += follower.breadth
         self._lines += 1
         if self._before is not None:
-            self._unread |= _changed_trees(self._before, position.sample(), line.number)
+            self._note_owners(self._before)
+            self._note_owners(position.sample())
+        self._coverage.add(line, [(follower, self._rules)])
+        if self._before is not None:
+            self._note_restores(self._before, position.sample(), line.number)
         if line.observed is not None:
             self._unread = _still_unread(self._unread, line.observed)
-        self._coverage.add(line, [(follower, self._rules)])
         self.is_done = follower.has_rejections
+
+    def _note_owners(self, state: ClusterState) -> None:
+        for name in state.resources:
+            owner = state.owner_of(name)
+            if self._owners.get(name, owner) != owner:
+                self._coverage.note_new_owner(name, owner)
+            self._owners[name] = owner
+
+    def _note_restores(self, before: ClusterState, after: ClusterState, line: int) -> None:
+        for (node, root), tree in _changed_trees(before, after, line):
+            self._unread[node, root] = tree
+            self._coverage.values.note_restore(node, root, find(after.nodes[node].registry, root))
 
     def finish(self, follower: ProductFollower) -> None:
         """Note that every line was examined."""
@@ -130,7 +153,9 @@ class _BasisWatcher:
         if self._is_whole:
             return VerdictBasis(rules, tuple(sorted(self._unread.values())), self._lines)
         # Report no unread trees: a later line may still read them.
-        basis = VerdictBasis(rules, (), self._lines, is_whole=False)
+        basis = VerdictBasis(
+            rules, (), self._lines, is_whole=False, is_out_of_work=is_out_of_work()
+        )
         return basis if rules else _extend_empty_basis(basis, lines)
 
 

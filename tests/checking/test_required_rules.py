@@ -1,0 +1,208 @@
+"""`check --require` passes only if some trace could have shown the bug of that rule."""
+
+import json
+from functools import partial
+from random import Random
+from xml.etree import ElementTree as ET
+
+import msgspec
+import pytest
+
+import clusckpt
+from clusckpt.checking import CheckOptions, check_trace, document_of, read_trace
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.logs import Log
+from clusckpt.pytest_plugin import SmallCluster
+from clusckpt_spec.register import RuleID
+from tests.support.checking import rule_programs as programs
+from tests.support.checking.rule_programs import BACK, KEY, MOVE, OFFLINE, ONLINE, SUBKEY, WAIT
+from tests.support.commands import run, unwrapped
+from tests.support.messages import assert_facts
+from tests.support.selection import repeated, sizes
+from tests.support.stateful.full_replicator import FullReplicator
+from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS
+
+RESTORE = RuleID.RESTORE_BEFORE_ONLINE
+CLUSTER = SmallCluster(resources={"R": [KEY]})
+START = {"call": "OnlineClusterResource", "resource": "R", "returned": 0}
+WRITE = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "name": "Port", "value": 2}
+
+
+def moved(tree, **flags):
+    seen = {"states": {"R": "Online"}, "registry": {"N2": tree}, **flags}
+    return {"call": "MoveClusterGroup", "group": "G", "node": "N2", "observed": seen}
+
+
+@pytest.fixture
+def save(tmp_path):
+    def saved(*lines, cluster=CLUSTER, name="trace.jsonl"):
+        path = tmp_path / name
+        path.write_bytes(msgspec.json.Encoder().encode_lines([cluster.header, *lines]))
+        return path
+
+    return saved
+
+
+@pytest.fixture
+def status_of(tmp_path):
+    def status(text, rule, *, strict=True):
+        path = tmp_path / "generated.jsonl"
+        path.write_text(text, encoding="utf-8")
+        options = CheckOptions(
+            other_readings=False, strict=strict, required=frozenset({rule}), status_only=True
+        )
+        return document_of([check_trace(read_trace([Log(path)]), options)]).status
+
+    return status
+
+
+@pytest.mark.parametrize("seeds", [range(6), repeated(range(6, 100))], ids=["few", "many"])
+@pytest.mark.parametrize(("rule", "bug"), programs.BUGS)
+def test_a_correct_system_passes_and_the_plain_bug_never_does(status_of, rule, bug, seeds):
+    for seed in seeds:
+        random = Random(seed)  # noqa: S311 - test data
+        cluster, calls = programs.draw_program(random, rule)
+        strict = random.random() < 0.7
+        correct = programs.trace_text(FullReplicator, cluster, calls, programs.whole_trees)
+        calls = random.choice([calls, programs.with_noise(random, calls)])
+        share = random.choice([0, 0.5, 1])
+        unread = [index for index in range(len(calls) - 1) if random.random() < share]
+        read = partial(programs.partial_read, random)
+        faulty = programs.trace_text(bug, cluster, calls, read, unread)
+
+        assert status_of(correct, rule, strict=strict) == 0, (seed, correct)
+        assert status_of(faulty, rule, strict=strict) in {1, 3}, (seed, faulty)
+
+
+EDIT = ("set_value", "N1", KEY, "Port", 3)
+REWRITE = ("set_value", "N2", KEY, "Port", 1)
+
+
+@pytest.mark.parametrize(
+    ("rule", "calls"),
+    [
+        (RESTORE, [EDIT, ONLINE, MOVE, BACK]),
+        (RESTORE, [EDIT, ONLINE, MOVE, ("crash", "N2")]),
+        (RuleID.IN_BACKUP, [("back_up",), EDIT, ONLINE, OFFLINE, ("restore_backup", "N1"), ONLINE]),
+        (RuleID.CAPTURE_ONLINE, [ONLINE, MOVE, REWRITE, WAIT, ("crash", "N2")]),
+    ],
+)
+def test_what_an_unread_start_restored_tests_no_later_step(status_of, rule, calls):
+    def read(system):
+        return {"registry": {"N1": {KEY: system.read_key("N1", KEY)}}}
+
+    text = programs.trace_text(PLAIN_BUGS[rule], CLUSTER, calls, read, range(len(calls) - 1))
+
+    assert status_of(text, rule) == 3
+
+
+def test_a_read_after_the_second_arrival_tests_the_restore(status_of):
+    calls = [ONLINE, MOVE, BACK, MOVE]
+    text = programs.trace_text(FullReplicator, CLUSTER, calls, programs.whole_trees, range(3))
+
+    assert status_of(text, RESTORE) == 0
+
+
+@pytest.mark.parametrize("rule", [RESTORE, RuleID.KB_RESTORE_AT_ONLINE])
+@pytest.mark.parametrize(
+    ("before", "line", "status"),
+    [
+        ({}, moved({KEY: {"Port": 1}}), 0),
+        ({}, moved({KEY: {}}), 3),
+        ({}, moved({}, whole_tree=True), 3),
+        ({KEY: {"Port": 1}}, moved({KEY: {"Port": 1}}), 3),
+        ({KEY: {"Old": 1}}, moved({KEY: {"Old": None}}), 0),
+        ({SUBKEY: {}}, moved({SUBKEY: None}), 3),
+        ({f"{SUBKEY}\\Deep": {"Old": 1}}, moved({SUBKEY: None}), 0),
+    ],
+)
+def test_a_restore_is_tested_by_a_value_and_not_by_a_key(save, rule, before, line, status):
+    cluster = CLUSTER(registry={"N1": {KEY: {"Port": 1}}, "N2": before})
+    path = save(START, line, cluster=cluster)
+
+    assert clusckpt.check(path, require=[rule], other_readings=False).status == status
+
+
+def test_a_root_that_was_added_in_the_32_bit_view_counts(save):
+    code = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_32BIT"
+    add = {"call": "ClusterResourceControl", "resource": "R", "code": code, "input": "Software\\B"}
+    write = WRITE | {"key": "Software\\B", "view": "32"}
+    path = save(START, write, add, moved({"Software\\Wow6432Node\\B": {"Port": 2}}))
+
+    assert run("check", path, "--require", RESTORE).returncode == 0
+
+
+@pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
+def test_every_format_says_what_to_log(save, form):
+    plain = run("check", save(), "--format", form)
+    result = run("check", save(), "--format", form, "--require", RESTORE)
+
+    assert (plain.returncode, result.returncode) == (0, 3)
+    assert_facts(unwrapped(result.stdout), RESTORE, "start on another node", "whole_tree")
+
+
+def test_junit_skips_a_trace_that_tested_nothing_and_has_an_error_for_the_rule(save):
+    paths = save(WRITE), save(START, name="started.jsonl")
+    text = run("check", *paths, "--format", "junit", "--require", RESTORE).stdout
+    cases = ET.fromstring(text).findall("testcase")  # noqa: S314 - our own
+
+    assert [case[0].tag for case in cases] == ["skipped", "system-out", "error"]
+
+
+@pytest.mark.parametrize(("form", "has_all"), [("junit", False), ("json", True), ("html", True)])
+def test_only_json_and_html_check_a_pass_under_every_reading(save, form, has_all):
+    assert ("kb174070" in run("check", save(START), "--format", form).stdout) == has_all
+
+
+@pytest.mark.parametrize(("port", "status"), [(2, 0), (7, 1)])
+def test_one_trace_is_enough_and_a_violation_comes_first(save, port, status):
+    other = save(START, WRITE, moved({KEY: {"Port": port}}), name="other.jsonl")
+    report = clusckpt.check(save(START), other, require=[RESTORE], other_readings=False)
+
+    assert (report.status, report.required_not_tested) == (status, ())
+
+
+def test_each_required_rule_must_be_tested(save):
+    path = save(START, WRITE, moved({KEY: {"Port": 2}}))
+    result = run("check", path, "--format=json", "--require", RESTORE, "--require=CKPT-IN-BACKUP")
+
+    assert json.loads(result.stdout)["required_not_tested"] == ["CKPT-IN-BACKUP"]
+
+
+def test_a_wrong_argument_is_rejected(save):
+    result = run("check", save(), "--require", "CKPT-RESTORE-BEFORE")
+
+    assert result.returncode == 2
+    assert RESTORE in result.stderr
+    with pytest.raises(UnusableInput, match="list of rule IDs"):
+        clusckpt.check(save(), require=RESTORE)
+
+
+def late_failover(writes, view):
+    lines = [WRITE | {"value": value} for value in range(2, writes + 2)]
+    move = moved({KEY: {"Port": writes + 1}}, whole_tree=True)
+    if view == "operator":
+        return [START, *lines, move]
+    started = {"call": "Started", "resource": "R", "node": "N1"}
+    arrived = started | {"node": "N2", "observed": move["observed"]}
+    lines = [started, *lines, started | {"call": "Stopped"}, arrived]
+    return [line | {"at": second} for second, line in enumerate(lines)]
+
+
+@pytest.mark.parametrize("view", ["operator", "application"])
+@pytest.mark.parametrize("writes", sizes(1200, 10_000))
+def test_a_long_log_is_examined_until_the_rule_is_tested(save, writes, view):
+    path = save(*late_failover(writes, view))
+
+    assert RESTORE not in run("check", "--strict", path).stdout
+    assert run("check", "--strict", path, "--require", RESTORE).returncode == 0
+
+
+def test_the_report_says_if_the_budget_ends_first(save, monkeypatch):
+    monkeypatch.setattr("clusckpt.checking.verdict.REQUIRED_RULES_SHARE", 1e-5)
+    path = save(*late_failover(300, "operator"))
+    result = run("check", path, "--require", RESTORE)
+
+    assert result.returncode == 3
+    assert_facts(unwrapped(result.stdout), "conforms", "budget ran out", "--budget")
+    assert run("check", path, "--require", RESTORE, "--budget", "100000").returncode == 0
