@@ -12,11 +12,10 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.logs import Log, grouped
 from clusckpt.files.messages import invalid
 from clusckpt.files.trace_file import TraceFile
-from clusckpt.oracle.api import checked_trace, named_reading, require_iterable
+from clusckpt.oracle.api import checked_trace, named_reading, named_rule, require_iterable
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
-from clusckpt_spec.register import rule
 
 Source = Trace | str | Path
 
@@ -24,7 +23,7 @@ Source = Trace | str | Path
 def check(
     trace: Source | Iterable[Source],
     *more: Source,
-    reading: str | Reading | None = None,
+    reading: str | Path | Reading | None = None,
     assume_failures: bool | None = None,
     evidence: bool = False,
     other_readings: bool = True,
@@ -46,7 +45,6 @@ def check(
 
     Raises:
         UnusableInput: if an argument cannot be used.
-        UnknownRule: if a rule ID does not exist.
     """
     is_many = isinstance(trace, Iterable) and not isinstance(trace, str | Mapping)
     given: list[object] = [*trace, *more] if is_many else [trace, *more]  # type: ignore[misc]
@@ -64,16 +62,17 @@ def check(
             raise UnusableInput(place, None, invalid(flag), allowed, "pass a bool")
     require_iterable("check", require, "a list of rule IDs", 'use require=["CKPT-CAPTURE-ONLINE"]')
     chosen = None if reading is None or reading == ALL else named_reading("check", reading)
+    argument = reading.name if isinstance(reading, Reading) else str(reading)
     options = CheckOptions(
         chosen,
-        chosen.name if chosen else None,
+        argument if chosen else None,
         by_all=reading == ALL,
         assume_failures=assume_failures,
         other_readings=other_readings,
         evidence=evidence,
         strict=bool(strict),
         budget=checked_budget("check", budget),
-        required=frozenset(rule(str(name)).id for name in require),
+        required=frozenset(named_rule("check", name) for name in require),
     )
     checked = []
     unreadable = []

@@ -13,6 +13,7 @@ from rich.console import Console
 
 from clusckpt.checking import CheckedTrace, CheckOptions, check_trace, document_of, read_trace
 from clusckpt.checking.options import ALL, checked_budget
+from clusckpt.checking.pseudonyms import check_with_pseudonyms, without_names
 from clusckpt.checking.text import show_report
 from clusckpt.cli.errors import print_error
 from clusckpt.cli.options import (
@@ -189,28 +190,39 @@ def check(  # noqa: PLR0913 - each parameter is an option
         budget=checked_budget("--budget", budget),
         required=frozenset(rule(name).id for name in require or ()),
     )
-    checked = []
-    unreadable = []
+    groups = grouped([*map(Log, traces)])
     pseudonyms = open_pseudonyms(stand_ins)
-    for logs in grouped([*map(Log, traces)]):
-        try:
-            trace = read_trace(logs) if pseudonyms is None else pseudonyms.trace(read_trace(logs))
-            checked.append(_check_with_progress(trace, options))
-        except UnusableInput as error:
-            if pseudonyms is not None:
-                raise
-            unreadable.append(error)
-    save_pseudonyms(pseudonyms, stand_ins)
+    if pseudonyms is None:
+        checked, errors = _check_all(groups, options)
+        unreadable = errors
+    else:
+        checked, errors = check_with_pseudonyms(groups, options, pseudonyms, _check_with_progress)
+        unreadable = [without_names(error, pseudonyms) for error in errors]
+        save_pseudonyms(pseudonyms, stand_ins)
     report = _document(checked, unreadable, diagnose=diagnose or form is CheckFormat.JSON)
     if checked or form not in {CheckFormat.TEXT, CheckFormat.HTML}:
         _write_report(output, form, report, checked, diagnose=diagnose)
-    if output is not None or form is not CheckFormat.TEXT or not checked:
-        for problem in unreadable:
+    if output is not None or form is not CheckFormat.TEXT or not checked or pseudonyms:
+        for problem in errors:
             print_error(*problem.lines)
     if slices is not None:
         for line in slice_files.write_slices(checked, slices):
             stderr_console().print(line)
     raise typer.Exit(report.status)
+
+
+def _check_all(
+    groups: Sequence[Sequence[Log]], options: CheckOptions
+) -> tuple[list[CheckedTrace], list[UnusableInput]]:
+    """Return the results of the readable traces, and the errors of the others."""
+    checked = []
+    errors = []
+    for logs in groups:
+        try:
+            checked.append(_check_with_progress(read_trace(logs), options))
+        except UnusableInput as error:
+            errors.append(error)
+    return checked, errors
 
 
 def _check_with_progress(trace: TraceFile, options: CheckOptions) -> CheckedTrace:

@@ -11,6 +11,7 @@ from clusckpt.checking.decision import with_assumptions
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
+from clusckpt.files.reading_file import require_distinct_names
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
@@ -123,6 +124,7 @@ class CheckpointOracle:
             _FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]"
         )
         self._readings = [rulebook(reading).reading for reading in readings]
+        require_distinct_names(_FIXTURE_NAME, self._readings)
         self._are_named = readings is not DEFAULT_READINGS
         self._policy_for = partial(
             Policy.for_trace,
