@@ -45,7 +45,27 @@ class CoverageWarning(UserWarning):
 
 @dataclass(eq=False)
 class Coverage:
-    """The calls that the examples of a run made, and the rules that they could have refuted."""
+    """The calls that the examples of a run made, and the rules that they could have refuted.
+
+    Attributes:
+        machine: the name of the machine's class.
+        examples, calls: how many examples have passed, and how many lines their final traces have.
+        histories: how many small histories there are for this machine.
+        histories_run: how many of them were in programs whose calls were all made.
+        rules: the rules that the passing programs, fixed or random, could have refuted.
+        lacking: the operations that the system does not have, except those in `disabled`.
+        disabled: the operations that the machine's class lists in `left_out`.
+        excluded: the kinds of input that are excluded, with one entry for all predicates.
+        notes: a message for each setting of the machine that has no effect.
+        needs: the remedy for each rule that more examples alone may not test.
+        lists_subkeys: whether the system can list the subkeys of a key.
+        can_reset: false if the machine overrides `__init__` or `reset`. No fixed program runs then.
+        has_checkpoint: whether the cluster of a passing example started with a registry checkpoint.
+        has_instances: whether such a cluster had several nodes, and overlapping roots in different
+            groups.
+        has_failed: whether any example has failed. Such a run gets no coverage report.
+        warned: the subjects, "capture" or "restore", for which a warning was already issued.
+    """
 
     machine: str
     examples: int = 0
