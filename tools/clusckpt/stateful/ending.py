@@ -29,7 +29,21 @@ _NO_FAILURES: Final = (UnsatisfiedAssumption, SkipTest)
 
 
 class Ending(Settings):
-    """The part of `CheckpointMachine` that ends an example. The machine defines the members."""
+    """The part of `CheckpointMachine` that ends an example. The machine defines the members.
+
+    Attributes:
+        system: the object under test, or None if the machine tests a `command`.
+        _adapter: sends the calls to that object, or to the process of the command.
+        _capabilities: what the adapter declared at the latest reset, with the machine's exclusions.
+        _run: the trace of the present program, and its check. Each reset replaces it.
+        _this_example: the state that lasts for the whole example, across resets.
+        _start: resets the system to the cluster and the data of a case.
+        _make_calls: makes bursts of calls until one fails, and keeps that error in `_failure`.
+        _knows_every_step: returns whether the example can be replayed. It cannot if a subclass's
+            rule has run, or if the subclass overrides `__init__` or `reset`.
+        _record_pass: adds the example to the coverage, or rejects it if undecided or skipped.
+        _is_torn_down: whether this class's `teardown` was called, which an override may omit.
+    """
 
     system: Any
     _adapter: ObjectSystem | ProcessSystem
