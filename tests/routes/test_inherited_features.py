@@ -147,3 +147,21 @@ def test_the_machine_says_how_to_turn_off_an_inherited_feature():
 )
 def test_under_watch_an_operation_may_require_further_arguments(members, lost):
     assert declared_features(subclass(**members)(), is_watched=True) == {*FEATURES} - {lost}
+
+
+@pytest.mark.parametrize("restores", [True, False])
+def test_watch_checks_backup_methods_that_require_a_path(checkpoint_oracle, restores):
+    class Mine(ReferenceCluster):
+        def restore_backup(self, node, path):
+            if restores:
+                super().restore_backup(node, path)
+
+    cluster = checkpoint_oracle.watch(Mine)
+    cluster.online("SQL")
+    cluster.back_up("D:\\Backup")
+    cluster.set_value("N1", "Software\\Acme", "Port", 5)
+    cluster.offline("SQL")
+
+    with nullcontext() if restores else checkpoint_oracle.breaks("CKPT-RESTORE-DATABASE"):
+        cluster.restore_backup("N1", "D:\\Backup")
+        cluster.online("SQL")

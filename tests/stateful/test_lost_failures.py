@@ -256,8 +256,11 @@ def test_the_saved_trace_has_the_violation_although_a_rule_resets_the_machine(tm
     assert "wrong" in trace.read_text("utf-8")
 
 
-@pytest.mark.parametrize(("failures", "is_reproducible"), [(1, False), (2, False), (999, True)])
-def test_only_a_failure_that_its_last_replay_repeats_gets_a_test(failures, is_reproducible):
+@pytest.mark.parametrize(
+    ("failures", "limit", "is_reproducible"),
+    [(1, 0, False), (1, 99, False), (2, 99, False), (999, 0, True), (999, 99, True)],
+)
+def test_a_failure_gets_a_test_only_if_its_last_replay_fails(failures, limit, is_reproducible):
     objects = count()
 
     class Rare(Breakable):
@@ -270,7 +273,8 @@ def test_only_a_failure_that_its_last_replay_repeats_gets_a_test(failures, is_re
         system.__class__ = Rare  # Its initial values are right.
         return system
 
-    error = outcome_of(type("Machine", (Base,), {"create_system": create_system}))
+    members = {"create_system": create_system, "max_shrinks": limit}
+    error = outcome_of(type("Machine", (Base,), members))
     notes = "\n".join(error.__notes__)
 
     assert isinstance(error, RuleBroken)

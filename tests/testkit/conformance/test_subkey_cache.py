@@ -51,13 +51,11 @@ def executed(factory, calls):
 
 @pytest.mark.parametrize("seed", range(3))
 def test_a_stray_key_is_found_whichever_wait_creates_it(seed):
-    choices = [
-        *[WAIT] * 4,
-        event_of("set_value", "N1", ROOT, "v", 2),
-        event_of("move", "G1", "N1"),
-        event_of("move", "G1", "N2"),
-    ]
-    calls = [event_of("online", "R1"), *[WAIT] * 16, *Random(seed).choices(choices, k=10), WAIT]  # noqa: S311
+    random = Random(seed)  # noqa: S311 - not used for security
+    calls = [event_of("online", "R1"), *[WAIT] * 16]
+    for node in ("N2", "N1", "N2"):
+        calls.append(event_of("move", "G1", node))
+        calls += random.sample([WAIT, WAIT, event_of("set_value", node, ROOT, "v", 2)], 2)
 
     assert not executed(LeavesAKey, calls)[0].violation
     for number in range(15, calls.count(WAIT) + 1):

@@ -15,6 +15,7 @@ from clusckpt.stateful.example_state import ExampleState
 from clusckpt.stateful.failures import Failure, start_lines
 from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.settings import Settings
+from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt.testkit.hypothesis_internals import NO_CALL, is_abandoned, is_final_example
 from clusckpt.testkit.next_steps import NOT_REPRODUCIBLE
@@ -112,8 +113,7 @@ class Ending(Settings):
 
         Suppose that an example breaks a rule. During the search, that failure is returned as it is.
         Hypothesis then runs a *final* example to print it, and there it is shrunk. If the final
-        example passes, because the bug is rare, the earlier failure is returned. If the last
-        replay passes, the failure says so, and comes without a regression test.
+        example passes, because the bug is rare, the earlier failure is returned.
         """
         state = self._this_example
         examples = self._examples
@@ -141,13 +141,35 @@ class Ending(Settings):
             return failure
         if shrinking.would_lose_best(known):
             return shrinking.unreplayed(has_passed=has_passed)
+        return self._final_failure(
+            shrinking, failure, known, can_replay=can_replay, has_passed=has_passed
+        )
+
+    def _final_failure(
+        self,
+        shrinking: Shrinking,
+        failure: Failure | None,
+        known: Failure | None,
+        *,
+        can_replay: bool,
+        has_passed: bool,
+    ) -> Failure | None:
+        """Shrink the failure of the final example, and add its notes.
+
+        `known` is that failure, or else one that is already on its way to Hypothesis. With
+        `has_passed`, the example failed only in an earlier execution. If the last replay passes,
+        the failure says so, and comes without a regression test.
+        """
         shown = failure
         if failure is not None and can_replay:
             shown = shrinking.reduced(failure, self._replay, self._simplest, self._own_value())
-            has_passed = self._replay(shown.case) is None
+            if shrinking.has_resets_left:
+                has_passed = self._replay(shown.case) is None
+            else:  # Any other case has failed during shrinking, and so after the final example.
+                has_passed &= shown.case == failure.case
         elif failure is not None:
             shown = shrinking.strongest(failure)
-        steps = [line for line in state.output if line != NO_CALL]
+        steps = [line for line in self._this_example.output if line != NO_CALL]
         # Hypothesis has the steps of this example, which no longer fit a shrunk or other failure.
         if steps and shown and failure and (shown.is_shrunk or shown.trace is not failure.trace):
             steps = shown.steps(type(self).__name__)[1:] if can_replay else []

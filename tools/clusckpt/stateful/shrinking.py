@@ -212,6 +212,11 @@ class Shrinking:
         return self.strongest(failure)
 
     @property
+    def has_resets_left(self) -> bool:
+        """Whether the settings allow one more replay."""
+        return self._is_on and self.resets < self.max_resets
+
+    @property
     def _can_resume(self) -> bool:
         return self._can_replay and settings().database is not None
 

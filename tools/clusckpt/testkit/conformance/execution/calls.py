@@ -145,13 +145,13 @@ def _run_to_the_end(
 ) -> None:
     names = ClusterNames.of(run.program.start.cluster)
     extend_run(system, capabilities, run, calls, names, sparing=sparing)
-    if run.has_ended:
-        return
-    for burst in more(run):
+    further_calls = () if run.has_ended else more(run)
+    for burst in further_calls:
         extend_run(system, capabilities, run, burst, names)
         if run.has_ended:
-            return
-    _follow(run, _recheck_subkeys(system, capabilities, run, names))
+            break
+    if not run.has_ended:
+        _follow(run, _recheck_subkeys(system, capabilities, run, names))
 
 
 def extend_run(
