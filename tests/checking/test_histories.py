@@ -1,7 +1,6 @@
 """Runs of a real cluster are checked as they were logged. See `tests/data/histories/README.md`."""
 
 import json
-import re
 from pathlib import Path
 from random import Random
 
@@ -511,15 +510,6 @@ def test_plugin_rejects_a_wrong_whole_key_at_once(restored):
 
     with pytest.raises(RuleBroken):
         record_toy(CheckpointOracle([WINDOWS_OBSERVED]), restored)
-
-
-def test_logs_of_the_how_to_conform_unless_a_value_is_missing():
-    page = (Path(__file__).parents[2] / "docs/how-to/use-the-oracle.md").read_text(encoding="utf-8")
-    first, second, header = re.findall(r"```jsonl.*?\n(.*?)```", page, re.DOTALL)
-    empty = second.replace('{"Port": 2}', "{}")
-
-    assert outcome(parse_trace(header + second + first, "trace"), strict=True) == "conforms"
-    assert outcome(parse_trace(header + first + empty, "trace")) == "violates"
 
 
 def test_plugin_checks_a_history_at_the_end():

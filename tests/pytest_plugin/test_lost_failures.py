@@ -96,6 +96,42 @@ def test_only_a_caught_violation_advises_breaks(pytester, body, advises):
     assert ('checkpoint_oracle.breaks("CKPT-' in result.stdout.str()) == advises
 
 
+SUBTESTS = """
+    class Loses(ReferenceCluster):
+        def read_key(self, node, key):
+            return None if node == "N2" else super().read_key(node, key)
+
+    for name in {names}:
+        with subtests.test(name):
+            system = oracle.watch(ReferenceCluster if name == "right" else Loses)
+            system.online("SQL")
+            try:
+                system.move("G", "N2")
+            except RuleBroken:
+                if name != "caught":
+                    raise
+"""
+
+
+@pytest.mark.skipif(not hasattr(pytest, "Subtests"), reason="needs pytest 9")
+@pytest.mark.parametrize(
+    ("names", "failed", "is_raised_again"),
+    [
+        (["wrong", "right"], ["wrong"], False),
+        (["wrong", "right", "last"], ["wrong", "last"], False),
+        (["wrong", "caught"], ["wrong"], True),
+        (["caught", "right"], ["right"], True),
+    ],
+)
+def test_a_violation_fails_one_subtest(pytester, names, failed, is_raised_again):
+    result = run(pytester, SUBTESTS.format(names=names), "oracle, subtests")
+    output = result.stdout.str()
+
+    assert result.ret == 1
+    assert [name for name in names if f"SUBFAILED[{name}]" in output] == failed
+    assert ("this was raised before" in output) == is_raised_again
+
+
 @pytest.fixture
 def oracle():
     with closing(CheckpointOracle(strict=True)) as created:

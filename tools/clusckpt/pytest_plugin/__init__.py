@@ -167,7 +167,7 @@ def pytest_runtest_makereport(
         _record_machines(item, machines.take_reports())
     outcome = yield
     if test and outcome.excinfo is None:
-        test.last_report = outcome.get_result()
+        test.after_report(outcome.get_result(), call.excinfo.value if call.excinfo else None)
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

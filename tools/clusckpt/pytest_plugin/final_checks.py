@@ -23,7 +23,6 @@ class CheckedTest:
     """One test and its oracle, from the set-up of the fixture until the report of the teardown.
 
     Attributes:
-        last_report: pytest's latest report. During the teardown, it has the outcome of the test.
         temp_folders: where a long trace is saved.
     """
 
@@ -38,12 +37,14 @@ class CheckedTest:
         self._was_undecided = False
         self._is_checked_again = False
         self._has_reported_violation = False
-        self.last_report: pytest.TestReport | None = None
+        self._last_report: pytest.TestReport | None = None  # in the teardown, that of the test
         self.temp_folders: pytest.TempPathFactory | None = None
 
     def after_call(self) -> None:
         """Check a test that has returned. It may have caught a violation, or not have seen it."""
         __tracebackhide__ = True
+        if self._oracle.is_failure_reported:
+            return
         self._oracle.check()
         self._record_notes()
         self._was_undecided = bool(self._oracle.undecided_reason)
@@ -52,7 +53,7 @@ class CheckedTest:
     def after_teardown(self) -> None:
         """Check the events that fixtures recorded after the test, and a violation before a skip."""
         __tracebackhide__ = True
-        report = self.last_report
+        report = self._last_report
         if report is None or report.failed or hasattr(report, "wasxfail"):
             return  # The outcome already shows a failure.
         if report.skipped:
@@ -82,9 +83,16 @@ class CheckedTest:
             for kind, rules in oracle.verdicts()
             if not (has_raised and kind.value == "conforms")
         ]
-        if oracle.is_broken and not self._has_reported_violation:
+        is_new_failure = phase == "call" and has_raised and not oracle.is_failure_reported
+        if oracle.is_broken and (is_new_failure or not self._has_reported_violation):
             self._attach_trace(phase)
         self._has_reported_violation = oracle.has_unexpected_violation
+
+    def after_report(self, report: pytest.TestReport, error: BaseException | None) -> None:
+        """Record the outcome of a phase or a subtest, and the exception that ended it."""
+        self._last_report = report
+        if report.failed and error is not None:
+            self._oracle.note_reported(error)
 
     def _record_notes(self) -> None:
         item = self._item
@@ -96,7 +104,7 @@ class CheckedTest:
             item.user_properties.append((summary.ASSUMPTION_PROPERTY, text))
         for note in oracle.notes:
             summary.add_general_note(item, note)
-        for note in oracle.configuration_notes:
+        for note in (*oracle.configuration_notes, *oracle.omission_notes):
             summary.add_note(item, note)
         # A note must never fail a test, even if working it out does.
         with secondary_output("find the writes that had to survive") as attempt:

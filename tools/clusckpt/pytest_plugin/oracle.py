@@ -2,7 +2,7 @@
 
 import warnings
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager, nullcontext, suppress
 from functools import partial
 from os import PathLike, fspath
 from typing import TYPE_CHECKING, Final, TypeVar, cast
@@ -24,6 +24,7 @@ from clusckpt.oracle.preparation import without_refused_write
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import failure_message
+from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt.pytest_plugin.arguments import line_fields
 from clusckpt.pytest_plugin.notes import (
     FallbackCluster,
@@ -31,6 +32,8 @@ from clusckpt.pytest_plugin.notes import (
     trace_notes,
     watch_notes,
 )
+from clusckpt.pytest_plugin.omitted_writes import Omissions, find_omissions
+from clusckpt.pytest_plugin.survival import why_no_write_had_to_survive
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.cluster import Cluster
@@ -55,6 +58,7 @@ AnyCluster = SmallCluster | Header | Cluster | str | PathLike[str]
 DEFAULT_READINGS: Final = (WINDOWS_OBSERVED,)
 
 _REJECTED: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
+_RULES_BESIDES_RESTORE: Final = frozenset(SUBJECTS) - {RuleID.RESTORE_BEFORE_ONLINE}
 TRACE_SECTION: Final = "trace for clusckpt check"
 """The section of a failed test's report that has the full trace, or its path."""
 
@@ -96,6 +100,26 @@ class CheckpointOracle:
         strict: whether only the ordinary run may explain a trace. A later event can still show a
             resource as pending, so `check` raises for that, and `saw` does not.
         default_cluster: returns the cluster for a call of `watch` that names none.
+
+    Attributes:
+        _readings, _default_cluster: as in the arguments.
+        _are_named: whether the caller chose the readings, and did not use the default.
+        _policy_for: returns the policy for a trace header, with the settings of this oracle.
+        _live, _names: the present trace with its check, and the names in its cluster. Each `begin`
+            replaces them, and they are None before the first.
+        _expected: the violated rule that `breaks` has accepted. `begin` resets it to None.
+        _has_expected_violation: whether `breaks` has accepted a violation in any trace.
+        _has_results: whether a line of any trace has a status or an observation.
+        _is_ending_trace: whether `begin` is checking the previous trace. It stays true if that
+            raises, so that `breaks` can see where the violation came from.
+        _earlier_traces: the traces before the present one, oldest first.
+        _earlier: the verdict and the tested rules of each of those traces.
+        _earlier_assumptions: the assumptions of all those traces.
+        _earlier_undecided: the reason for the first of them that is undecided, or an empty string.
+        _watched: the `Watch` of every object that `watch` has created.
+        _open_objects: closes those objects when `close` is called.
+        _unused_settings: the notes on settings that had no effect, from every call of `watch`.
+        _fallback_note: the note from the latest call of `watch` that ignored a fixture.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> oracle = CheckpointOracle([MSCS_PAGE])
@@ -140,6 +164,8 @@ class CheckpointOracle:
         self._fallback_note = ""
         self._has_expected_violation = False
         self._raised: RuleBroken | None = None  # for the present trace, unless `breaks` expected it
+        self.is_failure_reported = False  # whether the present trace has failed a (sub)test
+        self._omissions: dict[int, Omissions] = {}  # a cache, by index into `_traces`
         self._is_ending_trace = False
         self._open_objects = ExitStack()
         self.event_count = 0  # in all traces
@@ -167,9 +193,10 @@ class CheckpointOracle:
         """
         __tracebackhide__ = True
         self._is_ending_trace = True
-        if self._watch:
-            self._watch.finish()
-        self._raise_violation()
+        with suppress(RuleBroken, UnusableInput) if self.is_failure_reported else nullcontext():
+            if self._watch:
+                self._watch.finish()
+            self._raise_violation()
         self._is_ending_trace = False
         header = _header_of(cluster)
         self._earlier = self._verdicts_by_trace()
@@ -181,6 +208,7 @@ class CheckpointOracle:
         self._names = ClusterNames.of(header.cluster)
         self._expected = None
         self._raised = None
+        self.is_failure_reported = False
 
     def watch(
         self,
@@ -228,12 +256,34 @@ class CheckpointOracle:
         """Why no write to a watched object had to survive a start. It is empty if one had to."""
         if not self._watched_traces or self._has_expected_violation:
             return ""
-        from clusckpt.pytest_plugin import survival  # noqa: PLC0415 - slow to import
-
         traces = self._traces
         watched = (traces[index] for index in self._watched_traces)
-        reason = survival.why_no_write_had_to_survive(watched, self._readings)
+        reason = why_no_write_had_to_survive(watched, self._readings)
         return reason.value if reason else ""
+
+    @property
+    def omission_notes(self) -> list[str]:
+        """The written values that had to survive a start, and that the reads have left out."""
+        return [note for found in self._omissions_by_trace() for note in found.notes]
+
+    def _omissions_by_trace(self) -> list[Omissions]:
+        for index, trace in enumerate(self._traces):
+            if index in self._watched_traces:
+                self._omissions[index] = Omissions()
+            elif index not in self._omissions:
+                self._omissions[index] = find_omissions(trace, self._readings)
+        return [*self._omissions.values()]
+
+    @property
+    def _rests_on_omissions(self) -> bool:
+        """Whether a read left out a due write, and the test shows nothing in its place."""
+        if self._has_expected_violation or not self.omission_notes:
+            return False
+        if not all(found.shows_no_write for found in self._omissions_by_trace()):
+            return False
+        # A long trace may test a rule only at its end.
+        verdicts = self._verdicts_by_trace(required=_RULES_BESIDES_RESTORE)
+        return all(_RULES_BESIDES_RESTORE.isdisjoint(rules) for _, rules in verdicts)
 
     @property
     def _traces(self) -> list[Trace]:
@@ -282,6 +332,7 @@ class CheckpointOracle:
         fields = line_fields(call, observed, keywords, FileLine(_FIXTURE_NAME, number))
         line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
         self.event_count += 1
+        self._omissions.pop(len(self._earlier_traces), None)
         live.follow(line)
         line = without_refused_write(live.header, line)
         self._has_results |= line.returned is not None or line.observed is not None
@@ -328,6 +379,11 @@ class CheckpointOracle:
     def has_unexpected_violation(self) -> bool:
         """Whether a violation was raised for the present trace, and `breaks` did not expect it."""
         return self._raised is not None
+
+    def note_reported(self, error: BaseException) -> None:
+        """Record why a subtest failed. If this trace is the cause, `begin` does not raise again."""
+        is_gap = self._has_gap and isinstance(error, UnusableInput)
+        self.is_failure_reported |= error is self._raised or is_gap
 
     @contextmanager
     def breaks(self, broken: str) -> Iterator[None]:
@@ -420,6 +476,8 @@ class CheckpointOracle:
             return f"undecided: {reason}"
         if self._is_about_another_cluster:
             return f"undecided: no write was under a checkpoint, and {self._fallback_note}"
+        if self._rests_on_omissions:
+            return f"undecided: {self.omission_notes[0]}"
         if not self._has_results:
             return _NO_OPERATION if self._watch else _NOTHING_TESTED
         return ""
@@ -457,7 +515,9 @@ class CheckpointOracle:
 
     def verdicts(self) -> list[Verdict]:
         """Return each trace's verdict, and the rules that it tested under the first reading."""
-        unchecked = self._fallback_traces if self._is_about_another_cluster else ()
+        unchecked = self._fallback_traces if self._is_about_another_cluster else []
+        if self._rests_on_omissions:
+            unchecked = [index for index, found in self._omissions.items() if found.notes]
         verdicts = self._verdicts_by_trace()
         for index in unchecked:
             kind, rules = verdicts[index]
@@ -465,13 +525,15 @@ class CheckpointOracle:
                 verdicts[index] = JudgementKind.UNDECIDED, rules
         return verdicts
 
-    def _verdicts_by_trace(self) -> list[Verdict]:
+    def _verdicts_by_trace(self, required: frozenset[RuleID] = frozenset()) -> list[Verdict]:
         if (live := self._live) is None:
             return []
         found = next(iter(live.decision.findings.values()))
         tested = {wrong.rule for wrong in found.report.violations[:1] if not self._has_gap}
         with work_budget(default_budget(len(live.lines))), suppress(OutOfWork):
-            basis = verdict_basis(live.header, found.lines, found.trace.rules, found.follower)
+            basis = verdict_basis(
+                live.header, found.lines, found.trace.rules, found.follower, required
+            )
             tested.update(basis.rules if basis else ())
         return [*self._earlier, (self.judgement.kind, tuple(sorted(tested)))]
 

@@ -30,6 +30,7 @@ Properties = Sequence[tuple[str, object]]
 _NO_SURVIVOR: Final = "no write had to survive"
 _ASSUMED: Final = "passed under an assumption"
 _KINDS: Final = {
+    "a read could not show a loss": "a read could not show a loss",
     "wrote only outside every checkpoint": "wrote only outside every checkpoint",
     "extra subkeys were not checked": "extra subkeys were not checked",
     "counts as a helper": "an undeclared method was not checked",

@@ -2,20 +2,22 @@
 
 A write is followed from its node into a stored copy and back, but only through the captures and
 restores that the reading requires. The result is a note in the summary, and never a verdict.
+`omitted_writes` extends `Writes` to the values of a test with `saw`.
 """
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import Enum
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from clusckpt.files.trace_line import has_succeeded
+from clusckpt.oracle.explanation import added_root, named_root
 from clusckpt.pytest_plugin.notes import checkpoint_roots
 from clusckpt.testkit.systems.methods import method_of
 from clusckpt.testkit.systems.placement import Placement
 from clusckpt_model.backups import backup_id
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
-from clusckpt_model.registry import key_path
+from clusckpt_model.registry import Value, key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.readings import Reading
@@ -50,7 +52,7 @@ def why_no_write_had_to_survive(
     """Return the reason, or None if a write had to survive or none was under a checkpoint."""
     reasons: set[Reason] = set()
     for trace in traces:
-        results = [_Writes(trace, reading).reasons() for reading in readings]
+        results = [Writes(trace, reading).reasons() for reading in readings]
         # One reading that allows the loss is enough for a pass.
         if all(result is None for result in results):
             return None
@@ -58,44 +60,84 @@ def why_no_write_had_to_survive(
     return next((reason for reason in Reason if reason in reasons), None)
 
 
-class _Write(NamedTuple):
+class Write(NamedTuple):
+    """A change of a key, at a line of the trace.
+
+    Attributes:
+        had_checkpoint: whether the key was under a checkpoint then.
+        name, data: the value that was set, if values are followed.
+    """
+
     line: int
     key: FoldedPath
-    had_checkpoint: bool
+    had_checkpoint: bool = True
+    name: Folded = Folded("")
+    data: Value | None = None
 
 
-class _Checkpoint(NamedTuple):
+class Checkpoint(NamedTuple):
+    """One root of a resource."""
+
     resource: Folded
     root: FoldedPath
 
 
-_Copies = dict[_Checkpoint, set[_Write] | None]
+_Copies = dict[Checkpoint, set[Write] | None]
 """The writes that each stored copy must have, or None while there is no copy."""
+
+_ABRUPT: Final = (
+    events.NodeCrash,
+    events.FailClusterResource,
+    events.Died,
+    events.RestoreClusterDatabase,
+)
+"""The events that stop a resource without a save."""
 
 _Running = set[tuple[Folded, Folded]]
 _Tree = Mapping[str, Mapping[str, object] | None]
 
 
-class _Writes:
-    """The writes of one trace that each node and each stored copy must have."""
+class Writes:
+    """The writes of one trace that each node and each stored copy must have.
+
+    Attributes:
+        _trace: the trace to follow.
+        _platform: that of its cluster, which decides the path of a key in the 32-bit view.
+        _reading: the reading that decides which captures and restores are required.
+        _all_roots: every key that may be a root at some time. Writes outside them are not followed.
+        _placement: tracks the possible owners and states of the resources.
+        _running: a (resource, node) pair for each resource that is assumed to be running.
+        _trees: the registry of each node as the latest line observed it, or as the header gives it
+            before the first line. A node that the latest line did not read has no entry.
+        _on_node: for each node, the writes that its registry must have.
+        _copies: for each listed checkpoint, the writes that its stored copy must have, or None
+            while there is no copy.
+        _backups: the value of `_copies` at each backup, by `backup_id`.
+        _dirty: the checkpoints that were changed while online. `_capture`, a stop or the removal of
+            the checkpoint clears its entry.
+        _reasons: for each write, the reason to report if it never has to survive.
+        _survivors: the writes that some start had to restore.
+    """
 
     def __init__(self, trace: Trace, reading: Reading) -> None:
+        """Start before the first line."""
         self._trace = trace
+        self._platform = trace.header.cluster.platform
         self._reading = reading
         self._all_roots = {*checkpoint_roots(trace)}
         self._placement = Placement(trace.header.cluster)
         self._running: _Running = set()
         self._trees: dict[Folded, _Tree] = {fold(node): {} for node in trace.header.cluster.nodes}
         self._trees |= {fold(node): tree for node, tree in trace.header.registry.items()}
-        self._on_node = defaultdict[Folded, set[_Write]](set)
+        self._on_node = defaultdict[Folded, set[Write]](set)
         self._copies: _Copies = dict(self._first_copies())
         self._backups: dict[Folded, _Copies] = {}
-        self._dirty: set[_Checkpoint] = set()
-        self._unmonitored: set[_Checkpoint] = set()  # The root was deleted while online (A45).
-        self._reasons: dict[_Write, Reason] = {}
-        self._survivors: set[_Write] = set()
+        self._dirty: set[Checkpoint] = set()
+        self._unmonitored: set[Checkpoint] = set()  # The root was deleted while online (A45).
+        self._reasons: dict[Write, Reason] = {}
+        self._survivors: set[Write] = set()
 
-    def _first_copies(self) -> Iterator[tuple[_Checkpoint, set[_Write] | None]]:
+    def _first_copies(self) -> Iterator[tuple[Checkpoint, set[Write] | None]]:
         cluster = self._trace.header.cluster
         for resource in cluster.resources:
             name = fold(resource.name)
@@ -103,7 +145,7 @@ class _Writes:
             for entry in resource.registry_checkpoints:
                 root = key_path(entry.key, entry.view, cluster.platform)
                 exists = any(lies_under(root, key) for key in keys)
-                yield _Checkpoint(name, root), set() if exists else None
+                yield Checkpoint(name, root), set() if exists else None
 
     def reasons(self) -> set[Reason] | None:
         """Return the reasons of all writes, or None if one had to survive."""
@@ -146,13 +188,13 @@ class _Writes:
         for node in {node for _, node in started}:
             self._restore(self._checkpoints(started, node), node)
 
-    def _checkpoints(self, running: _Running, node: Folded) -> list[_Checkpoint]:
+    def _checkpoints(self, running: _Running, node: Folded) -> list[Checkpoint]:
         return [entry for entry in self._copies if (entry.resource, node) in running]
 
     def _write(self, line: int, event: events.RegistryWrite, *, is_same: bool) -> None:
         node = fold(event.node)
         key = key_path(event.key)
-        write = _Write(line, key, any(lies_under(root, key) for _, root in self._copies))
+        write = Write(line, key, any(lies_under(root, key) for _, root in self._copies))
         if isinstance(event, events.RegDeleteTree):
             self._delete_roots(write, node)
             write = write._replace(key=key[:-1])  # It changes the parent key.
@@ -161,6 +203,9 @@ class _Writes:
         if is_same:
             self._reasons[write] = Reason.NO_CHANGE
             return
+        self._put(write, node)
+
+    def _put(self, write: Write, node: Folded) -> None:
         self._on_node[node].add(write)
         self._reasons[write] = Reason.OFFLINE if write.had_checkpoint else Reason.DISCARDED
         for checkpoint in self._checkpoints(self._running, node):
@@ -172,31 +217,30 @@ class _Writes:
                 if self._reading.captures_immediately and checkpoint not in self._unmonitored:
                     copy.add(write)
 
-    def _delete_roots(self, deletion: _Write, node: Folded) -> None:
+    def _delete_roots(self, deletion: Write, node: Folded) -> None:
         """A deleted root keeps its last copy, so neither it nor a pending change is captured."""
         for checkpoint in self._copies:
             if lies_under(deletion.key, checkpoint.root):
                 self._reasons[deletion] = Reason.DISCARDED
-                self._on_node[node] -= _under(checkpoint.root, self._on_node[node])
+                self._on_node[node] -= under(checkpoint.root, self._on_node[node])
                 is_online = (checkpoint.resource, node) in self._running
                 if is_online and not self._reading.monitors_recreated_root:
                     self._unmonitored.add(checkpoint)
 
-    def _capture(self, checkpoint: _Checkpoint, node: Folded) -> None:
+    def _capture(self, checkpoint: Checkpoint, node: Folded) -> None:
         self._dirty.discard(checkpoint)
-        if writes := _under(checkpoint.root, self._on_node[node]):
+        if writes := under(checkpoint.root, self._on_node[node]):
             self._copies[checkpoint] = writes
             self._reasons |= dict.fromkeys(writes, Reason.NO_START)
 
     def _stop(self, stopped: _Running, event: events.Event) -> None:
-        abrupt = events.NodeCrash | events.FailClusterResource | events.RestoreClusterDatabase
-        saves = self._reading.saves_at_offline and not isinstance(event, abrupt)
+        saves = self._reading.saves_at_offline and not isinstance(event, _ABRUPT)
         reason = Reason.OPTIONAL if self._reading.may_skip_capture else Reason.UNCAPTURED
         if isinstance(event, events.RestoreClusterDatabase):
             reason = Reason.DISCARDED
         for node in {node for _, node in stopped}:
             for checkpoint in self._checkpoints(stopped, node):
-                writes = _under(checkpoint.root, self._on_node[node])
+                writes = under(checkpoint.root, self._on_node[node])
                 if checkpoint in self._unmonitored:
                     self._lose(writes, Reason.DISCARDED)
                 elif saves:
@@ -207,7 +251,7 @@ class _Writes:
                 self._unmonitored.discard(checkpoint)
         self._running -= stopped
 
-    def _restore(self, checkpoints: Iterable[_Checkpoint], node: Folded) -> None:
+    def _restore(self, checkpoints: Iterable[Checkpoint], node: Folded) -> None:
         """Restore copies in an unknown order. Where roots overlap, each must have the write."""
         before = self._on_node[node]
         blocked = [*map(key_path, self._placement.blocked_keys(node))]
@@ -215,11 +259,11 @@ class _Writes:
             blocked.clear()  # The resource is online, so its restores have succeeded.
         copies = [(entry.root, self._copies[entry]) for entry in checkpoints]
         restored = {write for _, copy in copies for write in copy or ()}
-        lost: set[_Write] = set()
+        lost: set[Write] = set()
         for root, copy in copies:
             if copy is not None:
                 may_fail = any(lies_under(root, key) for key in blocked)
-                lost |= _under(root, before | restored) - (copy & before if may_fail else copy)
+                lost |= under(root, before | restored) - (copy & before if may_fail else copy)
         self._on_node[node] = (before | restored) - lost
         self._survivors |= restored - lost
         self._lose(lost, Reason.DISCARDED)
@@ -228,19 +272,20 @@ class _Writes:
             if copy := self._copies[checkpoint]:
                 copy -= lost
 
-    def _lose(self, writes: Iterable[_Write], reason: Reason) -> None:
+    def _lose(self, writes: Iterable[Write], reason: Reason) -> None:
         """Give a reason to the writes that lacked only a start."""
         for write in writes:
-            if self._reasons[write] is Reason.NO_START:
+            if self._reasons.get(write) is Reason.NO_START:
                 self._reasons[write] = reason
 
     def _follow_database(self, event: events.Event) -> None:
         match event:
             case events.ClusterResourceControl(resource=name, input=str(key)):
-                if method_of(event) == "add_checkpoint":
-                    self._add(_Checkpoint(fold(name), key_path(key)))
+                if root := added_root(event, self._platform):
+                    self._add(Checkpoint(fold(name), root))
                 elif method_of(event) == "remove_checkpoint":
-                    self._remove([_Checkpoint(fold(name), key_path(key))])
+                    roots = named_root(key), named_root(key, "32", self._platform)
+                    self._remove(Checkpoint(fold(name), root) for root in roots)
             case events.DeleteClusterResource(resource=name):
                 self._remove([entry for entry in self._copies if entry.resource == fold(name)])
             case events.BackupClusterDatabase(path=path):
@@ -251,20 +296,23 @@ class _Writes:
                 for copy in self._copies.values():
                     self._reasons |= dict.fromkeys(copy or (), Reason.NO_START)
 
-    def _add(self, checkpoint: _Checkpoint) -> None:
+    def _add(self, checkpoint: Checkpoint) -> None:
+        if checkpoint in self._copies or checkpoint.resource not in self._placement.resources:
+            return  # The call has failed, although no status says so.
         self._copies[checkpoint] = set()
         if self._reading.captures_at_add:
             self._capture(checkpoint, self._placement.usual_owner(checkpoint.resource))
 
-    def _remove(self, checkpoints: Iterable[_Checkpoint]) -> None:
+    def _remove(self, checkpoints: Iterable[Checkpoint]) -> None:
         for checkpoint in checkpoints:
             self._copies.pop(checkpoint, None)
             self._dirty.discard(checkpoint)
             self._unmonitored.discard(checkpoint)
-            self._lose(_under(checkpoint.root, self._reasons), Reason.DISCARDED)
+            self._lose(under(checkpoint.root, self._reasons), Reason.DISCARDED)
 
 
-def _under(root: FoldedPath, writes: Iterable[_Write]) -> set[_Write]:
+def under(root: FoldedPath, writes: Iterable[Write]) -> set[Write]:
+    """Return the writes to a key and its subkeys."""
     return {write for write in writes if lies_under(root, write.key)}
 
 

@@ -8,13 +8,14 @@ what `request_results` finds in the other lines.
 """
 
 from clusckpt.oracle.preparation.accepted_run import accepted_lines, exact_header
-from clusckpt.oracle.preparation.capture_delay import with_capture_delay
+from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures, is_failure
 
 __all__ = [
     "PreparedTrace",
+    "WithCaptureDelay",
     "WithImpliedFailures",
     "accepted_lines",
     "exact_header",
