@@ -1,6 +1,7 @@
 """Recognize a violation that a value missing from the trace header may have caused."""
 
 from collections.abc import Iterable, Iterator
+from math import inf
 
 from clusckpt.oracle.verdict import Violation
 from clusckpt_model.names import fold
@@ -23,16 +24,21 @@ def header_hint(header: Header, lines: Iterable[TraceLine], violation: Violation
         for name in values
     }
     seen = None
-    is_timed = False
+    first_writes: dict[tuple[str, str], float] = {}
+    latest = inf  # the time by which a write must begin, to come before the violation
     for line in lines:
         # In a timed trace, a line further down can have come first.
-        if line.number > violation.line and not is_timed:
+        if line.number > violation.line and latest == inf:
             break
         if isinstance(line.event, RegSetValueEx):
-            known.add((_last_level(line.event.key), fold(line.event.name)))
+            value = _last_level(line.event.key), fold(line.event.name)
+            began = -inf if line.at is None else line.at
+            first_writes[value] = min(began, first_writes.get(value, inf))
         if line.number == violation.line:
             seen = line.observed or seen
-            is_timed = line.at is not None
+            if line.at is not None:
+                latest = (line.done or line.at) + (header.skew or 0)
+    known.update(value for value, began in first_writes.items() if began <= latest)
     if seen:
         for key, name in _observed_values(seen, violation.mismatch.place):
             if (_last_level(key), fold(name)) not in known:
