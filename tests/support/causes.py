@@ -38,7 +38,7 @@ SIMULATED = {
     "no save": _NOT_SAVED,
     "no capture": _NOT_CAPTURED,
     "slow capture": _NOT_CAPTURED,
-    "torn capture": f"{_NOT_CAPTURED}|{_NOT_SAVED}|damaged",
+    "torn capture": f"{_NOT_CAPTURED}|{_NOT_SAVED}|damaged|mixes two versions",
     "offline change kept": "OFFLINE-OVERWRITTEN",
     "two nodes": "two nodes",
 }

@@ -1,7 +1,8 @@
 """Short random runs of a small cluster with one planted fault, and a record of what happened.
 
 The cluster shares no code with clusckpt. A tree is a dictionary of the values in one root, or None.
-Each line observes every root on every node, and no stored copy.
+Each line observes every root on every node, and no stored copy. A run draws its values from two or
+three, so that a setting often returns to an earlier value, and a tree has several explanations.
 """
 
 import json
@@ -29,8 +30,19 @@ CAUSES = {
     "missing root drops the copy": "copy was lost",
     "offline change captured": "captured although",
     "write damages": "damaged it",
+    "torn copy": "mixes two versions",
 }
 """For each fault, a pattern for the possible causes that describe it (model-labelled)."""
+
+_KEEP_UNWATCHED = {
+    "no restore",
+    "merging restore",
+    "start saves first",
+    "offline change captured",
+    "rejoin overwrites",
+    "missing root drops the copy",
+}
+"""The faults after which a node can have a write that no online resource had to capture."""
 
 
 class PlantedRun:
@@ -41,10 +53,11 @@ class PlantedRun:
         self.rng, self.fault = Random(seed), fault  # noqa: S311 - seeded
         self.roots = {"A": ACME, "B": ACME if self.rng.random() < 0.25 else OTHER}
         self.owners = {"A": "N1", "B": "N2"}
+        self.values = range(1, self.rng.choice((2, 3)) + 1)
         self.trees = {
-            (node, root): {"a": 10 * number + index}
-            for number, node in enumerate(NODES, 1)
-            for index, root in enumerate((ACME, OTHER))
+            (node, root): {"a": self.rng.choice(self.values)}
+            for node in NODES
+            for root in (ACME, OTHER)
         }
         self.copies = {name: [self._tree_of(name)] for name in self.roots}
         self.running = set()
@@ -56,6 +69,7 @@ class PlantedRun:
             self._online(name)
         steps = [self._write] * 4 + [self._move] * 3 + [self._wait, self._restart, self._crash]
         steps += [self._passive_write, self._delete_root] if "A" in self._sole_users() else []
+        steps += [self._write_and_fail] * (3 if fault == "torn copy" else 1)
         for _ in range(12):
             self.rng.choice(steps)(self.rng.choice("AAB"))
 
@@ -185,13 +199,25 @@ class PlantedRun:
             self.copies[name].append(self.trees[node, self.roots[name]])
         self._log("NodeJoin", node=node)
         if self.fault == "rejoin overwrites":  # An orderly stop would repair the copy.
-            self.running.discard(name)
-            self._log("FailClusterResource", resource=name, returned=0)
-            self.lines[-1]["observed"]["states"][name] = "Failed"
-            self._online(name)
+            self._fail_and_restart(name)
+
+    def _fail_and_restart(self, name):
+        self.running.discard(name)
+        self._log("FailClusterResource", resource=name, returned=0)
+        self.lines[-1]["observed"]["states"][name] = "Failed"
+        self._online(name)
+
+    def _write_and_fail(self, name):
+        before = self._tree_of(name)
+        self._write(name)
+        self._write(name)
+        if self.fault == "torn copy":  # It reads the value of the second write last.
+            second = self.lines[-1]
+            self.copies[name].append(before | {second["name"]: second["value"]})
+        self._fail_and_restart(name)
 
     def _set_value(self, node, root):
-        name, value = self.rng.choice("abc"), 100 + len(self.lines)
+        name, value = self.rng.choice("abc"), self.rng.choice(self.values)
         tree = self.trees[node, root] or {}
         if self.fault == "write damages" and name == "c":
             tree = {}
@@ -221,6 +247,10 @@ class PlantedRun:
         earlier = int([0, *re.findall(r"line (\d+)", sentence)][-1])
         call = self.lines[earlier - 1]
         for pattern, is_true in {
+            # "Has" says where the data came from, and "matches" does not.
+            "has the change of": lambda: (
+                self.fault in _KEEP_UNWATCHED and self._is_unwatched_write(earlier, seen)
+            ),
             "own old tree, which is the data of": lambda: seen == found,
             "still has its own old tree": lambda: seen == found and found is not None,
             "had none of its own": lambda: seen is None and found is None,
@@ -230,6 +260,8 @@ class PlantedRun:
             "made where . was not online": lambda: self._is_unwatched_write(earlier, seen),
             "lacks the change of": lambda: self._lacks_change(earlier, root, seen),
             "data of another checkpoint": lambda: self._is_of_other(line, seen),
+            "was right, but": lambda: self._is_only_on_passive_node(line, node, root),
+            "earlier lines rule out": lambda: True,  # It says no more than the verdict.
             "last written there": lambda: call["call"] == "RegSetValueEx",
             "arrived|appeared|did not arrive": lambda: seen != self.record[line - 1][0],
         }.items():
@@ -253,6 +285,12 @@ class PlantedRun:
         write, (_, hosts) = self.lines[line - 1], self.record[line]
         watching = [host for name, host in hosts.items() if self.roots[name] == write["key"]]
         return write["node"] not in watching and seen[write["name"]] == write["value"]
+
+    def _is_only_on_passive_node(self, line, node, root):
+        (before, _), (after, hosts) = self.record[line - 1], self.record[line]
+        others = [other for other in NODES if other != node]
+        has_left = any(self.roots[name] == root and host != node for name, host in hosts.items())
+        return has_left and all(before[other, root] == after[other, root] for other in others)
 
     def _lacks_change(self, line, root, seen):
         before, after = self.record[line - 1][0], self.record[line][0]

@@ -19,12 +19,13 @@ from clusckpt_spec.register import Rule, RuleID, rule
 _NAME_WIDTH: Final = 100
 """The most characters of a name in a sentence."""
 
-_RULES_OF_CALLS: Final = (
+_LEADING_RULES: Final = (
     RuleID.IN_BACKUP,
     RuleID.DELETED_WITH_RESOURCE,
     RuleID.DELETE_REGISTRY,
     RuleID.DELETE_CRYPTO,
     RuleID.INSTANCES,
+    RuleID.LOCAL_REGISTRY,
 )
 
 
@@ -98,21 +99,21 @@ class CauseText(NamedTuple):
             yield f"{indent}{label:<9}{cause}"
 
     @property
-    def rule_of_call(self) -> Rule | None:
-        """The rule of the first cause, if that is a backup, a deletion or another instance.
+    def leading_rule(self) -> Rule | None:
+        """The rule of the first cause, if that is a backup, a deletion, an instance or a registry.
 
         Such a fault shows as a wrong capture or restore, so the verdict rarely names its rule.
         """
         listed = self.causes[0].rpartition(" (")[2] if self.causes else ""
         first = listed.removesuffix(")").partition(",")[0]
-        return rule(first) if first in _RULES_OF_CALLS else None
+        return rule(first) if first in _LEADING_RULES else None
 
     def quoted_rules(self, rule_id: str) -> list[Rule]:
         """Return the rules to quote, given that of the verdict.
 
         That one is left out if no cause breaks it, because the search can end at such a rule.
         """
-        quoted = [self.rule_of_call] if self.rule_of_call else []
+        quoted = [self.leading_rule] if self.leading_rule else []
         fits = not self.causes or any(rule_id in cause for cause in self.causes)
         if fits and rule(rule_id) not in quoted:
             quoted.append(rule(rule_id))

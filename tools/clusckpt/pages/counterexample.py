@@ -295,7 +295,7 @@ def _reason_lines(trace: Trace, violation: Violation, can_record: CanRecord) -> 
     cause = CauseText.of(cause_in_steps(trace, violation, can_record))
     if cause.causes:
         yield from (without_middle(line, MAX_WIDTH) for line in cause.lines(_INDENT))
-        if quoted := cause.rule_of_call:
+        if quoted := cause.leading_rule:
             because = f"   because  {quoted.title}"
             with_text = f"{because}: {quoted.citation}"
             yield with_text if len(with_text) <= MAX_WIDTH else because

@@ -9,7 +9,9 @@ This cannot change a verdict. It has two steps:
    with the earlier ones (`wrong_trees`). A table in `wording` has the first sentence of a report
    and the possible causes for each kind of tree, and those give the final rule.
    `database_changes` adds the backups, database restores and deletions that can explain the data,
-   and `wrong_trees` a start that did not overwrite the data of another instance.
+   and `wrong_trees` a start that did not overwrite the data of another instance. `explanations`
+   appends every other fault that gives the same tree. `former_owner` recognizes data that only our
+   inference rules out.
 """
 
 from clusckpt.oracle.blame.causes import with_causes

@@ -10,13 +10,21 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
 from clusckpt.oracle.blame.database_changes import DatabaseChanges, Suspect
+from clusckpt.oracle.blame.former_owner import right_restore_elsewhere
+from clusckpt.oracle.blame.outdated_copies import Fields
 from clusckpt.oracle.blame.seen_trees import SeenTrees
 from clusckpt.oracle.blame.two_nodes import two_nodes
 from clusckpt.oracle.blame.wording import (
     ALL_STORED_COPIES,
     COPIES_AROUND_BACKUP,
+    DAMAGED_BY_WRITE,
+    DAMAGED_BY_WRITES,
+    EARLIER_RESTORE,
     GENERAL_CAUSES,
+    INCLUDED_IN,
+    NOT_KEPT_BY_FORMER_OWNER,
     NOT_STORED,
+    ON_FORMER_OWNER,
     OTHER_CALL,
     READS_AROUND_WRITES,
     ROWS,
@@ -44,9 +52,12 @@ from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register import RuleID
 
 MAX_CAUSES: Final = 3
+"""The most causes from the row of a tree. Its other explanations follow them."""
 
 _OPENING: Final = "At {line},"
 _DATA_PARTS: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)
+_TRANSFER_RULES: Final = (*GENERAL_CAUSES, RuleID.CRYPTO_CONTAINERS)
+"""The rules about how data follows a resource. Any other is about the effect of one call."""
 
 
 def with_causes(trace: PreparedTrace, report: Report) -> Report:
@@ -66,12 +77,14 @@ def _with_causes(trace: PreparedTrace, report: Report) -> Iterator[Violation]:
     start = initial_state(trace.header)
     database = DatabaseChanges(SeenTrees(start, states), sorted(start.resources))
     waiting = list(report.violations)
+    reached: list[Violation] = []
     for position, step in enumerate(report.run or trace.lines):
         is_due = step.number == waiting[0].line and position >= report.accepted
         line = _with_all_data(trace, step) if is_due else step
         database.apply(line)
         if is_due and _shows(line, waiting[0]):
-            yield _with_cause(trace, database, line, waiting.pop(0))
+            reached.append(waiting.pop(0))
+            yield _with_cause(trace, database, line, reached)
         if not waiting:
             return
         database.accept(line)
@@ -95,14 +108,15 @@ def _shows(line: TraceLine, violation: Violation) -> bool:
 
 
 def _with_cause(
-    trace: PreparedTrace, database: DatabaseChanges, line: TraceLine, violation: Violation
+    trace: PreparedTrace, database: DatabaseChanges, line: TraceLine, reached: Sequence[Violation]
 ) -> Violation:
-    """Return a violation with what was seen, and with its possible causes.
+    """Return the last of the `reached` violations, with what was seen and its possible causes.
 
     `WrongTree` classifies wrong data, and its row in `ROWS` has the words and the causes. Anything
     else gets a general sentence. So does a trace with `missing`, because its earlier trees are not
     known.
     """
+    violation = reached[-1]
     wrong = violation.mismatch
     nearest = violation.nearest
     if not (wrong and nearest and wrong.part in _DATA_PARTS) or trace.header.missing:
@@ -119,7 +133,64 @@ def _with_cause(
     else:
         violation = _with_row(violation, tree)
     suspects = [*data.database_suspects(tree), *data.missing_overwrite()]
-    return _with_suspects(violation, line, suspects)
+    violation = _with_suspects(violation, line, suspects)
+    if violation.rule not in _TRANSFER_RULES:
+        return violation
+    has_restores = trace.rules.reading.product.restore_when == "before-online"
+    if has_restores and line.observed and wrong.part is not Part.COPY:
+        names = right_restore_elsewhere(database.trees, data.covering, line.observed, reached)
+        if names:
+            return _on_former_owner(violation, data, names, suspects)
+    return _with_explanations(violation, data, tree)
+
+
+def _on_former_owner(
+    violation: Violation, data: WrongTree, names: Fields, calls: Sequence[Suspect]
+) -> Violation:
+    """Say that the restore was right, and list our inference first. The verdict's rules stay."""
+    old = violation.cause or Cause("", {})
+    writes = [cause for cause in old.possible if cause in {DAMAGED_BY_WRITE, DAMAGED_BY_WRITES}]
+    possible = [NOT_KEPT_BY_FORMER_OWNER, *writes, *(call.cause for call in calls)]
+    if data.may_be_from_unread_restore():
+        possible.append(EARLIER_RESTORE)
+    fields = {**old.fields, **data.fields, **names}
+    cause = Cause(f"{_OPENING} {ON_FORMER_OWNER}.", fields, tuple(possible), READS_AROUND_WRITES)
+    # A test may expect the rule of the cause that is no longer the first.
+    suspects = *violation.suspects, *violation.first_cause_rules
+    return replace(violation, cause=cause, suspects=suspects)
+
+
+def _with_explanations(
+    violation: Violation, data: WrongTree, tree: ClassifiedTree | None
+) -> Violation:
+    """Append the faults that explain the data and are not listed yet. The verdict's rules stay."""
+    cause = violation.cause
+    explanations = data.explanations()
+    if cause is None or all(_is_listed(fault, cause.possible) for fault, _ in explanations):
+        return violation
+    # A test may expect the rule of the first cause, so a new one never takes that place.
+    possible = [*cause.possible] or [_general_cause(violation.rule)]
+    fields = data.fields
+    is_container = violation.rule is RuleID.CRYPTO_CONTAINERS  # That rule covers each step.
+    for fault, names in explanations:
+        if _is_listed(fault, possible):
+            continue
+        fields |= names
+        possible.append(fault._replace(rules=(violation.rule,)) if is_container else fault)
+    seen = cause.template
+    if tree and (row := ROWS[tree.kind]).if_ambiguous:
+        seen = seen.replace(row.seen, row.if_ambiguous)
+    cause = Cause(seen, {**fields, **cause.fields}, tuple(possible), cause.decisive)
+    return replace(violation, cause=cause)
+
+
+def _is_listed(cause: PossibleCause, listed: Sequence[PossibleCause]) -> bool:
+    wordings = {other.template for other in (cause, *INCLUDED_IN.get(cause, ()))}
+    return any(other.template in wordings for other in listed)
+
+
+def _general_cause(rule: RuleID) -> PossibleCause:
+    return GENERAL_CAUSES.get(rule, PossibleCause(OTHER_CALL, (rule,)))
 
 
 def _behind_entry(
@@ -149,8 +220,7 @@ def _with_suspects(violation: Violation, line: TraceLine, suspects: Sequence[Sus
         fields |= suspect.fields
     possible = [*(suspect.cause for suspect in suspects), *cause.possible]
     if not any(violation.rule in entry.rules for entry in possible):
-        other_call = PossibleCause(OTHER_CALL, (violation.rule,))
-        possible.append(GENERAL_CAUSES.get(violation.rule, other_call))
+        possible.append(_general_cause(violation.rule))
     decisive = cause.decisive if cause.possible else None
     if decisive and "backup" in fields and decisive is not READS_AROUND_WRITES:
         decisive = COPIES_AROUND_BACKUP

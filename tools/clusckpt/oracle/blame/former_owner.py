@@ -1,0 +1,70 @@
+"""Recognize wrong data that is only on a node which its resource has left.
+
+A product may restore a key on N2, and then delete the leftover key on N1. None of the seven
+published rules forbids that. Only our inference does, that a registry keeps what was written.
+"""
+
+from collections.abc import Sequence
+
+from clusckpt.oracle.blame.outdated_copies import Fields
+from clusckpt.oracle.blame.seen_trees import (
+    CheckpointHistory,
+    SeenTrees,
+    matches,
+    node_slots,
+    stored_slots,
+    under_root,
+)
+from clusckpt.oracle.verdict import Violation
+from clusckpt_model.names import Folded
+from clusckpt_model.state import ClusterState
+from clusckpt_spec.formats.trace import Observation
+
+
+def right_restore_elsewhere(
+    trees: SeenTrees,
+    covering: Sequence[CheckpointHistory],
+    seen: Observation,
+    violations: Sequence[Violation],
+) -> Fields:
+    """Name the resource that has left the wrong node, and the node at which it arrived intact.
+
+    The result is empty unless the trace shows both.
+
+    Args:
+        trees: the run up to the rejected line.
+        covering: the checkpoints that cover the wrong data.
+        seen: what that line observes.
+        violations: those of the trace so far. The last is that of this line.
+    """
+    *earlier, violation = violations
+    nearest = violation.nearest
+    if not (nearest and violation.mismatch):
+        return {}
+    node = violation.mismatch.subject
+    # After a violation, the run takes the wrong data as a fact, so it cannot clear that node.
+    doubted = {node, *(other.mismatch.subject for other in earlier if other.mismatch)}
+    for history in covering:
+        resource = nearest.resources[history.resource]
+        target = history.restored_on
+        if target is None or target in doubted or resource.group not in trees.departures[node]:
+            continue
+        is_read = under_root(history, node_slots(seen, target)) or trees.was_restore_read(history)
+        if is_read and _is_all_else_right(trees, nearest, seen, node):
+            return {"departed": resource.name, "target": nearest.nodes[target].name}
+    return {}
+
+
+def _is_all_else_right(
+    trees: SeenTrees, nearest: ClusterState, seen: Observation, wrong_node: Folded
+) -> bool:
+    for node in trees.nodes.keys() - {wrong_node}:
+        slots = node_slots(seen, node)
+        # After a crash, the nearest state can have an older version than the simple run.
+        if not (matches(trees.nodes[node], slots) or matches(nearest.nodes[node].registry, slots)):
+            return False
+    return all(
+        matches(history.versions[-1].tree, stored_slots(seen, history))
+        for history in trees.histories
+        if history.is_listed
+    )

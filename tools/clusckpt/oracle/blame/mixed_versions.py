@@ -1,0 +1,56 @@
+"""Recognize a tree that has a later change without an earlier one, and describe both values."""
+
+from collections.abc import Sequence
+
+from clusckpt.oracle.blame.outdated_copies import Fields
+from clusckpt.oracle.blame.seen_trees import Data, Slot, Slots, TreeVersion, data_at, versions_after
+from clusckpt.oracle.common.steps import source_of
+from clusckpt_model.names import FoldedPath, fold, join_path
+from clusckpt_model.registry import Value, describe_value
+from clusckpt_model.registry.serialization import describe_name
+from clusckpt_spec.formats.trace import TraceLine
+
+
+def mixed_versions(root: FoldedPath, versions: Sequence[TreeVersion], seen: Slots) -> Fields:
+    """Return the change that a tree lacks and a later one that it has, or nothing if it is no mix.
+
+    After {a: 1}, {a: 2} and {a: 2, b: 3}, the tree {a: 1, b: 3} is a mix. It still is if an even
+    earlier version was {a: 1, b: 3} too.
+    """
+    ages = {}
+    # Values come before keys, because they say more.
+    for slot in sorted(seen, key=lambda slot: slot[1] is None):
+        ages[slot] = len(versions_after(versions, {slot: seen[slot]}))
+        if data_at(versions[-1 - ages[slot]].tree, slot) != seen[slot]:
+            return {}  # No version has this data.
+    if not any(ages.values()):
+        return {}
+    oldest = max(ages, key=ages.__getitem__)
+    before, *later = versions[-1 - ages[oldest] :]
+    newer = [slot for slot in ages if data_at(before.tree, slot) != seen[slot]]
+    missed = later[0].line
+    for version in later:
+        for slot in newer:
+            is_set = data_at(version.tree, slot) == seen[slot]
+            if is_set and missed and version.line:
+                return {
+                    "missed": missed,
+                    "included": version.line,
+                    "old value": _describe(root, oldest, seen[oldest], missed),
+                    "new value": _describe(root, slot, seen[slot], version.line),
+                }
+    return {}
+
+
+def _describe(root: FoldedPath, slot: Slot, data: Data, change: TraceLine) -> str:
+    """Describe a key or a value by its path below the root, as the line of a change spells it."""
+    path, name = slot
+    event = source_of(change).event
+    words = *getattr(event, "key", "").split("\\"), getattr(event, "name", "")
+    spellings = {fold(word): word for word in words}
+    levels = [spellings.get(level, level) for level in path[len(root) :]]
+    if name is None:
+        key = f"subkey {join_path(levels)}" if levels else "root key"
+        return f"the {key}" if data else f"no {key}"
+    place = join_path([*levels, describe_name(spellings.get(name, name))])
+    return f"{place} = {describe_value(Value(name, *data))}" if data else f"no {place}"
