@@ -83,7 +83,7 @@ def _register_names(
 
 def _require_same_status(result: CheckedTrace, trace: TraceFile, options: CheckOptions) -> None:
     """Compare a result with that of the real trace. A call can fail because a name is malformed."""
-    options = replace(options, other_readings=False, evidence=False, writes_slice=False)
+    options = replace(options, other_readings=False, evidence=False, status_only=True)
     expected = _status(check_trace(trace, options))
     if _status(result) == expected:
         return

@@ -85,7 +85,7 @@ def export(
         written = SCRIPT.read_text(encoding="utf-8-sig")
     elif inputs:
         pseudonyms = open_pseudonyms(stand_ins)
-        written = _convert(inputs, to, skew, pseudonyms)
+        written = _convert(_read(inputs, stand_ins), to, skew, pseudonyms)
         save_pseudonyms(pseudonyms, stand_ins)
     else:
         message = f"--to {to} needs at least one file that describes the cluster"
@@ -95,23 +95,28 @@ def export(
         write(console, written)
 
 
-def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: Pseudonyms | None) -> str:
-    """Return the design or trace as text, and print notes on input that was not read."""
+def _read(inputs: Sequence[Path], mapping: Path | None) -> ReviewInput:
+    """Read the files, and print notes on input that was not read."""
     console = stderr_console()
     with console.status("reading"):  # Shown on a terminal only. A log can be gigabytes long.
-        given = read_design(inputs)
+        given = read_design(inputs, mapping)
     for entry in given.unreadable:
         console.print(f"{_location(entry.path, entry.line)}: not read: {escaped(entry.reason)}")
     for assumed in (entry for facts in given.facts for entry in facts.assumed):
         console.print(f"assumed: {assumed}")
     for doubt in (doubt for facts in given.facts for doubt in facts.doubts if doubt.is_likely):
         console.print(f"warning: {doubt.sentence}")
+    return given
+
+
+def _convert(given: ReviewInput, to: Target, skew: float, pseudonyms: Pseudonyms | None) -> str:
+    """Return the design or trace as text."""
     if to is Target.CLUSTER:
         cluster = given.with_open_lists()
         if pseudonyms:
             cluster = pseudonyms.consistently(partial(pseudonyms.cluster, cluster))
         return dump_cluster(cluster)
-    trace = _trace_from_logs(given, skew, console)
+    trace = _trace_from_logs(given, skew, stderr_console())
     if pseudonyms:
         trace = pseudonyms.consistently(partial(pseudonyms.whole_trace, trace, given.files[0]))
     return dump_trace(trace)

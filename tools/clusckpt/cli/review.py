@@ -237,7 +237,7 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
 
         options = FleetOptions(fleet, glob, jobs, timeout, scheduler, parquet, form, output, known)
         raise typer.Exit(run_fleet_review(options, Task(repair, fail_on, accepted)))
-    given = read_design(files or ())
+    given = read_design(files or (), stand_ins)
     pseudonyms = open_pseudonyms(stand_ins)
     review_options = ReviewOptions(
         rules=rulebook(resolve_reading(reading)),

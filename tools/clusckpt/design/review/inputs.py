@@ -151,7 +151,7 @@ class ReviewInput:
         return replace(self.exported(), resources=resources)
 
 
-def read_design(paths: Iterable[str | Path]) -> ReviewInput:
+def read_design(paths: Iterable[str | Path], mapping: Path | None = None) -> ReviewInput:
     """Read and merge the files and folders that describe one design.
 
     An unusable file inside a folder is reported as unreadable and does not raise an error. Nor
@@ -159,6 +159,8 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
 
     For example, a design without a collision and an empty file raise an error if both are named. If
     their folder is named, the empty file is in `unreadable`.
+
+    `mapping` is the file of `--stand-ins`, which an earlier run may have written into a folder.
 
     Raises:
         UnusableInput: a file cannot be read, or two files are about different clusters.
@@ -169,7 +171,7 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     fatal: list[UnusableInput] = []
     for path in map(Path, paths):
         is_folder = path.is_dir()
-        for file in _files_in(path) if is_folder else [path]:
+        for file in _files_in(path, mapping) if is_folder else [path]:
             try:
                 files[str(file)] = read_facts(file)
             except UnusableInput as error:
@@ -188,8 +190,10 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     return dataclasses.replace(given, hashes={path: _sha256(path) for path in files})
 
 
-def _files_in(folder: Path) -> list[Path]:
+def _files_in(folder: Path, mapping: Path | None) -> list[Path]:
     files = sorted(file for file in folder.rglob("*") if file.is_file())
+    if mapping is not None and mapping.is_file():
+        files = [file for file in files if not file.samefile(mapping)]
     if not files:
         raise empty_folder(str(folder), "check the folder name")
     return files
