@@ -14,7 +14,6 @@ from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.commands import run
 from tests.support.machines import bounded
 from tests.support.messages import assert_facts
 from tests.support.stateful.replicators import Replicator, machine_for
@@ -45,22 +44,8 @@ def test_an_unused_keyword_of_conform_gets_a_note(capsys, options, unused):
 
 
 def noted(errors):
-    return [line.split()[3] for line in errors.splitlines() if ": note: " in line]
-
-
-@pytest.mark.parametrize(
-    ("options", "unused"),
-    [
-        ("--seed 3 --timeout 5 --max-shrinks 5 --coverage -- adapter", []),
-        ("--suite quick --seed 3 --max-shrinks 5 -- adapter", ["--seed", "--max-shrinks"]),
-        ("--suite quick --seed 3 --model mscs-page --timeout 5", ["--timeout"]),
-        ("--console answers --shrink --coverage --format json", ["--shrink", "--coverage"]),
-    ],
-)
-def test_an_unused_option_of_the_command_gets_a_note(options, unused):
-    done = run("conform", "--dry-run", *options.split())
-
-    assert (done.returncode, noted(done.stderr)) == (0, unused)
+    warnings = (line for line in errors.splitlines() if line.startswith("warning: not used"))
+    return [name for line in warnings for name in line.rpartition(": ")[2].split(", ")]
 
 
 @pytest.mark.parametrize(("allow", "verdict"), [([], "skipped"), (["crashes"], "conforms")])

@@ -24,7 +24,9 @@ from clusckpt.cli.errors import (
     print_error,
 )
 from clusckpt.cli.help import print_panels, unpadded_stdout, with_metavar
+from clusckpt.cli.repeated_options import warn_of_replaced_values
 from clusckpt.cli.streams import OutputClosed, standard_streams
+from clusckpt.cli.unused_options import warn_of_unused_options
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.interrupts import interruptible
 from clusckpt.files.messages import printable
@@ -142,7 +144,7 @@ class LazyGroup(_HelpMixin, TyperGroup):
 
 
 class Command(_HelpMixin, TyperCommand):
-    """A command that first checks that it can write its output without overwriting its input."""
+    """A command that first checks its output paths, and names the options that it will not use."""
 
     def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - typer's own types
         """Let Typer print the usage and the description, and add our own panels."""
@@ -157,6 +159,13 @@ class Command(_HelpMixin, TyperCommand):
         with unpadded_stdout():
             introduction.format_help(ctx, formatter)
             print_panels([param for param in self.get_params(ctx) if not param.hidden])
+
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:  # noqa: ANN401 - typer's own type
+        """Parse the command line, and warn about its parts that have no effect."""
+        rest = super().parse_args(ctx, [*args])  # The parser empties its list.
+        warn_of_replaced_values(ctx, args)
+        warn_of_unused_options(ctx)
+        return rest
 
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
         """Run the command. If a requested output is missing, only a violation keeps its status."""

@@ -29,7 +29,7 @@ from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.interrupts import interruptible
 from clusckpt.files.trace_line import CALLS
-from clusckpt.testkit.api import DEFAULT_TIMEOUT, is_shrinking, plan_for, print_unused_options
+from clusckpt.testkit.api import plan_for
 from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.programs.sandbox import TEST_CONTAINERS
 from clusckpt.testkit.conformance.reports.artifacts import write_artifacts, write_slices
@@ -76,7 +76,6 @@ def run_conformance(options: ConformOptions) -> int:
     """
     plan = _plan(options)
     _reject_ignored_options(options)
-    _note_unused_options(options)
     quick = None
     if options.suite is Suite.QUICK:
         options = replace(options, artifacts=options.artifacts or QUICK_FOLDER)
@@ -155,31 +154,6 @@ def _reject_ignored_options(options: ConformOptions) -> None:
         if value:
             message = f"cannot be used with --suite {options.suite}"
             raise typer.BadParameter(message, param_hint=option)
-
-
-def _note_unused_options(options: ConformOptions) -> None:
-    """Name the options that have no effect, but that released versions accept."""
-    is_quick = options.suite is Suite.QUICK
-    is_manual = options.console is not None and not is_quick
-    shrinks = is_shrinking(shrink=options.shrink, is_quick=is_quick) and not is_manual
-    has_no_command = options.model is not None or options.console is not None
-    print_unused_options(
-        {
-            "--seed does not apply to the quick suite": (
-                options.seed != 0 and is_quick and options.model is None
-            ),
-            "--timeout applies only to a command": (
-                options.timeout != DEFAULT_TIMEOUT and has_no_command
-            ),
-            "--shrink does not apply to --console": bool(options.shrink) and is_manual,
-            "--max-shrinks applies only with --shrink": (
-                options.max_shrinks is not None and not shrinks
-            ),
-            "--coverage applies only to --format text": (
-                options.coverage and options.form is not ReportFormat.TEXT
-            ),
-        }
-    )
 
 
 def _dry_run(plan: Plan, quick: QuickOptions | None) -> Iterator[str]:

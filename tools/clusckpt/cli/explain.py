@@ -39,6 +39,7 @@ from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
+from clusckpt.files.unused_warning import warn_of_unused
 from clusckpt.importers.reader import describe_fault
 from clusckpt.oracle.preparation import WithImpliedFailures
 from clusckpt_model.names import fold, lies_under
@@ -187,9 +188,26 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         incident = ask_placeholders(ask_facts(replace(incident, text=question or "")))
     else:
         incident = replace(incident, text=_description(incident, question))
+    _warn_of_replaced_names(names, incident.names)
     if reg is not None:
         write_stored_copy(reg, incident, inputs)
     raise typer.Exit(write_answer(incident, inputs, form, output))
+
+
+def _warn_of_replaced_names(given: Names, used: Names) -> None:
+    """A trace that loses the setting has its own names and values."""
+    pairs = {
+        "--service": (given.service, used.service),
+        "--changed-on": (given.changed_on, used.changed_on),
+        "--running-on": (given.running_on, used.running_on),
+        "--should-be": (given.should_be, used.should_be),
+    }
+    replaced = [
+        option
+        for option, (ours, other) in pairs.items()
+        if ours and fold(ours) != fold(other or "")
+    ]
+    warn_of_unused({"in place of what the trace shows": replaced}, replaced)
 
 
 def parse_key_option(text: str) -> str:

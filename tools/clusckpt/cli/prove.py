@@ -40,14 +40,6 @@ from clusckpt_spec.register import RuleID, rule
 _MAX_COMPARED_LENGTH = 200
 """How many characters of an unknown obligation name are used to suggest similar names."""
 
-_QUERY_LIMITS = ("--scope", "--steps", "--timeout")
-_OPTIONS_OF_TASK = {
-    "--invariant": ("--counterexamples", "--format", *_QUERY_LIMITS),
-    "--explain": ("--format",),
-    "--counterexamples": (),
-}
-"""The options that replace the proofs with another task, by precedence, and what that task uses."""
-
 _RESULTS = "Explanations and evidence"
 _QUERIES = "Your own invariants"
 
@@ -218,20 +210,6 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
     Exit status: 0 all obligations hold (even if a rule is false under a reading), 1 an obligation
     fails, 2 invalid input, 3 undecided.
     """
-    given = {
-        "--only": only,
-        "--summary": summary or None,
-        "--jobs": jobs,
-        "--certificates": certificates,
-        "--explain": explain,
-        "--counterexamples": counterexamples,
-        "--format": None if form is Format.TEXT else form,
-        "--invariant": invariant,
-        "--scope": scope,
-        "--steps": steps,
-        "--timeout": timeout,
-    }
-    named = [option for option, value in given.items() if value is not None]
     if invariant is not None:
         if only or certificates or explain:
             message = "cannot be combined with --only, --certificates or --explain"
@@ -240,7 +218,6 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
         require_distinct_names("--reading", readings)
         folder = counterexamples or Path("counterexamples")
         options = QueryOptions(scope, steps, timeout, without or (), design, resource or ())
-        _warn_of_unused(named)
         with open_report(output) as console:
             status = check_queries(console, invariant, readings, options, folder, form)
         raise typer.Exit(status)
@@ -250,7 +227,6 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
             raise typer.BadParameter(message, param_hint=option)
     chosen = None if only is None else rule(only).id
     readings = [resolve_reading(name) for name in reading or _default_readings()]
-    _warn_of_unused(named)
     with open_report(output) as console:
         if explain is not None:
             status = _explain(console, readings, explain, form)
@@ -260,21 +236,6 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
         else:
             status = _prove(console, readings, chosen, jobs, certificates, form, summary=summary)
     raise typer.Exit(status)
-
-
-def _warn_of_unused(given: Sequence[str]) -> None:
-    """Name the options that have no effect. They are no error, because scripts may pass them."""
-    task = next((option for option in _OPTIONS_OF_TASK if option in given), None)
-    if task:
-        used = (task, *_OPTIONS_OF_TASK[task])
-        unused = {f"with {task}": [option for option in given if option not in used]}
-    else:
-        unused = {"without --invariant": [option for option in given if option in _QUERY_LIMITS]}
-        if "--summary" in given and "--format" in given:
-            unused["with --format json"] = ["--summary"]
-    for condition, options in unused.items():
-        if options:
-            stderr_console().print(f"warning: not used {condition}: {', '.join(options)}")
 
 
 def _prove(

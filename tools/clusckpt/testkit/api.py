@@ -2,7 +2,7 @@
 
 import sys
 import warnings
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import closing
 from pathlib import Path
 from signal import SIGTERM
@@ -16,6 +16,7 @@ from clusckpt.files.interrupts import interruptible
 from clusckpt.files.locations import FileLine
 from clusckpt.files.reading_file import require_distinct_names
 from clusckpt.files.secondary_output import failed_outputs
+from clusckpt.files.unused_warning import warn_of_unused
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.api import named_reading, named_rule, require_iterable
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
@@ -124,27 +125,28 @@ def conform(  # noqa: PLR0913 - the options of the command
         exclude_place="conform",
     )
     is_quick = suite == "quick"
-    is_command = isinstance(system, Sequence)
-    print_unused_options(
-        {
-            "allow does not apply to the random suite": bool(allowed) and not is_quick,
-            "budget does not apply to the quick suite": budget != DEFAULT_BUDGET and is_quick,
-            "seed does not apply to the quick suite": seed != 0 and is_quick,
-            "timeout applies only to a command": timeout != DEFAULT_TIMEOUT and not is_command,
-            "max_shrinks applies only with shrink=True": (
-                has_max_shrinks and not is_shrinking(shrink=shrink, is_quick=is_quick)
-            ),
-        }
-    )
+    changed = {
+        "allow": bool(allowed),
+        "budget": budget != DEFAULT_BUDGET,
+        "seed": seed != 0,
+        "timeout": timeout != DEFAULT_TIMEOUT,
+        "max_shrinks": has_max_shrinks,
+    }
+    shrinks = not is_quick if shrink is None else shrink
+    unused = {
+        f"by the {suite} suite of clusckpt.conform": ("budget", "seed") if is_quick else ("allow",),
+        "without a command": () if isinstance(system, Sequence) else ("timeout",),
+        "without shrink=True": () if shrinks else ("max_shrinks",),
+    }
+    warn_of_unused(unused, filter(changed.get, changed))
     with interruptible(SIGTERM), failed_outputs(), closing(_open_system(system, timeout)) as opened:
         if is_quick:
             result = run_quick(opened, opened.initialize(), plan, options)
         else:
             result = run(opened, opened.initialize(), plan)
-        if result.interrupted:
-            interrupt = KeyboardInterrupt()
-            interrupt.add_note(str(report(result)))
-            raise interrupt
+        if result.interrupt:
+            result.interrupt.add_note(str(report(result)))
+            raise result.interrupt
         for fault in (recorded.fault for recorded in result.faults):
             if fault.kind is FaultKind.RAISES:
                 _warn_of_exception(fault)
@@ -198,18 +200,6 @@ def plan_for(  # noqa: PLR0913 - the options of the command
         max_shrinks=MAX_SHRINKS if max_shrinks is None else max_shrinks,
         excluded_inputs=(*input_kinds(exclude, exclude_place), *predicates_in(exclude)),
     )
-
-
-def is_shrinking(*, shrink: bool | None, is_quick: bool) -> bool:
-    """Return whether a run shrinks its failures. By default, only the random suite does."""
-    return not is_quick if shrink is None else shrink
-
-
-def print_unused_options(notes: Mapping[str, bool]) -> None:
-    """Print the notes that apply. They are not warnings, which `-W error` would raise."""
-    for note, applies in notes.items():
-        if applies:
-            sys.stderr.write(f"clusckpt conform: note: {note}\n")
 
 
 def _warn_of_exception(fault: Fault) -> None:
