@@ -6,6 +6,7 @@ from itertools import islice
 from typing import Final
 
 from clusckpt.checking import descriptions
+from clusckpt.checking.inputs import unreadable_error
 from clusckpt.checking.line_names import for_readers
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.oracle.common import Step, default_budget, is_planned, work_budget
@@ -91,6 +92,7 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         subjects=[_template_context(f"t{number}", *pair) for number, pair in pairs],
         together=report.together,
         untested=[*descriptions.describe_untested(report)],
+        unreadable=[unreadable_error(entry).message for entry in report.unreadable],
         symbols=SYMBOLS,
         describe_other_rule=describe_other_rule,
         cause_text=CauseText.of,

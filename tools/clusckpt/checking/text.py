@@ -211,7 +211,8 @@ def _print_violation(console: Console, violation: ViolationRecord) -> None:
         _print(console, f"           {broken.source}")
     if violation.or_else and not cause.causes:
         _print(console, f"  or rule  {describe_other_rule(violation.or_else)}")
-    console.print(f"  rule     clusckpt rules {violation.rule}")
+    quoted = [broken.id for broken in cause.quoted_rules(violation.rule)]
+    console.print(f"  rule     clusckpt rules {quoted[-1] if quoted else violation.rule}")
 
 
 def _print_readings(console: Console, trace: TraceReport) -> None:
