@@ -131,7 +131,7 @@ def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Itera
         capture = Action(resource.own(events.CaptureCheckpoint(*names))).needs(
             "capture", [*can_read, has_room]
         )
-        capture.includes(copied(log, checkpoint.path, node, checkpoint))
+        capture.includes(transferred(log, checkpoint.path, node, checkpoint))
         yield capture.sets(checkpoint.has_copy).clears(*checkpoint.deadlines)
 
         failure = Action().needs("capture", ~exists, checkpoint.severed.is_set, ~has_room)
@@ -145,7 +145,7 @@ def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Itera
             yield read.sets(checkpoint.snapshot_due, checkpoint.due).clears(checkpoint.due)
     if has_snapshots:
         store = Action(resource.own(events.StoreSnapshot(*names))).includes(
-            copied(log, checkpoint.path, snapshot, checkpoint)
+            transferred(log, checkpoint.path, snapshot, checkpoint)
         )
         store.needs("capture", [checkpoint.snapshot_due.is_set, has_room])
         yield store.sets(checkpoint.has_copy).clears(checkpoint.snapshot_due)
@@ -161,6 +161,15 @@ def copied(log: Log, root: FoldedPath, source: Hashable, target: Hashable) -> Ac
     return action
 
 
+def transferred(log: Log, root: FoldedPath, source: Hashable, target: Hashable) -> Action:
+    """Copy a tree whose root is known to exist.
+
+    The copy alone would create the root. Stating that as an effect of its own spares a search the
+    proof that the source has the root, which would lead through every earlier capture of the log.
+    """
+    return copied(log, root, source, target).sets(log.item(target, root))
+
+
 def created(log: Log, node: Folded, path: FoldedPath) -> Action:
     """Create a key on a node, with its parents."""
     return Action(effects=[Effect(log.item(node, path[: n + 1]), True) for n in range(len(path))])  # noqa: FBT003
@@ -171,7 +180,7 @@ def written_back(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
 
     For another resource with an overlapping root, that is a change which it may capture.
     """
-    action = copied(log, checkpoint.path, checkpoint, node).includes(
+    action = transferred(log, checkpoint.path, checkpoint, node).includes(
         created(log, node, checkpoint.path[:-1])
     )
     for other in log.checkpoints:

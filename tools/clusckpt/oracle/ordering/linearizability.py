@@ -335,7 +335,27 @@ class _Search:
         reason.taken -= {
             n for n in reason.taken if any(precedes(self._moments[n], m) for m in latest.values())
         }
+        reason.facts = {fact: None for fact in reason.facts if self._can_be_false(fact, first)}
         return reason.finished()
+
+    def _can_be_false(self, fact: Test, first: int) -> bool:
+        """Return whether a fact may be false in a reachable state in which a line remains.
+
+        If not, a reason need not state it. For example, a backup is empty until its line is taken.
+        Such facts would pile up as the search goes back through a long log, and make it quadratic.
+        """
+        if not all_hold((fact,), self._initial) or any(self._hidden_writers.against(fact)):
+            return True
+        end = self._moments[first].late
+        lists = *self._control_writers.against(fact), *self._data_writers.against(fact)
+        return any(self._earliest_begins(indexes)[0] <= end for indexes in lists)
+
+    def _earliest_begins(self, indexes: list[int]) -> list[Place]:
+        """Return, for each position in a list of `Writers`, the earliest begin from there on."""
+        if id(indexes) not in self._earliest:
+            begins = (self._moments[index].early for index in reversed(indexes))
+            self._earliest[id(indexes)] = [*accumulate(begins, min)][::-1]
+        return self._earliest[id(indexes)]
 
     def _complete(self, reason: "_Reason") -> Generator[_Move, _Failure | None, bool]:
         """Extend a reason until it covers every move that could invalidate it.
@@ -447,10 +467,7 @@ class _Search:
                     if not precedes(moments[index], last):
                         reason.taken.add(index)
                     spend(1)
-            if id(indexes) not in self._earliest:
-                begins = (moments[index].early for index in reversed(indexes))
-                self._earliest[id(indexes)] = [*accumulate(begins, min)][::-1]
-            stop = bisect_left(self._earliest[id(indexes)], first.late, start)
+            stop = bisect_left(self._earliest_begins(indexes), first.late, start)
             spend(2 + stop - start)
             for index in indexes[start:stop]:
                 if self._is_taken[index]:

@@ -11,7 +11,7 @@ not 1". A capture could change that. It cannot while the tree on N1 is not 1 eit
 >>> tree, copy = Var("N1", "Port"), Var("copy", "Port")
 >>> capture = Action().sets(copy, tree)
 >>> state = {"N1": {"Port": 2}, "copy": {"Port": 0}}
->>> facts_before(capture, state, copy.is_not(1)) == [tree.is_not(1), copy.is_not(1)]
+>>> facts_before(capture, state, copy.is_not(1)) == [tree.is_not(1)]
 True
 
 So the search does not try the capture, and looks next for a write of Port = 1 on N1. In the state
@@ -97,8 +97,8 @@ def _before(
 ) -> list[Test] | None:
     """Examine the effects on the fact's variable from last to first, because the last one wins.
 
-    With `relies_on_effect`, an effect that applies and makes the fact true is enough. Otherwise the
-    fact must hold already, and no effect may falsify it.
+    An unconditional effect that makes the fact true is enough. With `relies_on_effect`, so is one
+    whose condition holds. Otherwise the fact must hold already, and no effect may falsify it.
     """
     facts: list[Test] = []
     for (_, name), value, when in reversed(effects):
@@ -114,7 +114,7 @@ def _before(
         else:
             keeps_fact = (value.limit in fact.values) is fact.expected
         blocker = next((test for test in when if not all_hold((test,), state)), None)
-        if keeps_fact and relies_on_effect and blocker is None:
+        if keeps_fact and blocker is None and (relies_on_effect or not when):
             return [*facts, *when, *source]
         if keeps_fact:
             facts += source
