@@ -139,6 +139,27 @@ class _Search:
     """One search, which refers to moments by their indexes in the order of their ends.
 
     An extra moment at the end has the guards on the final state.
+
+    Attributes:
+        _moments: the moments of the log, followed by `_END`.
+        _ways: for each moment, the alternative actions that can take it.
+        _initial: the state before any move.
+        _hidden: the actions of the hidden steps.
+        _is_taken: for each moment, 1 if the current path has taken it. One more entry stays 0, so
+            that a search for the first remaining moment always finds an index.
+        _cache: the recorded failures, by the index of the first moment that remained.
+        _path: the moves that lead to the current state. Backtracking restores an earlier path.
+        _uses: how often each fact was chosen to refute a guard on data.
+        _first_steps: for each guard of a line that has failed, the hidden steps that were tried
+            first, newest first. Each comes with the facts that the reason had at that time.
+        _nearest: the best failed attempt to take each moment as the first remaining one, by index:
+            its score, path, action and failing guard. The score prefers more guards passed, and
+            then fewer failing tests.
+        _final: the action with the guards on the final state.
+        _earliest: the results of `_earliest_begins`, by the `id` of its argument.
+        _hidden_writers: finds the hidden steps that could falsify a fact, as indexes of `_hidden`.
+        _control_writers: finds the moments other than writes that could falsify a fact.
+        _open_since: for each table of open writes, a variable with a time before which none began.
     """
 
     def __init__(self, definition: Definition) -> None:

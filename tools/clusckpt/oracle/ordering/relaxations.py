@@ -25,7 +25,7 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from copy import copy
 from dataclasses import replace
 from itertools import combinations, islice
-from typing import Final
+from typing import Final, NamedTuple
 
 from clusckpt.oracle.common.budget import is_out_of_work, share_of_budget, work_budget
 from clusckpt.oracle.ordering.linearizability import Result, Taken, linearize
@@ -47,7 +47,15 @@ _TWO_STEPS: Final = events.TakeSnapshot, events.StoreSnapshot
 
 _UNCOVERED: Final = Group("the data under no checkpoint", ())
 
-_Moves = deque[tuple[Moment | None, Action]]
+
+class _Move(NamedTuple):
+    """An action of a part's run, with its moment, or with None for a hidden step."""
+
+    moment: Moment | None
+    action: Action
+
+
+_Moves = deque[_Move]
 
 _PartOf = Callable[[Var], Group | None]
 """Returns the first group of a variable's part, or None if all parts share the variable."""
@@ -119,7 +127,7 @@ def _in_parts(whole: Definition, parts: dict[Group, Group]) -> Result | None:
         found = search_for_run(_projected(whole, part, part_of, originals), may_split=False)
         if found.stuck or not found.is_decided:
             return found
-        runs.append(deque((moment, originals[action]) for moment, action, _, _ in found.run))
+        runs.append(deque(_Move(moment, originals[action]) for moment, action, _, _ in found.run))
     run = _merged(whole, runs)
     return None if run is None else Result(run)
 
@@ -220,17 +228,28 @@ def _merged(whole: Definition, runs: Sequence[_Moves]) -> list[Taken] | None:
     waiting = deque(whole.moments)
     state = whole.initial
     merged = list[Taken]()
+
+    def take(moment: Moment | None, action: Action) -> None:
+        nonlocal state
+        after = action.after(state)
+        merged.append(Taken(moment, action, state, after))
+        state = after
+
     while True:
         for run in runs:
-            while run and run[0][0] is None:
-                if (action := run.popleft()[1]).is_enabled(state):
-                    merged.append(Taken(None, action, state, state := action.after(state)))
-        if not (found := _next_line(waiting, sharers, state)):
+            while run and run[0].moment is None:
+                hidden = run.popleft().action
+                # Another part may have taken a shared step already, such as the join of a node.
+                # Skipping a step is safe, because the guards of every later one are checked.
+                if hidden.is_enabled(state):
+                    take(None, hidden)
+        found = _next_line(waiting, sharers, state)
+        if found is None:
             return None if waiting or not whole.final.is_enabled(state) else merged
-        (position, action) = found
-        moment = waiting[found[0]][0]
+        position, action = found
+        moment, _ = waiting[position]
         del waiting[position]
-        merged.append(Taken(moment, action, state, state := action.after(state)))
+        take(moment, action)
         for run in sharers[moment]:
             run.popleft()
 

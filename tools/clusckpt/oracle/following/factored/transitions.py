@@ -58,6 +58,9 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.register.record import RuleID
 
+_RENAMING_UNITS: Final = 20
+"""The work to rename a state, for each unit of its `size_of`."""
+
 CACHE_SIZE: Final = 1 << 16
 """Entries per cache, which bounds memory on long traces."""
 
@@ -107,7 +110,32 @@ class Edge(Struct, frozen=True):
 
 
 class Transitions:
-    """The caches for one rulebook."""
+    """The caches for one rulebook.
+
+    Attributes:
+        rules: the rulebook that the model runs with.
+        _restores_succeed: whether the outcomes of a cell in which a restore fails are left out.
+        _shapes: the interned shapes, by cell and state, or by source shape and naming.
+        _contexts: the interned contexts, by state and resource names. As in `_shapes`, an entry
+            lasts while its value is in use. All the fields below are functions with LRU caches.
+        _intern, _intern_tree: return one shared object for equal values, and for equal trees.
+        extended: returns a change log extended by another, interned.
+        control_outcomes: returns the model's outcomes of an event in a control state.
+        control_events: returns the internal events that are possible in a control state.
+        control, context, is_at_rest, edges, write_edges, internal_edges, with_value, relaxed: each
+            calls the method that has the same name with a leading underscore.
+        _has_coupled_data: returns whether a control state or one of its backups has a checkpoint.
+        locate: calls `Shape.locate`.
+        _renumbered: returns a shape after some of its trees have become equal, and a function that
+            selects the remaining trees.
+        _named_shape, _named_history, _named_label: replace the placeholders in a shape, a change
+            log or a label with real names.
+        _anonymous, _anonymous_event: replace the names in a context or an event with placeholders;
+            see `_anonymize` and `ControlNaming.anonymous_event`.
+        _alone: calls `_context_alone`.
+        _joined: returns the small cluster that a context and a shape form together.
+        _row_after: returns the row of a cell, given the state of that cluster after a step.
+    """
 
     def __init__(self, rules: Rulebook, *, restores_succeed: bool = False) -> None:
         """Start with empty caches. `restores_succeed`: no restore fails in an uncoupled cell."""
@@ -185,11 +213,16 @@ class Transitions:
     def _anonymize(
         self, context: Context, resource: Folded
     ) -> tuple[Context, ControlNaming] | None:
-        """Return a context with placeholders, unless it has backups or coupled data."""
+        """Replace the names in a context, so that similar resources share their cached steps.
+
+        For example, `resource` becomes M whatever its name is; see `symmetry`. That module renames
+        only the control state. So the result is None if the context also has backups, or the keys
+        and containers of a coupled cell (see `layout`): they would keep the real names.
+        """
         state = context.state
         if state.backups or resource not in state.resources or has_data(state):
             return None
-        spend(20 * size_of(state))
+        spend(_RENAMING_UNITS * size_of(state))
         names = control_naming(state, resource)
         compared = frozenset(names.resources[name] for name in context.resources)
         return self._interned_context(names.anonymous(), compared), names
