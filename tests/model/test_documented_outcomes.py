@@ -303,6 +303,11 @@ SITUATIONS = {
         "it is not listed": [[code("DELETE_CRYPTO_CHECKPOINT", BOX)]],
     },
     "GET_CRYPTO_CHECKPOINTS": _lists("GET_CRYPTO_CHECKPOINTS"),
+    "ADD_CRYPTO_CHECKPOINT_EX": {"": [[generate(BOX), code("ADD_CRYPTO_CHECKPOINT_EX", BOX)]]},
+    "TYPE_GET_REGISTRY_CHECKPOINTS": {
+        "": [[code("TYPE_GET_REGISTRY_CHECKPOINTS", output_size=1000)]]
+    },
+    "TYPE_GET_CRYPTO_CHECKPOINTS": {"": [[code("TYPE_GET_CRYPTO_CHECKPOINTS", output_size=1000)]]},
 }
 """For each call and condition on the page, traces whose last line makes the call under it."""
 

@@ -11,6 +11,10 @@ shows the resource as not online. For example, with a restore that returns at se
 | 900 poll A Offline, 1500 poll A Online | 1080 |
 | 100 poll A Online, 800 offline A, 900 poll A Offline | 210 |
 
+The limit holds in every log with times. A restore can take many minutes, so one without `done`
+counts as lasting until the next line's `at`. A trace that a test saved has the limit only if it is
+timed.
+
 The restore sets `Resource.held` to `MAY_RESTART`, and a later part of its line changes that to
 `STAYS_OFFLINE`. A request, a move or a crash of the owner clears both, because it explains a start.
 """
@@ -18,6 +22,7 @@ The restore sets `Resource.held` to `MAY_RESTART`, and a later part of its line 
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import takewhile
 from math import inf
 
 from clusckpt_model.logs.actions import Action
@@ -36,7 +41,14 @@ from clusckpt_model.logs.cluster import (
     status_of,
 )
 from clusckpt_model.logs.evidence import lines_after
-from clusckpt_model.logs.moments import FLOAT_TOLERANCE, LinePart, Moment, by_end, precedes
+from clusckpt_model.logs.moments import (
+    FLOAT_TOLERANCE,
+    LinePart,
+    Moment,
+    by_end,
+    first_not_before,
+    precedes,
+)
 from clusckpt_model.logs.requests import settled_by
 from clusckpt_spec.formats import events
 
@@ -48,11 +60,12 @@ def deadlines(
 
     Resources with the same deadline share a part, so that a search need not try their orders.
     """
+    has_limit = restore.line.at is not None and (log.is_timed or log.header.conform is None)
     by_last_sign = defaultdict[Moment, Action](Action)
     for group in groups:
         for member in (resource for resource in group.members if not resource.is_logging):
             action = _restart_is_over(restore, member)
-            if log.is_timed and restore.line.at is not None:
+            if has_limit:
                 by_last_sign[_last_sign_of_waiting(log, restore, member)].includes(action)
             else:  # Without times, a restart is as prompt as any other work.
                 yield settled_by(log, restore, group), [action]
@@ -76,13 +89,13 @@ def _restart_is_over(restore: Moment, resource: Resource) -> Action:
 
 
 def _last_sign_of_waiting(log: Log, restore: Moment, resource: Resource) -> Moment:
-    """Return the last poll that shows a resource not to have restarted yet, or else the restore.
+    """Return the last poll that shows a resource not to have restarted yet, or the restore's end.
 
     A poll of a provider counts too, because the resource cannot be online before it. A poll of
     OfflinePending does not, because a resource that stops has been online.
     """
     ends = [*_ends_of_waiting(log, restore, resource)]
-    signs = [restore]
+    signs = [_end_of(log, restore)]
     for polled in (resource, *resource.providers):
         for state in (OFFLINE, STARTING, FAILED):
             for poll in lines_after(log, restore, state, polled):
@@ -90,6 +103,23 @@ def _last_sign_of_waiting(log: Log, restore: Moment, resource: Resource) -> Mome
                     break
                 signs.append(poll)
     return max(signs, key=by_end)
+
+
+def _end_of(log: Log, restore: Moment) -> Moment:
+    """Return a moment that ends when a restore does: at its `done`, or at the next line's `at`."""
+    if restore.line.done is None:
+        for later in _following(log, restore):
+            if later.line.at is not None:
+                late = later.first[0], later.begin + log.skew + FLOAT_TOLERANCE, inf
+                return replace(later, end=later.begin, last=later.first, late=late)
+    return restore
+
+
+def _following(log: Log, moment: Moment) -> Iterator[Moment]:
+    """Yield the lines that follow a moment in every order, including the writes."""
+    for index in range(first_not_before(log.moments, moment), len(log.moments)):
+        if precedes(moment, log.moments[index]):
+            yield log.moments[index]
 
 
 def _ends_of_waiting(log: Log, restore: Moment, resource: Resource) -> Iterator[Moment]:
@@ -114,6 +144,10 @@ def _until_pending_time_after(log: Log, restore: Moment, sign: Moment) -> Moment
     """Return a part of a restore's line that can last until the pending time after another line."""
     section, time, _ = sign.last
     limit = time + log.pending_time
+    if not log.is_timed:  # The file gives the order, so each line can be a section of its own.
+        limit = sign.end + log.pending_time
+        for later in takewhile(lambda line: line.begin <= limit, _following(log, sign)):
+            section = later.last[0]
     early = restore.early[0], restore.early[1] - log.skew, -1
     return replace(
         restore.as_part(LinePart.SETTLED_LATER),

@@ -11,13 +11,17 @@ from clusckpt.oracle.preparation.prepared_trace import prepare
 from clusckpt_model.logs.definition import find_run
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from tests.support.oracle.histories.database_logs import CASES
+from tests.support.oracle.histories.restart_logs import without_done
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
 STOPPED = ["1 Started A N1", "2 Stopped A N1", "3 poll A Offline"]
 
 
 def conforms(*lines, **header):
-    trace = tiny_log(*lines, **header)
+    return has_run(tiny_log(*lines, **header))
+
+
+def has_run(trace):
     prepared = prepare(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
     return find_run(Problem(prepared, history_of(prepared), is_ordinary=True)) is not None
 
@@ -66,3 +70,20 @@ def test_a_restore_without_a_time_allows_no_late_restart():
 
     assert conforms(*lines, "900 read N1 1")
     assert not conforms(*lines, "900 read N1 5", "901 read N1 1")
+
+
+@pytest.mark.parametrize(("time", "is_right"), [(979, True), (981, False)])
+def test_a_restore_without_done_lasts_until_the_next_line_that_has_a_time(time, is_right):
+    join = {"call": "NodeJoin", "node": "N2"}
+    lines = ["1 online A 0", "2 backup", "3 set N1 5", "200 restore N1", join, "800 read N1 5"]
+    trace = tiny_log(*lines, f"{time} read N1 5", "2000 read N1 1")
+
+    assert has_run(without_done(trace)) is is_right
+
+
+def test_a_restore_without_done_needs_no_line_that_certainly_follows_it():
+    restore = call(200, "RestoreClusterDatabase", path="D:\\Backup", node="N1", force=True)
+    lines = ["1 online A 0", "10 backup", restore | {"done": None}]
+
+    assert conforms(*lines, "201 read N1 1", skew=2)
+    assert not conforms(*lines, "201 read N1 5", skew=2)

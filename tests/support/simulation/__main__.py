@@ -16,6 +16,7 @@ from collections import Counter
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.simulation.cluster import FAULTS
 from tests.support.simulation.runs import APPLICATION_VIEWS, OPERATOR_VIEWS, VIEWS, Run, faulty_run
+from tests.support.simulation.timestamps import with_one_time, with_slow_restores
 from tests.support.simulation.truth import hidden_accidents
 
 EXPECTED = {"correct": "conforms", "faulty": "violates"}
@@ -33,6 +34,14 @@ def drawn(health, seed, view, kind="eventful"):
     return Run(seed, kind=kind) if health == "correct" else faulty_run(seed, kind, view)
 
 
+def text_of(run, view, options):
+    """Return the log of a run, with the times that the options ask for."""
+    text = run.text(view)
+    if options.slow_restores:
+        text = with_slow_restores(text)
+    return with_one_time(text) if options.without_done else text
+
+
 def main():
     """Print each unexpected verdict and the totals, and return whether a verdict is wrong."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
@@ -42,17 +51,19 @@ def main():
     parser.add_argument("--turn", type=int, help="check each run in one view, by its seed and this")
     parser.add_argument("--view", choices=VIEWS, help="check each run in this view only")
     parser.add_argument("--kind", choices=["plain", "eventful", "maintenance"], default="eventful")
+    parser.add_argument("--slow-restores", action="store_true", help="let each take ten minutes")
+    parser.add_argument("--without-done", action="store_true", help="log one time for each call")
     parser.add_argument("--show", choices=VIEWS)
     options, counts = parser.parse_args(), Counter()
     expected = EXPECTED[options.health]
     if options.show:
         run = drawn(options.health, options.first, options.show, options.kind)
-        print(run.text(options.show), end="")
+        print(text_of(run, options.show, options), end="")
         return False
     for seed in range(options.first, options.first + options.count):
         for view in [options.view] if options.view else views_of(seed, options.turn):
             run = drawn(options.health, seed, view, options.kind)
-            found = verdict(run.text(view), strict=True)
+            found = verdict(text_of(run, view, options), strict=True)
             is_apart = view in OPERATOR_VIEWS and bool(hidden_accidents(run.cluster, VIEWS[view]))
             counts[view, is_apart, found] += 1
             if found != expected and not is_apart:

@@ -186,6 +186,9 @@ CODES: list[Situation] = [
             ((), sent(code, resource=resource, size=9, null=True), {FAILS}),
         )
     ),
+    ((), sent("ADD_CRYPTO_CHECKPOINT_EX", BOX), {0, 234, FAILS}),
+    ((), sent("TYPE_GET_REGISTRY_CHECKPOINTS", size=4096), {0, FAILS}),
+    ((), sent("TYPE_GET_CRYPTO_CHECKPOINTS", size=4096), {0, FAILS}),
 ]
 REQUESTS = (
     sent(ADD, NEW),
@@ -260,12 +263,9 @@ def test_every_call_is_documented(name: str) -> None:
     assert listed_statuses(returned) == set().union(*shown)
 
 
-@pytest.mark.parametrize("code", [one for one in ControlCode if "_TYPE_" not in one.published_name])
+@pytest.mark.parametrize("code", ControlCode)
 def test_every_control_code_is_documented(code: ControlCode) -> None:
-    """A row has the number of its code and the statuses of all situations; one code has no page."""
-    if code is ControlCode.ADD_CRYPTO_CHECKPOINT_EX:
-        assert code.published_name not in PAGE
-        return
+    """A row has the number of its code and the statuses of all situations."""
     _, number, does, returned = row(code.published_name)
     shown = [
         expected

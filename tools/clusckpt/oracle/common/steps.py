@@ -47,6 +47,7 @@ class Step(TraceLine, frozen=True, gc=False):
         is_refuted: whether the search of the guards has shown that no run explains it.
         planned: a restore or capture for the model to take here, if it can.
         planned_roots: from here on, these roots are restored and captured only as planned.
+        is_timed: whether its log is timed, which any other line of the log can decide.
     """
 
     moment: Moment = _ANY_TIME
@@ -61,6 +62,7 @@ class Step(TraceLine, frozen=True, gc=False):
     is_refuted: bool = False
     planned: InternalEvent | None = None
     planned_roots: tuple[FoldedPath, ...] = ()
+    is_timed: bool = False
 
 
 def source_of(line: TraceLine) -> TraceLine:

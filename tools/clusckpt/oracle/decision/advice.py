@@ -7,7 +7,8 @@ that is not ordinary. It names only what they lack.
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
-from itertools import groupby
+from itertools import groupby, takewhile
+from math import inf
 from typing import Final
 
 from msgspec import structs
@@ -17,11 +18,11 @@ from clusckpt.files.trace_line import has_status
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.partial_order import ONLINE
 from clusckpt.oracle.decision.histories import GuardSearch
-from clusckpt.oracle.decision.passes import Findings
+from clusckpt.oracle.decision.passes import Findings, ordinary_report
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
-from clusckpt.oracle.verdict import Report
+from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.logs.cluster import DETECTION_SECONDS, PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Part
@@ -214,12 +215,14 @@ def crash_after_stop(search: GuardSearch | None, report: Report) -> list[str]:
 
 
 def longer_time(found: Findings) -> list[str]:
-    """Return advice if the violation in a timed log would disappear with a longer time-out."""
+    """Return advice if the violation in a log would disappear with a longer time-out."""
     trace = found.trace
     history = found.trace.history
     violation = found.report.violation
     refuted = found.search.refuted_line if found.search else None
-    if not (history and history.is_timed and violation and refuted):
+    if not (history and history.is_timed):
+        return _later_restart(found)
+    if not (violation and refuted):
         return []
     order = {moment.line.number: index for index, moment in enumerate(history.moments)}
 
@@ -243,6 +246,32 @@ def longer_time(found: Findings) -> list[str]:
     advice = (
         f"line {violation.line} is allowed if the cluster was slower: the verdict rests on our "
         f"assumption that {limit}, which is not a rule of Windows; if it can take longer, give "
+        'the seconds as "pending_timeout" in the header'
+    )
+    return [advice]
+
+
+def _later_restart(found: Findings) -> list[str]:
+    """Return advice if a log without `done` violates only because of the limit on a restart."""
+    trace = found.trace
+    violation = found.ordinary.violation
+    if violation is None or found.full:  # Only the ordinary run has that limit.
+        return []
+    earlier = takewhile(lambda line: line.number != violation.line, trace.lines)
+    restores = (line for line in earlier if isinstance(line.event, events.RestoreClusterDatabase))
+    if all(line.at is None for line in restores):
+        return []
+    unlimited = structs.replace(trace.header, pending_timeout=inf)
+    report = ordinary_report(replace(trace, header=unlimited))
+    gets_further = report.violation is not None and report.violation.line > violation.line
+    if not (report.kind is VerdictKind.CONFORMS or gets_further):
+        return []
+    seconds = trace.header.pending_timeout or PENDING_SECONDS
+    advice = (
+        f"line {violation.line} is allowed if the cluster was slower: the verdict rests on our "
+        "assumption that a restore of the database ends by the next line, and that a resource "
+        f"restarts within {seconds:g} seconds of that or of a poll that shows it not online, which "
+        'is not a rule of Windows; if they can take longer, add "done" to the restore, or give '
         'the seconds as "pending_timeout" in the header'
     )
     return [advice]

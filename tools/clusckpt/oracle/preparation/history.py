@@ -78,16 +78,16 @@ class History:
 
     @cached_property
     def _observations(self) -> dict[int, Observation | None]:
-        seen = [line for line in self.lines if line.observed]
-        is_whole = any(
-            line.observed.exact or line.observed.whole_tree for line in seen if line.observed
-        )
-        pairs = (
-            zip(self.lines, with_whole_keys(self.header, self.lines), strict=True)
-            if is_whole
-            else zip(seen, seen, strict=True)
-        )
-        return {id(line): plain.observed for line, plain in pairs if line.observed}
+        """Each line's observation, with `exact` and `whole_tree` expanded to absent values.
+
+        The key is the line's `id`: a line with an observation is not hashable, and an inserted
+        line has the number of its neighbour.
+        """
+        observations = (line.observed for line in self.lines if line.observed)
+        if not any(seen.exact or seen.whole_tree for seen in observations):
+            return {id(line): line.observed for line in self.lines if line.observed}
+        pairs = zip(self.lines, with_whole_keys(self.header, self.lines), strict=True)
+        return {id(line): expanded.observed for line, expanded in pairs if line.observed}
 
     def step(self, moment: Moment, rank: int) -> Step:
         """Return a line as the model needs it: without `exact`, a refusal or an unknown status."""
@@ -108,6 +108,7 @@ class History:
             rank,
             rank,
             source,
+            is_timed=self.is_timed,
         )
 
     @cached_property

@@ -100,6 +100,37 @@ class Unfinished:
         return group in self.groups or (group in self.moves and self.moves[group] in {None, owner})
 
 
+class Restarts(NamedTuple):
+    """The resources that may be waiting to restart after a restore of the database.
+
+    Attributes:
+        node: where it was restored. On another node, the group's arrival explains a start.
+        is_in_time: for each resource, whether its restart can still come.
+    """
+
+    node: Folded
+    is_in_time: Mapping[Folded, bool]
+
+    def applies(self, name: Folded, state: ClusterState, expected: ResourceState) -> bool:
+        """Return whether a resource has a deadline, and is in some state on the restored node."""
+        if name not in self.is_in_time or name not in state.resources:
+            return False
+        return state.resources[name].state is expected and state.owner_of(name) == self.node
+
+    def has_expired_since(self, earlier: "Restarts") -> bool:
+        """Return whether some deadline has passed between an earlier line and this one."""
+        late = (name for name, is_in_time in self.is_in_time.items() if not is_in_time)
+        return any(map(earlier.is_in_time.get, late))
+
+    def in_progress(self, state: ClusterState) -> frozenset[Folded]:
+        """Return the resources whose restart has begun, and has not finished."""
+        starting = ResourceState.ONLINE_PENDING
+        return frozenset(name for name in self.is_in_time if self.applies(name, state, starting))
+
+
+NO_RESTARTS: Final = Restarts(Folded(""), {})
+
+
 @dataclass(slots=True)
 class LineTiming:
     """What the trace shows of the cluster's progress at a line. The follower updates it.
@@ -115,6 +146,7 @@ class LineTiming:
         restores_database: whether this line restores the database. That takes every resource
             offline, and each may restart within the line or be kept offline.
         is_too_late_to_restart: whether the pending time has passed since then, in a timed log.
+        restarts_before, restarts: before and after the line, the limits in a log with only `at`.
         slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
             any time, and there may be restarts and moves that nothing shows.
         slow_movers: the groups for which `admits_slow_move` has been true.
@@ -131,6 +163,8 @@ class LineTiming:
     slow_movers: frozenset[Folded] = frozenset()
     restores_database: bool = False
     is_too_late_to_restart: bool = False
+    restarts_before: Restarts = NO_RESTARTS
+    restarts: Restarts = NO_RESTARTS
 
     def excuses(self, product: Product) -> bool:
         """Return whether this line logs every restore that has failed in it."""
@@ -187,17 +221,12 @@ def advanced(
     """
     if component.is_idle:
         return component.closed()
-    seen = line.observed or Observation()
-    if moment is PointInLine.BEFORE_EVENT and line.event.traits.can_change(
-        "states", "owners", "nodes"
-    ):
-        seen = Observation()  # it may show the effect of the event
-    with_log = bool(seen.logged)
+    with_log = bool(_observation_at(line, moment).logged)
     count = 0
     visited: dict[object, list[Product]] = defaultdict(list)
     kept: dict[object, list[Product]] = defaultdict(list)
     for start in component.products:
-        judge = _StepChooser(component, start, pace, seen, moment)
+        judge = _StepChooser(component, start, pace, line, moment)
         if used is not None:
             is_delay = isinstance(line.event, events.CaptureDelayPasses)
             may_capture = is_delay and moment is PointInLine.BEFORE_EVENT
@@ -223,6 +252,22 @@ def advanced(
                 raise TooManyCandidates
             waiting += successors[:1] if component.is_sample else successors
     return component.with_products([product for similar in kept.values() for product in similar])
+
+
+def _observation_at(line: TraceLine, moment: PointInLine) -> Observation:
+    """Return what a line observes, unless that may be the effect of an event still to come."""
+    is_early = moment is PointInLine.BEFORE_EVENT
+    if is_early and line.event.traits.can_change("states", "owners", "nodes"):
+        return Observation()
+    return line.observed or Observation()
+
+
+def _is_only_poll(line: TraceLine) -> bool:
+    """Return whether a line does nothing but observe states and owners."""
+    seen = line.observed
+    if seen is None or not isinstance(line.event, events.Observe):
+        return False
+    return seen == Observation(states=seen.states, owners=seen.owners, groups=seen.groups)
 
 
 def _after_step(
@@ -263,9 +308,11 @@ class _StepChooser:
         component: Component,
         start: Product,
         pace: LineTiming,
-        seen: Observation,
+        line: TraceLine,
         moment: PointInLine,
     ) -> None:
+        seen = _observation_at(line, moment)
+        self._line = line
         self._component = component
         self._pace = pace
         self._moment = moment
@@ -273,6 +320,9 @@ class _StepChooser:
         self._unfinished = pace.before if moment is PointInLine.BEFORE_EVENT else pace.after
         self._kept_offline = (
             pace.kept_offline_before if moment is PointInLine.BEFORE_EVENT else pace.kept_offline
+        )
+        self._restarts = (
+            pace.restarts_before if moment is PointInLine.BEFORE_EVENT else pace.restarts
         )
         self._states = {fold(name): label for name, label in seen.states.items()}
         self._owners = {fold(group): fold(node) for group, node in seen.owners.items()}
@@ -288,9 +338,11 @@ class _StepChooser:
                 for resource in state.resources.values()
                 if resource.state in PENDING or resource.group in pace.slow_movers
             )
+        self._restarting = pace.restarts.in_progress(state)
         self._used: frozenset[Folded] | None = None
         self.key: object = (
             self._behind,
+            self._restarting,
             tuple(group.owner for _, group in sorted(state.groups.items())),
         )
         """What the decisions depend on, besides the state in which they are made."""
@@ -522,20 +574,53 @@ class _StepChooser:
             if is_failed and self._shown_owner(group) not in {None, owner}:
                 return _Urgency.FORBIDDEN  # it fails over first
             has_moved = owner != self._start.groups[group].owner
-            if self._pace.is_too_late_to_restart and not (is_failed or has_moved):
+            may_restart, is_too_late = self._restart_timing(name, state)
+            if is_too_late and not (is_failed or has_moved):
                 return _Urgency.OPTIONAL if self._pace.is_spontaneous else _Urgency.FORBIDDEN
             if shown not in _STARTED and not has_moved:
                 may_start = self._pace.is_spontaneous or not (is_failed or self._kept_offline[name])
-                may_start |= is_failed and group in self._unfinished.busy
+                may_start |= may_restart or (is_failed and group in self._unfinished.busy)
                 return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN
         may_wait = (
-            group in self._behind
+            self._may_stay_behind(name, state)
             or group in self._unfinished.groups
             or self._groups.get(group) == GROUP_PENDING
             or name in self._pace.slow
         )
         is_needed = shown in _STARTED and self._moment is PointInLine.BEFORE_OBSERVATION
         return _Urgency.OPTIONAL if may_wait and not is_needed else _Urgency.DUE
+
+    def _may_stay_behind(self, name: Folded, state: ClusterState) -> bool:
+        """Return whether work that was left unfinished may go on.
+
+        It may until the next event. A restart after a restore may until its deadline instead.
+        """
+        is_behind = state.resources[name].group in self._behind
+        restarts = self._pace.restarts
+        is_restart = restarts.applies(name, state, ResourceState.ONLINE_PENDING)
+        # A sample takes no optional step, so it would put off every restart until the deadline.
+        if is_restart and not self._component.is_sample:
+            return restarts.is_in_time[name] and (is_behind or name in self._restarting)
+        return is_behind
+
+    def _restart_timing(self, name: Folded, state: ClusterState) -> tuple[bool, bool]:
+        """Return whether a resource may restart unseen after a restore, and whether it is late."""
+        if self._restarts.applies(name, state, ResourceState.OFFLINE):
+            is_in_time = self._restarts.is_in_time[name]
+            return is_in_time and self._can_see_restart(name, state), not is_in_time
+        return False, self._pace.is_too_late_to_restart
+
+    def _can_see_restart(self, name: Folded, state: ClusterState) -> bool:
+        """Return whether the rest of the line can depend on a restart.
+
+        If not, the restart is left for a later line, or for its deadline. Otherwise each poll of a
+        group that is still offline would try every subset of its members.
+        """
+        if self._moment is PointInLine.AFTER_OBSERVATION:
+            return False
+        group = state.resources[name].group
+        labels = {self._groups.get(group), *map(self._states.get, state.members(group))}
+        return not (_is_only_poll(self._line) and labels <= {None, _OFFLINE})
 
     def _seen_state(self, name: Folded, state: ClusterState) -> str | None:
         """Return the state in which this line shows a resource."""
@@ -551,6 +636,9 @@ class _StepChooser:
             state.resources[member].state in PENDING for member in state.members(group)
         ):
             shown = shown if state.resources[name].state is ResourceState.FAILED else None
+        is_restart = self._restarts.applies(name, state, ResourceState.ONLINE_PENDING)
+        if self._moment is PointInLine.AFTER_OBSERVATION and is_restart and shown == _OFFLINE:
+            shown = None  # The restart has begun since the poll.
         later, crashing = self._unfinished.states.get(name, (None, ()))
         return shown or (None if state.owner_of(name) in crashing else later)
 

@@ -3,7 +3,8 @@
 - The cluster finishes everything that a line starts before the next line, including a failover and
   its restarts, unless the trace shows a resource as pending. A move that returned 997 is also
   unfinished while the trace shows the old owner.
-- Nothing fails, restarts or moves unless it is logged or observed.
+- Nothing fails, restarts or moves unless it is logged or observed. After a restore of the
+  database, a resource may restart unseen, within the limit of `restarts`.
 - Restores succeed unless their failure is logged.
 - Lines happen in an order that their times allow, or else in file order. A request can be in
   progress until it returns.

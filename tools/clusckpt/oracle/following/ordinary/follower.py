@@ -6,12 +6,15 @@ from functools import cached_property
 from math import inf
 
 from clusckpt.oracle.common.calls import call_failed
-from clusckpt.oracle.common.policy import is_settled
+from clusckpt.oracle.common.policy import is_from_system, is_settled
 from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.following.factored.component import Component
 from clusckpt.oracle.following.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.following.factored.outline import Outline
-from clusckpt.oracle.following.factored.pace import LineTiming, Unfinished
+from clusckpt.oracle.following.factored.pace import LineTiming, PointInLine, Unfinished, advanced
 from clusckpt.oracle.following.factored.states import FactoredStates
+from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
+from clusckpt.oracle.following.ordinary.restarts import RestartDeadlines
 from clusckpt.oracle.following.rejection import Rejection
 from clusckpt.oracle.preparation.accepted_run import exact_header
 from clusckpt.oracle.preparation.capture_delay import IMPLIED_DELAY
@@ -29,7 +32,7 @@ class OrdinaryProgress(FactoredProgress):
 
     `index` counts the trace's own lines. `shown` is the work that later lines show as unfinished.
     `created` has the resources that lines have created. `restart_by` is the end of the pending time
-    after the last restore of the database, and `is_timed` is whether a line has had `done`.
+    after the last restore of the database in a timed log.
     """
 
     pace: LineTiming = field(default_factory=LineTiming)
@@ -37,7 +40,6 @@ class OrdinaryProgress(FactoredProgress):
     shown: Unfinished = field(default_factory=Unfinished)
     created: frozenset[Folded] = frozenset()
     restart_by: float = inf
-    is_timed: bool = False
 
 
 class OrdinaryFollower(ProductFollower):
@@ -113,19 +115,46 @@ class OrdinaryFollower(ProductFollower):
         super()._follow(line)
 
     def _limit_restarts(self, line: TraceLine) -> None:
-        """In a timed log, allow a restart only for the pending time after a restored database.
+        """Limit the restarts after a restore of the database, except in a test's untimed trace."""
+        pace = self._now.pace
+        if isinstance(line, Step) and line.is_timed:
+            self._limit_timed_restarts(line)
+        elif not is_from_system(self._header):
+            pace.restarts_before = pace.restarts
+            pace.restarts = self._restart_deadlines.follow(line)
+            if pace.restarts.is_in_time and pace.restarts.has_expired_since(pace.restarts_before):
+                self._take_last_restarts(line)
+
+    def _take_last_restarts(self, line: TraceLine) -> None:
+        """Allow the restarts just before a deadline, also in groups that a line leaves alone."""
+        if self.has_ended:
+            return
+        pause = TraceLine(line.number, events.Observe())
+
+        def restarted(part: Component) -> Component:
+            return advanced(part.begin_line(), self._now.pace, pause, PointInLine.BEFORE_EVENT)
+
+        def everywhere(states: FactoredStates) -> FactoredStates:
+            return self._flush_all(states.components).mapped(states.components, restarted)
+
+        try:
+            self._now.states = self._attempt(everywhere, ())
+        except UNDECIDED_ERRORS as reason:
+            self._give_up(reason, line)
+
+    def _limit_timed_restarts(self, line: Step) -> None:
+        """Allow a restart only for the pending time after the restore's own line.
 
         `clusckpt_model.logs.restarts` allows more: a poll of Offline extends that time, and a
         reboot explains a start. Its guards decide every timed log that this follower rejects.
         """
         now = self._now
-        now.is_timed |= line.done is not None
         if line.at is None:
             return
         if now.pace.restores_database:
             end = line.at if line.done is None else line.done
             now.restart_by = end + (self._header.pending_timeout or PENDING_SECONDS)
-        now.pace.is_too_late_to_restart = now.is_timed and line.at > now.restart_by
+        now.pace.is_too_late_to_restart = line.at > now.restart_by
 
     def _apply(self, line: TraceLine) -> tuple[FactoredStates, Rejection | None]:
         """Apply a line. An inserted delay is not a line of the trace, so no other work is due."""
@@ -141,6 +170,10 @@ class OrdinaryFollower(ProductFollower):
     @cached_property
     def _outline(self) -> Outline:
         return Outline(self._header.cluster, self._rules)
+
+    @cached_property
+    def _restart_deadlines(self) -> RestartDeadlines:
+        return RestartDeadlines(self._header, self._outline)
 
     def _follow_database(self, event: events.Event) -> None:
         """After a restore of the database, keep offline whatever does not restart at once."""
