@@ -60,7 +60,7 @@ def test_a_mapping_must_neither_join_nor_split_the_names_of_the_input(keys, stat
     assert (done.returncode, "use a new file" in done.stderr) == (status, bool(status))
 
 
-@pytest.mark.parametrize("form", ["text", "json", "junit"])
+@pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
 def test_an_unreadable_trace_hides_neither_a_violation_nor_its_own_cause(form):
     header = LOST.read_text("utf-8").splitlines()[0]
     line = '{"call": "NodeCrash", "node": "Secret"}'

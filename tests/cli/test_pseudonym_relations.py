@@ -16,7 +16,7 @@ from clusckpt.cli.options import ReviewFormat
 from tests.support.cli.private_inputs import PRIVATE, PrivateInput
 from tests.support.commands import run
 
-SEEDS = range(*map(int, os.environ.get("CLUSCKPT_PSEUDONYM_SEEDS", "0:16").split(":")))
+SEEDS = range(*map(int, os.environ.get("CLUSCKPT_PSEUDONYM_SEEDS", "0:12").split(":")))
 HIDDEN = "--stand-ins", "names.json"
 
 

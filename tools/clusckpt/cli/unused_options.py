@@ -46,7 +46,7 @@ def _first_task(given: Given, tasks: Mapping[str, set[str]]) -> Unused:
 
 
 def _by_format(given: Given, unused: Mapping[str, set[str]]) -> Unused:
-    if (form := given.get("--format")) in unused:
+    if (form := given.get("--format", "text")) in unused:
         yield f"with --format {form}", unused[form]
 
 

@@ -142,8 +142,8 @@ class _Pseudonyms:
 
     def spelling_advice(self, given: ReviewInput) -> dict[str, frozenset[ListedKey]]:
         doubts = (doubt for facts in given.facts for doubt in facts.doubts)
-        places = places_of_advice(given.cluster, _ABOUT_SPELLING)
-        places = with_source_doubts(places, given.cluster, doubts)
+        found = places_of_advice(given.cluster, _ABOUT_SPELLING)
+        places = with_source_doubts(found, given.cluster, doubts)
         return {
             advice.id: frozenset(
                 self.checkpoint(place.resource.name, place.checkpoint)
@@ -172,7 +172,7 @@ class _Pseudonyms:
 
     def _fact(self, fact: DesignFact) -> DesignFact:
         resource = partial(self.stand_ins.of, "resources")
-        hide = self.stand_ins.group if fact.kind == "owner" else resource
+        hide = self.stand_ins.group if fact.kind in {"owner", "members"} else resource
         return DesignFact(fact.kind, fact.subject and hide(fact.subject))
 
     def difference(self, difference: Difference) -> Difference:
