@@ -4,13 +4,14 @@ from random import Random
 
 import pytest
 
-from clusckpt import ReferenceCluster
+from clusckpt import WINDOWS_OBSERVED_RULES, ReferenceCluster
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.pytest_plugin.omitted_writes import find_omissions
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from tests.support.messages import assert_facts
+from tests.support.oracle.factored.traces import random_trace
 from tests.support.stateful.full_replicator import FullReplicator
 
 pytest_plugins = ["pytester"]
@@ -162,6 +163,14 @@ def test_pytest_names_the_value_and_the_remedy(pytester, steps, options, outcome
 
     result.assert_outcomes(**outcomes)
     assert_facts(result.stdout.str(), f"checked: 1 {verdict}", '"Size"', "exact=True", "None")
+
+
+def test_any_call_can_be_followed_without_its_status():
+    for random in map(Random, range(60)):
+        header, lines = random_trace(random, WINDOWS_OBSERVED_RULES, 14)
+        bare = tuple(TraceLine(line.number, line.event) for line in lines)
+
+        assert find_omissions(Trace(header, bare), [WINDOWS_OBSERVED]).notes == ()
 
 
 def random_call(random):

@@ -126,7 +126,7 @@ class _DueWrites(Writes):
     def follow(self, line: TraceLine) -> None:
         """Apply a call, and then examine the reads after it."""
         seen = line.observed or Observation()
-        event = self._with_target(line.event) if has_succeeded(line) else events.Observe()
+        event = self._with_target(line.event) if self._has_effect(line) else events.Observe()
         if isinstance(event, events.RegistryWrite):
             self._change(line.number, event)
             event = events.Observe()
@@ -137,6 +137,16 @@ class _DueWrites(Writes):
         self._note_captures(seen)
         for node, tree in seen.registry.items():
             self._read(fold(node), tree, is_exact=seen.exact or seen.whole_tree)
+
+    def _has_effect(self, line: TraceLine) -> bool:
+        """Return whether a call succeeded. Without a status, an invalid one may be in the trace."""
+        placement = self._placement
+        match line.event:
+            case events.DeleteClusterResource(resource=name) if placement.dependents(fold(name)):
+                return False
+            case events.CreateClusterResource(resource=name) if fold(name) in placement.resources:
+                return False
+        return has_succeeded(line)
 
     def _with_target(self, event: events.AnyEvent) -> events.AnyEvent:
         """Name the target of a move, if only one is possible."""
