@@ -178,6 +178,34 @@ def test_a_wrong_argument_is_rejected(save):
         clusckpt.check(save(), require=RESTORE)
 
 
+@pytest.mark.parametrize(
+    ("end", "tested"),
+    [
+        ([], set()),  # It may have died just after the write.
+        ([{"call": "Died", "resource": "R", "at": 3}], set()),
+        ([{"call": "NodeCrash", "node": "N1", "at": 3}], set()),
+        ([{"call": "Died", "resource": "R", "at": 90}], {RuleID.CAPTURE_ONLINE}),
+        ([{"call": "NodeCrash", "node": "N1", "at": 90}], {RuleID.CAPTURE_ONLINE}),
+        (
+            [{"call": "Stopped", "resource": "R", "node": "N1", "at": 3}],
+            {RuleID.KB_SAVE_AT_OFFLINE},
+        ),
+    ],
+)
+def test_an_application_tests_a_capture_or_a_save_only_if_a_loss_would_fail(save, end, tested):
+    def checked(port):
+        started = {"call": "Started", "resource": "R", "node": "N1", "at": 1}
+        seen = {"registry": {"N2": {KEY: {"Port": port}}}}
+        arrived = started | {"node": "N2", "at": 99, "observed": seen}
+        path = save(started, WRITE | {"at": 2}, *end, arrived)
+        return clusckpt.check(path, strict=True, other_readings=False).traces[0]
+
+    rules = {RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE}
+
+    assert rules.intersection(checked(2).rests_on.rules) == tested
+    assert (checked(1).verdict == "violates") == bool(tested)
+
+
 def late_failover(writes, view):
     lines = [WRITE | {"value": value} for value in range(2, writes + 2)]
     move = moved({KEY: {"Port": writes + 1}}, whole_tree=True)

@@ -11,8 +11,8 @@ from clusckpt_spec.register import RuleID
 _READ: Final = 'a read of the key with "whole_tree": true'
 _CAPTURE: Final = (
     "a write of a new value while the resource is online, a wait longer than the capture delay "
-    "(or CaptureDelayPasses), and then either the stored copy, or a crash, the next start and "
-    f"{_READ}"
+    "(or CaptureDelayPasses), and then either the stored copy, or NodeCrash or Died, the next "
+    f"start and {_READ}"
 )
 _RESTORE: Final = (
     "a write of a new value while the resource is online, its next start on another node, and "
