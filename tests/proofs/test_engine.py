@@ -20,12 +20,12 @@ from tests.support.selection import case
 from tests.support.undecided import undecided
 
 COUNTS = {
-    "mscs-page": (59, 1227, 629, 28, 60, 0, 166, 109),
-    "kb174070": (59, 1227, 648, 28, 60, 0, 168, 109),
-    "ms-cmrp": (53, 1217, 600, 155, 60, 6, 160, 89),
-    "windows-observed": (53, 1225, 695, 154, 60, 6, 167, 97),
-    "vcs-regrep": (51, 1169, 671, 154, 60, 6, 164, 94),
-    "live-pair": (50, 1113, 563, 147, 52, 5, 155, 87),
+    "mscs-page": (59, 1227, 647, 28, 60, 0, 167, 109),
+    "kb174070": (59, 1227, 666, 28, 60, 0, 169, 109),
+    "ms-cmrp": (53, 1217, 618, 155, 60, 6, 161, 89),
+    "windows-observed": (53, 1225, 714, 154, 60, 6, 168, 97),
+    "vcs-regrep": (51, 1169, 690, 154, 60, 6, 165, 94),
+    "live-pair": (50, 1113, 581, 147, 52, 5, 156, 87),
 }
 """How many obligations each reading has of each kind, in the order of `Kind`."""
 

@@ -23,13 +23,8 @@ from tests.support.releases.released import RELEASES
 
 WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
 STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
-UNRELEASED = (
-    "/stop_ends_by_call_or_fault",
-    "/offline_saves_keys/crash",
-    "/offline_saves_keys/failure",
-    "/offline_saves_keys/termination",
-)
-"""Parts of the names of obligations that were added after the last release in `RELEASED`."""
+UNRELEASED = {"stop_ends_by_call_or_fault"}
+"""The claims that were added after the last release in `RELEASED`."""
 
 
 @pytest.fixture
@@ -95,8 +90,7 @@ def test_digests_of_the_last_release_match_its_obligations() -> None:
     digests = []
     for reading in PROVED_READINGS:
         names = [entry.name for entry in obligations([reading])]
-        released = (name for name in names if not any(part in name for part in UNRELEASED))
-        digests.append(names_digest(released))
+        digests.append(names_digest(name for name in names if name.split("/")[3] not in UNRELEASED))
 
     assert digests == recorded.split()
 
