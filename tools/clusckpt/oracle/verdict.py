@@ -90,13 +90,15 @@ class Cause:
     """One sentence that says what was seen, and the `possible` causes, the likeliest first.
 
     All words are templates for `str.format`, because each report refers to a line in its own way.
-    The lines among the `fields` are those that a minimal trace must keep.
+    The lines among the `fields` are those that a minimal trace must keep. It need not keep those
+    among the `further_fields`, which only the less likely causes name.
     """
 
     template: str
     fields: Mapping[str, str | TraceLine]
     possible: tuple[PossibleCause, ...] = ()
     decisive: Decisive | None = None
+    further_fields: Mapping[str, str | TraceLine] = field(default_factory=dict)
 
     @property
     def lines(self) -> list[TraceLine]:

@@ -56,7 +56,7 @@ def describe_cause(
     if cause is None:
         return ""
     words = {}
-    for name, field in cause.fields.items():
+    for name, field in {**cause.further_fields, **cause.fields}.items():
         if isinstance(field, str):
             words[name] = without_middle(field, _NAME_WIDTH)
         else:

@@ -180,7 +180,7 @@ def _with_explanations(
     seen = cause.template
     if tree and (row := ROWS[tree.kind]).if_ambiguous:
         seen = seen.replace(row.seen, row.if_ambiguous)
-    cause = Cause(seen, {**fields, **cause.fields}, tuple(possible), cause.decisive)
+    cause = replace(cause, template=seen, possible=tuple(possible), further_fields=fields)
     return replace(violation, cause=cause)
 
 

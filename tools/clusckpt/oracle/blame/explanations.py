@@ -22,6 +22,7 @@ from clusckpt.oracle.blame.seen_trees import (
 )
 from clusckpt_model.names import FoldedPath
 from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.register import RuleID
 
 
 def faults_of_copy(
@@ -55,7 +56,10 @@ def overwritten_copies(trees: SeenTrees, start: ObservedStart) -> Iterator[Suspe
             continue
         tree = start.own if node == start.history.restored_on else trees.nodes[node]
         if start.unexpected[slot] == write.data and matches(tree, start.unexpected):
-            yield Suspect(wording.CAPTURED_UNWATCHED, {"unwatched": write.line})
+            fault = wording.CAPTURED_UNWATCHED
+            if write.is_offline:
+                fault = fault._replace(rules=(RuleID.OFFLINE_OVERWRITTEN,))
+            yield Suspect(fault, {"unwatched": write.line})
             return
 
 
@@ -82,7 +86,7 @@ def _is_merge(start: ObservedStart, copy: TreeVersion) -> bool:
 
 def _is_part(start: ObservedStart, copy: TreeVersion) -> bool:
     """Return whether the node has some values of a copy, and nothing else."""
-    present = {slot: data for slot, data in start.seen.items() if data}
+    present: Slots = {slot: data for slot, data in start.seen.items() if data}
     return any(name is not None for _, name in present) and matches(copy.tree, present)
 
 

@@ -48,9 +48,9 @@ def _describe(root: FoldedPath, slot: Slot, data: Data, change: TraceLine) -> st
     event = source_of(change).event
     words = *getattr(event, "key", "").split("\\"), getattr(event, "name", "")
     spellings = {fold(word): word for word in words}
-    levels = [spellings.get(level, level) for level in path[len(root) :]]
+    levels = tuple(spellings.get(level, level) for level in path[len(root) :])
     if name is None:
         key = f"subkey {join_path(levels)}" if levels else "root key"
         return f"the {key}" if data else f"no {key}"
-    place = join_path([*levels, describe_name(spellings.get(name, name))])
+    place = join_path((*levels, describe_name(spellings.get(name, name))))
     return f"{place} = {describe_value(Value(name, *data))}" if data else f"no {place}"

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from math import inf
 
 from clusckpt.oracle.verdict import Violation
-from clusckpt_model.names import fold
+from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
@@ -24,7 +24,7 @@ def header_hint(header: Header, lines: Iterable[TraceLine], violation: Violation
         for name in values
     }
     seen = None
-    first_writes: dict[tuple[str, str], float] = {}
+    first_writes: dict[tuple[str, Folded], float] = {}
     latest = inf  # the time by which a write must begin, to come before the violation
     for line in lines:
         # In a timed trace, a line further down can have come first.
