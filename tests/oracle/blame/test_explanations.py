@@ -48,6 +48,7 @@ def test_an_offline_change_to_an_earlier_value_may_be_a_lost_save(value, is_earl
 
     assert (violation.rule, violation.or_else) == (RuleID.OFFLINE_OVERWRITTEN, None)
     assert all(RuleID.OFFLINE_OVERWRITTEN in cause for cause in causes[:2])
+    assert violation.cause.count("was captured although") == 1
     assert ("the stop at line 4 did not save" in violation.cause) is is_earlier
     assert ("N1 has the change of line 5" in seen) is not is_earlier
 

@@ -20,9 +20,8 @@ from clusckpt.oracle.blame.seen_trees import (
     matches,
     versions_after,
 )
-from clusckpt_model.names import FoldedPath
+from clusckpt_model.names import FoldedPath, fold
 from clusckpt_spec.formats.trace import TraceLine
-from clusckpt_spec.register import RuleID
 
 
 def faults_of_copy(
@@ -45,7 +44,9 @@ def faults_of_copy(
 
 def overwritten_copies(trees: SeenTrees, start: ObservedStart) -> Iterator[Suspect]:
     """Yield the faults that would store the tree of a node on which the resource did not run."""
-    if joins := [join for join in trees.joins if matches(join.tree, start.seen)]:
+    # That the node's own tree has replaced the copy is already a cause of such a tree.
+    others = [join for join in trees.joins if fold(join.node) != start.history.restored_on]
+    if joins := [join for join in others if matches(join.tree, start.seen)]:
         join = joins[-1]
         yield Suspect(wording.OVERWRITTEN_AT_JOIN, {"joined": join.node, "join": join.line})
     # Since an earlier write, a capture or a save would have replaced the copy again.
@@ -56,9 +57,9 @@ def overwritten_copies(trees: SeenTrees, start: ObservedStart) -> Iterator[Suspe
             continue
         tree = start.own if node == start.history.restored_on else trees.nodes[node]
         if start.unexpected[slot] == write.data and matches(tree, start.unexpected):
-            fault = wording.CAPTURED_UNWATCHED
-            if write.is_offline:
-                fault = fault._replace(rules=(RuleID.OFFLINE_OVERWRITTEN,))
+            fault = (
+                wording.OFFLINE_WRITE_STORED if write.is_offline else wording.PASSIVE_WRITE_STORED
+            )
             yield Suspect(fault, {"unwatched": write.line})
             return
 

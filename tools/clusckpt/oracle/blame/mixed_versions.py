@@ -1,6 +1,7 @@
 """Recognize a tree that has a later change without an earlier one, and describe both values."""
 
 from collections.abc import Sequence
+from itertools import takewhile
 
 from clusckpt.oracle.blame.outdated_copies import Fields
 from clusckpt.oracle.blame.seen_trees import Data, Slot, Slots, TreeVersion, data_at, versions_after
@@ -29,7 +30,8 @@ def mixed_versions(root: FoldedPath, versions: Sequence[TreeVersion], seen: Slot
     before, *later = versions[-1 - ages[oldest] :]
     newer = [slot for slot in ages if data_at(before.tree, slot) != seen[slot]]
     missed = later[0].line
-    for version in later:
+    # One capture cannot span two lifetimes of the resource.
+    for version in takewhile(lambda version: version.kind != "start", later):
         for slot in newer:
             is_set = data_at(version.tree, slot) == seen[slot]
             if is_set and missed and version.line:
