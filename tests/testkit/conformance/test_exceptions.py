@@ -94,3 +94,16 @@ def test_a_long_program_shows_progress(monkeypatch, capsys):
     clusckpt.conform(Replicator, budget=2)
 
     assert "1 program run; this program is at call 2 (" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("suite", ["random", "quick"])
+def test_the_traceback_of_ctrl_c_reaches_the_method_that_was_running(suite):
+    class Hangs(Replicator):
+        def online(self, _resource):
+            raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt) as raised:
+        clusckpt.conform(Hangs, suite=suite)
+
+    assert raised.traceback[-1].name == "online"
+    assert "results are partial" in raised.value.__notes__[0]
