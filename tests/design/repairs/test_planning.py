@@ -10,7 +10,7 @@ from clusckpt.design.repairs import repair as repair_module
 from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation
 from clusckpt.design.review import ReviewInput, document_of, review_design
-from clusckpt.design.review.formats.powershell import powershell
+from clusckpt.design.review.formats.powershell import repair_script
 from clusckpt.pages.powershell import quoted_for_powershell
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
@@ -201,12 +201,13 @@ def test_a_rejected_plan_is_not_printed(monkeypatch):
     for plan, fault in ((renaming_plan, without("Start-")), (narrowing_plan, without("Set-"))):
         monkeypatch.setattr(repair_module, plan.__name__, lambda *a, p=plan, f=fault: f(p(*a)))
     cluster = design(*PAIR)
-    document = document_of(review_design(ReviewInput(cluster, ("design",))))
+    review = review_design(ReviewInput(cluster, ("design",)))
+    document = document_of(review)
     repair = document.findings[0].repair
 
     assert (repair.names, repair.owners, repair.commands) == ((), (), ())
     assert repair.refusal.startswith("with new names, replay on the model does not show that every")
-    assert "$Plans = @()" in powershell(document, cluster)
+    assert "$Plans = @()" in repair_script(review, document)
 
 
 @pytest.mark.parametrize("strategy", RepairStrategy)

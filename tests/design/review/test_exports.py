@@ -10,7 +10,7 @@ from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import repaired_cluster
 from clusckpt.design.review import Review, ReviewInput, document_of, read_design, review_design
 from clusckpt.design.review.formats.page import page
-from clusckpt.design.review.formats.powershell import powershell
+from clusckpt.design.review.formats.powershell import repair_script
 from clusckpt.design.review.inputs import design_of
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.reader import FileContents
@@ -99,7 +99,7 @@ def test_console_output_gives_html_report_and_repair_script() -> None:
     """The script covers the one finding that can be repaired."""
     review = console()
     document = document_of(review, with_witnesses=True)
-    script = powershell(document, review.given.cluster)
+    script = repair_script(review, document)
 
     assert [(one.severity, one.resources) for one in document.findings] == [
         ("now", ("Tax Archive", "Tax Export")),

@@ -180,13 +180,16 @@ def test_a_real_collision_is_that_of_the_cluster():
     assert "This design can lose data" in run("review", files[0], "--format", "markdown").stdout
 
 
-def test_a_script_checks_the_members_unless_the_output_shows_them():
+def test_a_script_has_the_same_check_whatever_the_files():
     design, output = left_out("last-node")
-    script = script_of(design, output)
+    whole = output.with_name("whole-cluster.txt")
+    scripts = [
+        script_of(*files) for files in ([design], [whole], [design, output], [design, whole])
+    ]
+    (check,) = {text.partition("\n$Colliding =")[2].partition("\n$Plans")[0] for text in scripts}
 
-    assert "{ Get-WrongFact; Get-MemberProblem }" in script
-    assert (script.count("function Get-Difference"), faults(script)) == (1, [])
-    assert "Get-MemberProblem" not in script_of(design, output.with_name("whole-cluster.txt"))
+    assert_facts(check, "Name = 'Scan'", "Name = 'Post'", "a common node")
+    assert faults(scripts[2]) == []
 
 
 def test_a_proposed_finding_is_unrepaired_beside_a_real_one_without_repair(tmp_path):

@@ -332,14 +332,6 @@ def test_pseudonyms_hide_the_facts_from_the_design(tmp_path):
     assert [word for word in ("Pick", "Litware", "B1") if word in text] == []
 
 
-def test_only_a_script_with_facts_from_a_design_has_the_code_that_checks_them():
-    design, output = sample("script-refuses")
-
-    assert "Get-WrongFact" in script_of(design, output)
-    assert "Get-WrongFact" not in script_of(output)
-    assert "Get-WrongFact" not in script_of(design)
-
-
 def test_a_resource_that_a_script_creates_hides_no_missing_checkpoint(tmp_path):
     document = json.loads(design_text({"Fax": member("GA", KEY)}))
     document["resources"][0]["required_keys"] = ["Software\\B"]

@@ -40,10 +40,10 @@ def test_nothing_is_started_after_a_move_to_the_other_node():
         (ALIASED, {"registry": {"N1": {WOW: {"Account": "data-of-A"}}}}),
         (design("N3", crypto_checkpoints=(BOX,)), {}),
         (design("N1", ("N1", "N2", "N3", "N4")), {"strategy": RepairStrategy.OWNERS}),
-        (TOGETHER, {"reviewed": APART}),
+        (TOGETHER, {"reviewed": design(None)}),
         (APART, {"online": ["A"]}),
     ],
-    ids=["same node", "32-bit alias", "container", "owners", "moved since", "offline"],
+    ids=["same node", "32-bit alias", "container", "owners", "node not known", "offline"],
 )
 def test_a_backup_is_required_where_no_export_reaches_the_data(cluster, options):
     """The dry run shows the step, and without it nothing changes."""

@@ -79,11 +79,11 @@ def test_wrong_facts_from_the_design_stop_the_script_before_any_change(files):
     assert (result.status, result.done) == (1, [])
     assert_facts(
         result.errors,
-        "other registry view",
         "Pick is not in Depot",
+        "Depot is not on B1",
         "Pick lacks A1",
         "Pick does not checkpoint",
-        "Depot is not on B1",
+        "other registry view",
     )
     # The repair depends neither on a node that its resources cannot use, nor on another member.
     assert [name for name in ("C1", "Web is", "Web does") if name in result.errors] == []

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
-from clusckpt.design.review.formats.powershell import powershell
+from clusckpt.design.review.formats.powershell import repair_script
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -16,22 +16,17 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from clusckpt_spec.formats.review import ReviewDocument
 from tests.support.powershell.harness import Registry
 from tests.support.powershell.runspaces import run_in_runspace
 
 
-def review_of(design: Cluster, strategy: RepairStrategy) -> ReviewDocument:
-    """Return the review of a design, read from a file."""
+def script_for(design: Cluster, strategy: RepairStrategy = RepairStrategy.NAMES, **options) -> str:
+    """Return the repair script of a design that is read from a file, for the mock cluster."""
     with TemporaryDirectory() as folder:
         path = Path(folder, "design.json")
         path.write_bytes(msgspec.json.encode(design))
-        return document_of(review_design(read_design([path]), ReviewOptions(strategy=strategy)))
-
-
-def script_for(design: Cluster, strategy: RepairStrategy = RepairStrategy.NAMES) -> str:
-    """Return the repair script of a design, for the mock cluster."""
-    return for_mock(powershell(review_of(design, strategy), design))
+        review = review_design(read_design([path]), ReviewOptions(strategy=strategy, **options))
+        return for_mock(repair_script(review, document_of(review)))
 
 
 def for_mock(text: str) -> str:
@@ -73,6 +68,10 @@ function Set-Fault([string] $Step, [scriptblock] $Do) {
         $global:StandIn.Hook = $null
         & $global:Fault.Do }
 }
+function Enter-Node([string] $Node) {
+    $env:COMPUTERNAME = $global:StandIn.Here = $Node
+    Write-Host "Running on $Node"
+}
 function Invoke-Ignoring {
     try { & $repair -Apply } catch { Write-Host "$_" }
     $global:LASTEXITCODE = 0
@@ -90,17 +89,17 @@ def ran(cluster, *steps, answers=("yes",) * 9, strategy=RepairStrategy.NAMES, **
     return runner(text, cluster, answers=answers, arguments=arguments, **defaults | options)
 
 
-def applied_on(nodes, script, cluster):
-    """Run a repair script on each of some nodes. Everything is online, and every key exists."""
+def applied_on(nodes, script, cluster, registry=None, setup=""):
+    """Run a repair script on each of some nodes. All is online, and by default every key exists."""
     keys = {e.key: {"Account": "data"} for r in cluster.resources for e in r.registry_checkpoints}
-    *first, last = (f"$env:COMPUTERNAME = $global:StandIn.Here = '{node}'" for node in nodes)
+    *first, last = (f"Enter-Node {node}" for node in nodes)
     steps = [*(f"{log_on}; Invoke-Ignoring" for log_on in first), f"{last}; & $repair -Apply"]
     return run_in_runspace(
-        "\n".join((PRELUDE, *steps)),
+        "\n".join((PRELUDE, setup, *steps)),
         cluster,
-        dict.fromkeys(cluster.nodes, keys),
+        registry or dict.fromkeys(cluster.nodes, keys),
         online=[resource.name for resource in cluster.resources],
-        answers=["yes"] * 20,
+        answers=["yes"] * 40,
         arguments={"Script": for_mock(script)},
     )
 

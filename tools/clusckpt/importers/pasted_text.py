@@ -16,6 +16,8 @@ _INVISIBLE = "\u00ad\u200b\u200e\u200f\u2060\ufeff" + "".join(
 )
 _PLAIN = dict.fromkeys(map(ord, _BLANKS), " ") | dict.fromkeys(map(ord, _INVISIBLE))
 """A translation table that maps Unicode spaces to a space and deletes invisible characters."""
+_SPACES = dict.fromkeys(map(ord, f"{_BLANKS}\u3000\u200b\ufeff"), " ")
+"""Every kind of space, including the ideographic one and those without width."""
 _QUOTES = dict.fromkeys(range(0x2018, 0x201C), "'") | dict.fromkeys(range(0x201C, 0x2020), '"')
 _DASH = re.compile(r"(?<!\S)[\u2013-\u2015]")
 """A typographic dash before an option. A dash inside a name is left alone."""
@@ -65,6 +67,15 @@ def normalize_text(text: str) -> str:
     'SQL Server'
     """
     return text if text.isascii() else normalize("NFC", text.translate(_PLAIN))
+
+
+def is_printable(text: str) -> bool:
+    r"""Like `str.isprintable`, but accept every kind of space, because names can have them.
+
+    >>> is_printable("SQL\u3000Server"), is_printable("SQL\tServer")
+    (True, False)
+    """
+    return text.isprintable() or text.translate(_SPACES).isprintable()
 
 
 def strip_colours(text: str) -> str:

@@ -8,8 +8,9 @@ from msgspec.structs import replace
 from tree_sitter import Node
 
 from clusckpt.design.review import document_of, read_design, review_design
-from clusckpt.design.review.formats.powershell import powershell
+from clusckpt.design.review.formats.powershell import repair_script
 from tests.support.commands import run
+from tests.support.design.review.design_and_output import plans_in
 from tests.support.design.review.formats.designs import (
     Reviewed,
     hostile,
@@ -52,7 +53,7 @@ COSTS = r"""# 8501a22e91cb: Billing service [1], Billing service [2] share Softw
 
 def script(of: Reviewed) -> str:
     """The script of a review, without its byte order mark."""
-    text = powershell(of.document, of.cluster)
+    text = repair_script(review_design(of.given), of.document)
     assert text.startswith("\ufeff")
     return text.removeprefix("\ufeff")
 
@@ -147,7 +148,7 @@ def test_the_steps_are_those_of_the_verified_plan() -> None:
     kept = tuple(step for step in finding.repair.commands if "Remove-" not in step.text)
     shorter = replace(finding, repair=replace(finding.repair, commands=kept))
     full, short = (
-        powershell(replace(of.document, findings=(each,)), of.cluster).partition("\n$Undo =")[0]
+        script(Reviewed(of.given, replace(of.document, findings=(each,)))).partition("\n$Undo =")[0]
         for each in (finding, shorter)
     )
 
@@ -186,7 +187,7 @@ def test_findings_of_a_group_share_one_plan() -> None:
     """A group goes offline once for all of its findings, and has its nodes to move to."""
     shared = [resource(name, "N1", rf"Software\{name}") for name in "AB"]
     both = resource("C", "N1", r"Software\A", r"Software\B")
-    source = script(reviewed(*shared, both)).partition("\n$Undo =")[0]
+    source = plans_in(script(reviewed(*shared, both))).partition("\n$Undo =")[0]
 
     assert source.count("Group = 'N1/C'") == 1
     assert source.count("Resource = 'C'") == 2
@@ -242,13 +243,13 @@ def test_script_without_findings_reports_nothing_to_do() -> None:
     assert "Invoke-Repair" not in unasked(source)
 
 
-def test_partial_owner_list_is_left_out_of_the_script() -> None:
+def test_partial_owner_list_is_left_out_of_the_plans() -> None:
     """A node on which a resource was seen is not a complete list of possible owners."""
     seen = [
         replace(resource(name, "N1", "Software\\X", owners=("N1",)), not_known=("possible_owners",))
         for name in "AB"
     ]
-    source = script(reviewed(*seen))
+    source = plans_in(script(reviewed(*seen)))
 
     assert "Owners = @();" in source
     assert "Owners = @('N1')" not in source

@@ -29,6 +29,7 @@ from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
 from clusckpt.design.plans import OwnerOf, PlanStep, physical_key
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt.files.messages import escaped
+from clusckpt.importers.pasted_text import is_printable
 from clusckpt_model.names import SEPARATOR, Folded, fold, join_path, parse_path
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats import events
@@ -386,7 +387,8 @@ def _online_checks(doubtful: Iterable[ResourceData]) -> Iterator[ScopedStep]:
 
 def _quoted(name: str) -> str:
     """Quote a name for a sentence. Unlike a PowerShell literal, it keeps its apostrophes."""
-    return f"'{escaped(name)}'"
+    # The operator types this name, and an escaped space would look like a further subkey.
+    return f"'{name if is_printable(name) else escaped(name)}'"
 
 
 def _hklm(key: str) -> str:

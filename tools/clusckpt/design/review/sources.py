@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from clusckpt.importers.facts import Facts
+from clusckpt.importers.pasted_text import normalize_text
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind
 
@@ -33,7 +34,11 @@ def _lists_checkpoints(facts: Facts) -> bool:
 
 
 def with_roles(files: Mapping[str, Facts]) -> Mapping[str, Facts]:
-    """Take an export in our own format for the design, if other output describes the cluster."""
+    """Take an export in our own format for the design, if other output describes the cluster.
+
+    The names and IDs of a design are adjusted so that its resources match those of the output.
+    """
+    files = _with_names_as_pasted(files)
     outputs = [facts for facts in files.values() if is_output(facts)]
     others = [facts for facts in outputs if not facts.is_native]
     is_listed = any(f.every_resource for f in others) and any(map(_lists_checkpoints, others))
@@ -57,6 +62,53 @@ def _without_copied_ids(design: Facts, *, keeps_unique: bool) -> Facts:
         for entry in design.resources
     )
     return replace(design, resources=tuple(resources))
+
+
+def _with_names_as_pasted(files: Mapping[str, Facts]) -> Mapping[str, Facts]:
+    """Let a resource or group with a no-break space in our own format match other files.
+
+    Those are read with plain spaces, so the name would otherwise seem to be missing from them.
+    """
+    if len({facts.is_native for facts in files.values()}) == 1:
+        return files
+    written = {name for facts in files.values() if facts.is_native for name in _names(facts)}
+    pasted = {fold(n) for facts in files.values() if not facts.is_native for n in _names(facts)}
+    uses = Counter(map(normalize_text, set(map(fold, written))))
+    names = {}
+    for name in written:
+        plain = normalize_text(name)
+        if plain != name and fold(plain) in pasted and uses[fold(plain)] == 1:
+            names[name] = plain
+    return {path: _with_names(facts, names) for path, facts in files.items()} if names else files
+
+
+def _names(facts: Facts) -> Iterator[str]:
+    yield from (group.name for group in facts.groups)
+    yield from facts.queried_groups
+    yield from (row.name for row in facts.owner_lists)
+    for resource in facts.resources:
+        yield from (resource.name, resource.group or "", *(resource.dependencies or ()))
+
+
+def _with_names(facts: Facts, names: Mapping[str, str]) -> Facts:
+    def name(written: str) -> str:
+        return names.get(written, written)
+
+    resources = (
+        replace(
+            resource,
+            name=name(resource.name),
+            group=resource.group and name(resource.group),
+            dependencies=resource.dependencies and tuple(map(name, resource.dependencies)),
+        )
+        for resource in facts.resources
+    )
+    return replace(
+        facts,
+        groups=tuple(replace(group, name=name(group.name)) for group in facts.groups),
+        resources=tuple(resources),
+        doubts=tuple(doubt._replace(resource=name(doubt.resource)) for doubt in facts.doubts),
+    )
 
 
 def short_name(node: str) -> Folded:

@@ -17,7 +17,7 @@ from itertools import islice, pairwise, repeat, zip_longest
 from typing import Final, Self
 
 from clusckpt.files.messages import counted, quoted
-from clusckpt.importers.pasted_text import ELLIPSES
+from clusckpt.importers.pasted_text import ELLIPSES, is_printable
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue
 from clusckpt.importers.reader import reject_if
 
@@ -202,7 +202,7 @@ class Columns:
         """
         reject_if(len(self.names) > COLUMN_LIMIT, f"the table has more than {COLUMN_LIMIT} columns")
         reject_if(
-            not line.isprintable(), "the row contains a tab or another non-printing character"
+            not is_printable(line), "the row contains a tab or another non-printing character"
         )
         if not self.starts:
             values = _between_pipes(line)

@@ -1,12 +1,11 @@
 """Render the repairs of a review as a PowerShell script, to be read before it is run.
 
 By default the script changes nothing. `templates/repair.ps1` has the guards and one function for
-each kind of step, and this module appends the steps of the verified plans. Text from input files
-goes in single quotes or, escaped, in a comment.
+each kind of step, and `templates/check.ps1` has the check before the first change. This module
+appends their data. Text from input files goes in single quotes or, escaped, in a comment.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
 from importlib import resources
 from textwrap import wrap
 from typing import Final
@@ -21,15 +20,15 @@ from clusckpt.design.review.difference_text import (
     standing,
 )
 from clusckpt.design.review.document import document_of
-from clusckpt.design.review.formats.design_facts import DesignFacts, member_checks
+from clusckpt.design.review.formats.design_facts import DesignFacts
+from clusckpt.design.review.formats.script_checks import ScriptChecks, collisions
 from clusckpt.design.review.formats.script_plans import Calls, Data, NodeNames, ScriptPlans
 from clusckpt.design.review.formats.summary import open_findings
-from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.report import NOT_DECIDED, Review
-from clusckpt.design.review.sources import computer_names, is_output
+from clusckpt.design.review.sources import computer_names
 from clusckpt.design.review.versions import Versions
 from clusckpt.files.messages import escaped
-from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster
+from clusckpt.importers.pasted_text import is_printable
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
 BYTE_ORDER_MARK: Final = "\ufeff"
@@ -42,7 +41,7 @@ _UNSAFE: Final = "repair it manually, because a name has an unprintable characte
 _ONLY_REAL: Final = "This script repairs only what the cluster has. Change the rest in the design."
 _MAIN: Final = """
 try {
-    if ($Back) { Invoke-Repair $Undo @() @() } else { Invoke-Repair $Plans $Unrepaired $Missing%s }
+    if ($Back) { Invoke-Repair $Undo @() @() } else { Invoke-Repair $Plans $Unrepaired $Missing }
 } finally {
     # After Ctrl-C, -File would exit with 0. Line is set at a prompt, which must stay open.
     if ($Run.Status -and -not $MyInvocation.Line) { $Host.SetShouldExit($Run.Status) }
@@ -50,53 +49,26 @@ try {
 exit $Run.Status"""
 
 
-@dataclass(frozen=True, slots=True)
-class ScriptContext:
-    """What a script needs to know about the files that its cluster was read from.
-
-    `preface` has comment lines. `left_out` has the findings that this cluster does not have.
-    `facts` and `members` are the data of the two checks that run before any change.
-    """
-
-    preface: Sequence[str] = ()
-    left_out: Sequence[Finding] = ()
-    facts: Sequence[Data] = ()
-    members: Sequence[Data] = ()
-    node_names: NodeNames = field(default_factory=dict)
-
-
 def repair_script(review: Review, document: ReviewDocument) -> str:
     """Return the script for a review and its document. It repairs only the cluster that exists."""
     real = review.real or review
-    cluster = real.given.cluster
-    repaired = [f for f in real.findings if f.repair and not (f.repair.refusal or f.accepted)]
-    context = ScriptContext(
-        members=() if _shows_members(review.given, cluster) else [*member_checks(repaired)],
-        node_names=computer_names(cluster.nodes, review.given.facts),
+    node_names = computer_names(real.given.cluster.nodes, review.given.facts)
+    preface: list[str] = []
+    elsewhere: list[Finding] = []
+    if versions := review.given.versions:
+        facts = DesignFacts(versions.from_design, real.given.cluster, node_names)
+        known = {finding.fingerprint for finding in real.findings if finding.conflicts}
+        others = [f for f in open_findings(document) if f.conflicts and f.fingerprint not in known]
+        preface = [*_preface(document, versions, facts, others)]
+        elsewhere = [finding for finding in others if not finding.in_cluster]
+        document = document_of(real)
+    lines = (
+        _template("repair.ps1") + _template("check.ps1"),
+        f"# Design: {escaped(document.cluster)}",
+        *preface,
+        *_lines(real, document, node_names, elsewhere),
     )
-    versions = review.given.versions
-    if versions is None:
-        return powershell(document, cluster, context)
-    facts = DesignFacts(versions.from_design, cluster, context.node_names)
-    known = {finding.fingerprint for finding in real.findings if finding.conflicts}
-    others = [f for f in open_findings(document) if f.conflicts and f.fingerprint not in known]
-    context = replace(
-        context,
-        preface=[*_preface(document, versions, facts, others)],
-        left_out=[finding for finding in others if not finding.in_cluster],
-        facts=[*facts.checks(repaired)],
-    )
-    return powershell(document_of(real), cluster, context)
-
-
-def _shows_members(given: ReviewInput, real: Cluster) -> bool:
-    """Return whether the cluster's own output says which members limit each group."""
-    taken = {fact.kind for fact in given.versions.from_design} if given.versions else set()
-    return (
-        any(is_output(facts) and facts.every_resource for facts in given.facts)
-        and taken.isdisjoint({"group", "possible owners"})
-        and not any(resource.group.startswith(UNKNOWN_GROUP) for resource in real.resources)
-    )
+    return BYTE_ORDER_MARK + "\n".join(lines) + "\n"
 
 
 def _preface(
@@ -115,69 +87,81 @@ def _preface(
         yield from _comment(*finding_preface(finding), _ONLY_REAL)
 
 
-def powershell(
-    review: ReviewDocument, cluster: Cluster, context: ScriptContext | None = None
-) -> str:
-    """Return a script that carries out the repairs of all unaccepted findings of one cluster."""
-    context = context or ScriptContext()
-    title = f"# Design: {escaped(review.cluster)}"
-    lines = "\n".join((title, *context.preface, *_lines(review, cluster, context)))
-    return f"{BYTE_ORDER_MARK}{_template('repair.ps1')}\n{lines}\n"
-
-
 def _template(name: str) -> str:
     path = resources.files("clusckpt.design.review.formats").joinpath("templates", name)
     return path.read_text(encoding="utf-8")
 
 
-def _lines(review: ReviewDocument, cluster: Cluster, context: ScriptContext) -> Iterator[str]:
-    findings = open_findings(review)
+def _lines(
+    real: Review, document: ReviewDocument, node_names: NodeNames, elsewhere: Sequence[Finding]
+) -> Iterator[str]:
+    """Yield the data of the script. `elsewhere` has the findings that the real cluster lacks."""
+    findings = open_findings(document)
     for finding in findings:
         yield from _finding(finding)
-    missing = [*map(escaped, dict.fromkeys(_missing(review)))]
-    if not (findings or missing or context.left_out):
+    missing = [*map(escaped, dict.fromkeys(_missing(document)))]
+    if not (findings or missing or elsewhere):
         yield "# There is nothing to repair."
         return
-    script = ScriptPlans(findings, cluster, context.node_names)
-    plans = [*script.plans()]
-    unsafe = [str(plan["Group"]) for plan in plans if not all(map(_is_safe, _texts(plan)))]
+    repairable = [f for f in findings if f.repair and not f.repair.refusal]
+    unsafe = _unsafe_repairs(real, repairable, node_names)
     unrepaired = [
         *(f"finding {f.fingerprint}" for f in findings if f.repair and f.repair.refusal),
-        *(f"{escaped(group)}: {_UNSAFE}" for group in unsafe),
+        *(f"finding {name}, in {escaped(group)}: {_UNSAFE}" for name, group in unsafe.items()),
     ]
-    left_out = [*map(_why_left_out, context.left_out)]
+    left_out = [*map(_why_left_out, elsewhere)]
     notes = []
-    if unrepaired or any(standing(f).label != NOT_IN_CLUSTER for f in context.left_out):
+    if unrepaired or any(standing(f).label != NOT_IN_CLUSTER for f in elsewhere):
         unrepaired += left_out
     else:  # The cluster needs nothing more, so the script can succeed.
         notes = [f"NOTE: {reason}. Change the design or its script." for reason in left_out]
-    yield from _array("Plans", (plan for plan in plans if plan["Group"] not in unsafe))
-    yield from _array("Undo", (p for p in script.plans(undo=True) if p["Group"] not in unsafe))
-    yield from _array("Aliases", script.aliases())
+    yield from _repairs(real, [f for f in repairable if f.fingerprint not in unsafe], node_names)
     yield from _array("Unrepaired", unrepaired)
     yield from _array("Missing", missing)
     yield from (f"Write-Host {literal(note)}" for note in notes)
-    yield from _checks_and_main(context)
+    yield _MAIN
+
+
+def _repairs(real: Review, findings: Sequence[Finding], node_names: NodeNames) -> Iterator[str]:
+    """Yield the checks and the plans of some findings. No plan is written without its check."""
+    cluster = real.given.cluster
+    # A document has only the first pairs of a finding, and the review has the others too.
+    fingerprints = {finding.fingerprint for finding in findings}
+    checked = [finding for finding in real.findings if finding.fingerprint in fingerprints]
+    yield from _array("Colliding", ScriptChecks(cluster, node_names).colliding(checked))
+    yield from _array("Collisions", collisions(checked))
+    script = ScriptPlans(findings, cluster, node_names)
+    yield from _array("Plans", script.plans())
+    yield from _array("Undo", script.plans(undo=True))
+    yield from _array("Aliases", script.aliases())
+
+
+def _unsafe_repairs(
+    real: Review, findings: Sequence[Finding], node_names: NodeNames
+) -> dict[str, str]:
+    """Map each finding whose plan or check has an unusable name to the group with that name.
+
+    Such a finding is left out in all its groups, because part of a repair leaves the collision.
+    """
+    unsafe: dict[str, str] = {}
+    checks = ScriptChecks(real.given.cluster, node_names)
+    reviewed = {finding.fingerprint: finding for finding in real.findings}
+    for finding in findings:
+        for resource in checks.colliding([reviewed[finding.fingerprint]]):
+            if not all(map(is_printable, _texts(resource))):
+                unsafe[finding.fingerprint] = str(resource["Group"] or resource["Name"])
+    script = ScriptPlans(findings, real.given.cluster, node_names)
+    for plan in script.plans():
+        if not all(map(_is_safe, _texts(plan))):
+            group = str(plan["Group"])
+            unsafe |= dict.fromkeys(script.findings_of(group), group)
+    return unsafe
 
 
 def _why_left_out(finding: Finding) -> str:
     where = standing(finding).label or "in one listing"
     source = ", according to the design" if finding.rests_on_design else ""
     return f"finding {finding.fingerprint}: it is {where}{source}"
-
-
-def _checks_and_main(context: ScriptContext) -> Iterator[str]:
-    """Yield the data and the code of each check that is needed, and the call that runs all."""
-    functions = []
-    for function, template, variable, checks in (
-        ("Get-WrongFact", "design_facts.ps1", "FromDesign", context.facts),
-        ("Get-MemberProblem", "group_members.ps1", "Collisions", context.members),
-    ):
-        if printable := [check for check in checks if all(map(str.isprintable, _texts(check)))]:
-            yield from _array(variable, printable)
-            yield f"\n{_template(template).rstrip()}"
-            functions.append(function)
-    yield _MAIN % (f" {{ {'; '.join(functions)} }}" if functions else "")
 
 
 def _missing(review: ReviewDocument) -> Iterator[str]:
@@ -236,7 +220,7 @@ def _texts(data: Data) -> Iterator[str]:
 
 def _is_safe(text: str) -> bool:
     """Return whether text is printable and can be passed to reg.exe, which drops double quotes."""
-    return text.isprintable() and '"' not in text
+    return is_printable(text) and '"' not in text
 
 
 def _literal(data: Data) -> str:

@@ -7,7 +7,8 @@ no key in common, so the steps of each keep the order in which they were verifie
 import hashlib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import groupby
+from functools import cached_property
+from itertools import accumulate, groupby
 from typing import Final
 
 from clusckpt.design.collisions.hosts import hosts_of_groups, possible_owners
@@ -116,6 +117,10 @@ class ScriptPlans:
         for name, work in self._work.items():
             yield self._plan(self._groups[name], work, undo=undo)
 
+    def findings_of(self, group: str) -> Sequence[str]:
+        """Return the fingerprints of the findings whose repairs change a group."""
+        return self._work[fold(group)].findings
+
     def aliases(self) -> Iterator[Mapping[str, Data]]:
         """Yield each checkpoint whose listed name is not its physical key."""
         if self._work:
@@ -132,7 +137,7 @@ class ScriptPlans:
         hosts = self._hosts[fold(group.name)].at_least if keep and not undo else frozenset()
         limiting = self._limiting_members(group, keep) if hosts else ()
         names = dict.fromkeys([*(change.resource for change in work.renamed), *keep, *limiting])
-        nodes = [node for node in self._cluster.nodes if fold(node) in hosts]
+        nodes = _planned_first(work.steps, [n for n in self._cluster.nodes if fold(n) in hosts])
         steps = self._undo_steps(work, keep) if undo else _with_move(work.steps, nodes)
         identity = repr((group.name, work.renamed, work.narrowed)).encode()
         return {
@@ -205,14 +210,40 @@ class ScriptPlans:
             "From": after if undo else before,
             "To": new[0],
             "Twin": "" if twin == before else twin,
+            "Above": [] if undo else self._checkpoints_above(after),
         }
 
+    def _checkpoints_above(self, key: str) -> list[Data]:
+        """Return the reviewed checkpoints that contain a new key.
 
-def _with_move(steps: Sequence[ScriptStep], nodes: Sequence[str]) -> list[ScriptStep]:
-    """Let the group move from anywhere to any node that it keeps, the planned one first."""
+        They are no reason to stop: each is renamed too, or was not found to collide with the key.
+        """
+        parents = accumulate(key.split(SEPARATOR)[:-1], lambda *parts: join_path(parts))
+        return [
+            {"Resource": resource, "Key": parent}
+            for parent in parents
+            for resource in self._resources_by_key.get(fold(parent), ())
+        ]
+
+    @cached_property
+    def _resources_by_key(self) -> Mapping[Folded, Sequence[str]]:
+        resources: dict[Folded, list[str]] = {}
+        for resource in self._cluster.resources:
+            for entry in resource.registry_checkpoints:
+                key = physical_key(entry.key, entry.view, self._cluster.platform)
+                resources.setdefault(fold(key), []).append(resource.name)
+        return resources
+
+
+def _planned_first(steps: Sequence[ScriptStep], nodes: Sequence[str]) -> tuple[str, ...]:
+    """Return the nodes that a group keeps, beginning with the target of its planned move."""
     planned = (node for step in steps if step.action == "move" for node in step.arguments)
-    targets = tuple(node for node in dict.fromkeys([*planned, *nodes]) if node in nodes)
-    moves = [ScriptStep("move", arguments=targets)] if nodes else []
+    return tuple(node for node in dict.fromkeys([*planned, *nodes]) if node in nodes)
+
+
+def _with_move(steps: Sequence[ScriptStep], nodes: tuple[str, ...]) -> list[ScriptStep]:
+    """Let the group move from anywhere to any node that it keeps."""
+    moves = [ScriptStep("move", arguments=nodes)] if nodes else []
     return [*(step for step in steps if step.action != "move"), *moves]
 
 

@@ -16,6 +16,8 @@ Without -Apply, the script changes nothing and prints the steps.
 5. With -Apply, it exits with 0 only if the cluster shows every repair as complete. If the review
    lacked information, it names what is missing and exits with 3.
 
+Before its first change, it checks the repairs of all nodes against the cluster, and stops if one
+does not fit. It reads only this node's registry, so a later node can still stop for its own.
 A group can still move between a check and the next command. Prevent moves while it runs.
 
 powershell.exe -NoProfile -ExecutionPolicy Bypass -File repair.ps1 -Apply
@@ -26,7 +28,9 @@ param([switch] $Apply, [switch] $Back)
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 $Here = $env:COMPUTERNAME
-$Run = @{ Checked = $false; BackedUp = $false; Stopped = @(); LeftOffline = @(); Pending = @(); Moves = $false; Situation = ''; Copies = [hashtable]::new(); Status = 1 }
+$Run = @{ HasBegun = $false; BackedUp = $false; Stopped = @(); LeftOffline = @(); Pending = @(); Moves = $false; Situation = ''; Copies = [hashtable]::new(); Status = 1 }
+# What earlier plans will have renamed, started and moved. Only the check fills it, in a local copy.
+$Forecast = @{ Renames = @(); Online = @(); Nodes = @{} }
 
 #region Reading the cluster. $Plan is the current group. Cmdlets may treat a name as a wildcard, so
 # names are compared here. A container is written \Provider\Container: the cluster may not show its type.
@@ -39,7 +43,7 @@ function Get-Named($All, [string] $Name) {
 
 function Get-Resource([string] $Name) { Get-Named (Get-ClusterResource) $Name }
 
-function Get-Owner { "$((Get-Named (Get-ClusterGroup) $Plan.Group).OwnerNode)" }
+function Get-Owner([string] $Group = $Plan.Group) { "$((Get-Named (Get-ClusterGroup) $Group).OwnerNode)" }
 
 function Get-GroupMember { Get-ClusterResource | Where-Object { "$($_.OwnerGroup)" -eq $Plan.Group } }
 
@@ -62,7 +66,8 @@ function Get-Related([string[]] $Names, [switch] $Providers) {
     foreach ($member in Get-GroupMember) {
         $needs["$($member.Name)"] = "$($member | Get-ClusterResourceDependency | ForEach-Object { $_.DependencyExpression })"
     }
-    $found = @($Names | Select-Object -Unique)
+    # A dependency has the cluster's spelling of a name, and the review may have read other spaces.
+    $found = @($Names | ForEach-Object { "$((Get-Resource $_).Name)" } | Select-Object -Unique)
     for ($at = 0; $at -lt $found.Count; $at++) {
         $found += @($needs.Keys | Sort-Object | Where-Object {
             $dependent, $provider = if ($Providers) { $found[$at], $_ } else { $_, $found[$at] }
@@ -81,20 +86,35 @@ function Get-Listed([string] $Name, [string[]] $Among) { Get-Checkpoint (Get-Res
 
 # The physical keys of a resource's checkpoints; with -Planned, as they will be after this plan.
 function Get-Key($Resource, [switch] $Planned) {
+    $renames = @(if ($Planned) { $Plan.Renames } else { $Forecast.Renames })
     foreach ($listed in Get-Checkpoint $Resource) {
-        $rename = @($Plan.Renames | Where-Object { $Planned -and $_.Resource -eq $Resource.Name -and $_.Old -eq $listed })
+        $rename = @($renames | Where-Object { $_.Resource -eq $Resource.Name -and $_.Old -eq $listed })
         $alias = @($Aliases | Where-Object { $_.Resource -eq $Resource.Name -and $_.Listed -eq $listed })
         if ($rename) { $rename[0].To } elseif ($alias) { $alias[0].Key } else { $listed }
     }
 }
 
+# Unlike the registry, -eq can take a no-break space for a plain one.
+function Test-Spelling([string] $Key, [string[]] $Among) { [bool] ($Among | Where-Object { $Key.Equals($_, 'OrdinalIgnoreCase') }) }
+
+# The keys that are at, above or below one of the others.
+function Get-Overlap([string[]] $Keys, [string[]] $Others) {
+    foreach ($key in $Keys) {
+        if ($Others | Where-Object { "$_\".StartsWith("$key\", 'OrdinalIgnoreCase') -or "$key\".StartsWith("$_\", 'OrdinalIgnoreCase') }) { $key }
+    }
+}
+
 # The other resources whose checkpoints overlap some keys, on one node or on all.
 function Get-Rival([string[]] $Keys, [string[]] $Except, [string] $Node, [switch] $Planned) {
-    $groups = @(Get-ClusterGroup | Where-Object { -not $Node -or "$($_.OwnerNode)" -eq $Node } | ForEach-Object { "$($_.Name)" })
+    $groups = @(foreach ($group in Get-ClusterGroup) {
+        $name = "$($group.Name)"
+        $owner = if ($Forecast.Nodes.ContainsKey($name)) { $Forecast.Nodes[$name] } else { "$($group.OwnerNode)" }
+        if (-not $Node -or $owner -eq $Node) { $name }
+    })
     foreach ($other in Get-ClusterResource | Where-Object { $Keys -and $groups -contains "$($_.OwnerGroup)" -and $Except -notcontains $_.Name }) {
-        foreach ($key in Get-Key $other -Planned:$Planned) {
-            $shared = $Keys | Where-Object { "$_\".StartsWith("$key\", 'OrdinalIgnoreCase') -or "$key\".StartsWith("$_\", 'OrdinalIgnoreCase') }
-            if ($shared) { @{ Text = "$($other.Name) ($key)"; Online = "$($other.State)" -match 'Online|Pending' } }
+        $isOnline = "$($other.State)" -match 'Online|Pending' -or $Forecast.Online -contains $other.Name
+        foreach ($key in Get-Overlap @(Get-Key $other -Planned:$Planned) $Keys) {
+            @{ Name = "$($other.Name)"; Key = $key; Text = "$($other.Name) ($key)"; Online = $isOnline }
         }
     }
 }
@@ -108,7 +128,24 @@ function Get-Renamed { $Plan.Renames | ForEach-Object { $_.Resource } }
 
 function Test-RenamedOnline { -not (Get-Renamed | Where-Object { -not (Test-Online $_) }) }
 
+function Test-MustMove { $Plan.Nodes -and $Plan.Nodes -notcontains (Get-Owner) }
+
+# The members that a move starts on its target.
+function Get-Moved { Get-GroupMember | Where-Object { "$($_.State)" -ne 'Offline' -or $Forecast.Online -contains $_.Name } | ForEach-Object { "$($_.Name)" } }
+
+# The first node on which no other resource shares a key with the group, or else the first of all.
+function Get-Target([string[]] $Targets) {
+    $keys = @(Get-GroupMember | ForEach-Object { Get-Key $_ })
+    $free = @($Targets | Where-Object { -not (Get-Rival $keys @(Get-Moved) $_) })
+    ($free + $Targets)[0]
+}
+
 function Get-Folder { Join-Path $PSScriptRoot "repair-$($Plan.Id)-$Here" }
+
+# This file exists from the outage of a group to its last step. The folder also exists after an answer of no.
+function Get-Marker { Join-Path (Get-Folder) 'in-progress' }
+
+function Test-Interrupted { Test-Path -LiteralPath (Get-Marker) }
 
 # Closes the key immediately, because the cluster cannot restore an open key.
 function Test-Key([string] $Key) {
@@ -199,6 +236,11 @@ function Step([string] $What, [scriptblock] $Needed, [scriptblock] $Do) {
     if ($Apply) { $null = & $Do }
 }
 
+function Save-Marker {
+    $null = [IO.Directory]::CreateDirectory((Get-Folder))
+    [IO.File]::WriteAllText((Get-Marker), '')
+}
+
 function Confirm-Backup([string] $Why) {
     Step "MANUAL STEP: back up the cluster database and its checkpoints. $Why" { ($Run.Pending -or $Run.Moves) -and -not $Run.BackedUp } {
         Assert-Yes 'Is there a current backup of the cluster database?' 'a backup is needed first'
@@ -225,6 +267,7 @@ function Stop-Member([string] $Name) {
         Invoke-Change { Get-Resource $Name | Stop-ClusterResource }
         if (Test-Online $Name) { throw "$Name did not go offline" }
     }
+    if ($Apply -and $Run.Pending) { Save-Marker }
 }
 
 function Assert-Stopped { foreach ($name in Get-Renamed | Where-Object { Test-Online $_ }) { throw "$name was started during the repair" } }
@@ -314,11 +357,11 @@ function Start-Member([string[]] $Names) {
 
 function Move-Group([string[]] $Targets) {
     Step "unless the group is on $($Targets -join ' or '), move it there; it is offline during the move" { $Run.Moves } {
-        $names = @(Get-GroupMember | Where-Object { "$($_.State)" -ne 'Offline' } | ForEach-Object { "$($_.Name)" })
-        $keys = @(Get-GroupMember | ForEach-Object { Get-Key $_ })
-        $target = @(@($Targets | Where-Object { -not (Get-Rival $keys $names $_) }) + $Targets)[0]
+        $names = @(Get-Moved)
+        $target = Get-Target $Targets
         Assert-Yes "Move the group to $target now?"
         Assert-SafeStart $names $target
+        Save-Marker
         $null = Get-Named (Get-ClusterGroup) $Plan.Group | Move-ClusterGroup -Node $target
         if ((Get-Owner) -ne $target) { throw "$($Plan.Group) did not stay on $target" }
         $Run.Situation = Get-Situation
@@ -345,20 +388,39 @@ function Compare-List([string] $Of, $Expected, $Now) {
 # What differs from the reviewed design, other than through this repair.
 function Get-Difference {
     foreach ($resource in $Plan.Resources) {
-        $name, $renamed = $resource.Name, @($Plan.Renames | ForEach-Object { $_.Old; $_.New })
+        $name = $resource.Name
+        $renamed = @($Plan.Renames | Where-Object { $_.Resource -eq $name } | ForEach-Object { $_.Old; $_.New })
         if (@(Get-GroupMember | ForEach-Object { $_.Name }) -notcontains $name) { "$name is no longer in $($Plan.Group)"; continue }
         $owners = @(Get-PossibleOwner $name)
         if ($resource.Owners -and (Compare-List '' $resource.Keep $owners)) { Compare-List "the owner list of $name" $resource.Owners $owners }
         $listed = @(Get-Checkpoint (Get-Resource $name))
         Compare-List "the checkpoint list of $name" $resource.Checkpoints $listed | Where-Object { $line = $_; -not ($renamed | Where-Object { $line.EndsWith(" $_", 'OrdinalIgnoreCase') }) }
     }
-    foreach ($rename in $Run.Pending) {
-        Get-Rival $rename.To $rename.Resource -Planned | ForEach-Object { "the new name is in use by $($_.Text)" }
-        if ($rename.To.StartsWith('\')) { continue }
-        if (-not (Get-Listed $rename.Resource $rename.Old)) { "$($rename.Resource) no longer checkpoints $($rename.Old)" }
-        if (-not (Test-Key $rename.From)) { "key HKLM\$($rename.From) does not exist" }
-        if ($rename.Twin -and (Test-Key $rename.Twin)) { "HKLM\$($rename.Twin) also exists: specify the checkpoint's view in the design" }
+    foreach ($rename in Get-Pending) { Get-RenameProblem $rename }
+}
+
+function Get-RenameProblem($Rename) {
+    $name = $Rename.Resource
+    foreach ($rival in Get-Rival $Rename.To $name -Planned) {
+        $isExpected = $Rename.Above | Where-Object { $_.Resource -eq $rival.Name -and $_.Key -eq $rival.Key }
+        if (-not $isExpected) { "the new name is in use by $($rival.Text)" }
     }
+    $old = @(Get-Listed $name $Rename.Old)
+    foreach ($listed in $old | Where-Object { -not (Test-Spelling $_ $Rename.Old) }) {
+        return "$listed of $name has a look-alike character, such as a no-break space: rename it manually, or use --repair owners"
+    }
+    if ($Rename.To.StartsWith('\')) {
+        if ($old -and (Get-Listed $name $Rename.New)) { "no cmdlet can remove only $old from ${name}: remove it manually" }
+        return
+    }
+    if (-not $old) { "$name no longer checkpoints $($Rename.Old)" }
+    if (-not (Test-Ready $Here)) { return }
+    if (-not (Test-Key $Rename.From)) { "key HKLM\$($Rename.From) does not exist" }
+    if ($Rename.Twin -and (Test-Key $Rename.Twin)) { "HKLM\$($Rename.Twin) also exists: specify the checkpoint's view in the design" }
+}
+
+function Assert-NoDifference([string[]] $Differences) {
+    if ($Differences) { throw "the cluster differs from the reviewed design, so export and review it again: $(@($Differences | Select-Object -Unique) -join '; ')" }
 }
 
 # What the cluster shows as unfinished. Works on any node.
@@ -383,14 +445,21 @@ function Get-RepairNode {
     if (Test-Path -LiteralPath (Get-Folder)) { $Here } elseif ($Plan.Node) { $Plan.Node } else { 'the node where it last ran' }
 }
 
-# Checks that the steps can finish, before the first one changes anything.
+# Whether a run on a node carries out this plan.
+function Test-Ready([string] $Node) {
+    $needed = Get-RepairNode
+    -not $needed -or ($needed -eq $Node -and $needed -eq (Get-Owner))
+}
+
+# Asks the questions that must come before the outage of a group.
 function Initialize-Plan {
     $Run.Situation, $Run.Pending = (Get-Situation), @(Get-Pending)
-    $Run.Moves = $Plan.Nodes -and $Plan.Nodes -notcontains (Get-Owner)
-    $differences = @(if (-not $Run.Checked) { & $CheckAssumptions }; if (-not $Back) { Get-Difference }) | Select-Object -Unique
-    if ($differences) { throw "the cluster differs from the reviewed design, so export and review it again: $($differences -join '; ')" }
-    $Run.Checked = $true
-    if ($Run.Pending) { Assert-NoOverwrite @(Get-Related @(Get-Renamed)) $Here -Planned }
+    $Run.Moves = Test-MustMove
+    # The check does not cover the undo, and the cluster may have changed during an earlier plan.
+    if ($Back -or ($Apply -and $Plan -ne $Plans[0])) {
+        if (-not $Back) { Assert-NoDifference @(Get-Difference) }
+        if ($Run.Pending) { Assert-NoOverwrite @(Get-Related @(Get-Renamed)) $Here -Planned }
+    }
     foreach ($rename in $Run.Pending) {
         $doubts = @(Get-Rival $rename.From $rename.Resource $Here | ForEach-Object { "$($_.Text) is on this node" })
         if (-not (Test-Online $rename.Resource)) { $doubts += "$($rename.Resource) is not online" }
@@ -448,8 +517,10 @@ function Show-State {
     if (-not $Back) { Write-Host '  To undo instead, add -Back.' }
 }
 
-# $CheckAssumptions returns what the review assumed wrongly. It covers all plans, and runs before the first.
-function Invoke-Repair($Plans, $Unrepaired, $Missing, [scriptblock] $CheckAssumptions = { @() }) {
+# Without -Apply, a reason to stop is only printed, so that the steps can still be read.
+function Invoke-Guard([scriptblock] $Guard) { try { & $Guard } catch { if ($Apply) { throw } else { Write-Host "  -Apply would stop: $_" } } }
+
+function Invoke-Repair($Plans, $Unrepaired, $Missing) {
     $Missing | ForEach-Object { Write-Host "NOT KNOWN: $_" }
     $nodes = @(try { Get-ClusterNode } catch { Write-Host 'No cluster was found, so the steps are not compared with it.' })
     $problem = if (@($nodes | ForEach-Object { "$($_.Name)" }) -notcontains $Here) { 'run this script on a cluster node' }
@@ -458,14 +529,15 @@ function Invoke-Repair($Plans, $Unrepaired, $Missing, [scriptblock] $CheckAssump
     if ($problem -and $Apply) { throw $problem } elseif ($problem) { Write-Host "Before -Apply: $problem" }
     $open = @()
     try {
+        if (-not $problem -and -not $Back) { Invoke-Guard { Assert-Repairable } }
         foreach ($Plan in $Plans) {
             Write-Host "`n$($Plan.Group), on $($Plan.Node): $($Plan.Findings)"
-            $node = if (-not $problem) { Get-RepairNode }
-            $ready = -not $problem -and (-not $node -or ($node -eq $Here -and $node -eq (Get-Owner)))
-            if ($Apply -and -not $ready) { Write-Host "  skipped: the script and the group must both be on $node"; continue }
-            try { if ($ready) { Initialize-Plan } } catch { if ($Apply) { throw } else { Write-Host "  -Apply would stop: $_" } }
+            $ready = -not $problem -and (Test-Ready $Here)
+            if ($Apply -and -not $ready) { Write-Host "  skipped: the script and the group must both be on $(Get-RepairNode)"; continue }
+            if ($ready) { Invoke-Guard { Initialize-Plan } }
             Step "save the keys and checkpoint lists in $(Get-Folder); write way-back.ps1" { $Run.Pending -or (-not $Back -and (Get-Remaining)) } { Save-State }
             & $Plan.Steps
+            if ($Apply -and (Test-Interrupted)) { [IO.File]::Delete((Get-Marker)) }
         }
     } finally {
         # Also runs after an error or Ctrl-C, and only reads.
