@@ -43,7 +43,11 @@ def checkpoints(command):
     ("name", "status", "facts"),
     [
         ("installer-crash", 3, [ALL_OWNERS]),
-        ("unseen-role", 3, ['role "Fax"', "add the role", "run Get-ClusterCheckpoint"]),
+        (
+            "unseen-role",
+            3,
+            ['role "Fax"', "add the role", "resources", "run Get-ClusterCheckpoint"],
+        ),
         ("new-role-only", 3, ['role "Posting"']),
         ("proposed-disk", 1, ["not have the resource Disk P", "not have the resource Disk S"]),
         ("owners-not-shown", 1, ["but design.yaml does not", "According to the design, this"]),
@@ -78,6 +82,7 @@ OUTPUTS = {
     "French": (groups("Groupe du cluster"), 0),
     "similar name": (groups("Cluster Group 2"), 3),
     "core type": (groups("Quorum", GroupType="Cluster"), 0),
+    "core type by number": (groups("SDDC-Gruppe", GroupType="123"), 0),
     "role type": (groups("Quorum", GroupType="GenericService"), 3),
     "is core": (groups("Quorum", IsCoreGroup="True"), 0),
     "is not core": (groups("Quorum", IsCoreGroup="False"), 3),
@@ -102,6 +107,22 @@ def test_only_a_role_with_unknown_checkpoints_refutes_the_design(tmp_path, outpu
 
     assert review.status == status
     assert ("add the role" in unwrapped(str(review))) == (status == 3)
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_a_role_without_resources_in_the_design_is_named(tmp_path, form):
+    resources = {"App": {"group": "GA", "owners": NODES, "keys": ["Software\\A"]}}
+    output = groups("Fax") + groups("Cluster Group") + PROMPT
+    files = written_files(tmp_path, resources, output.replace("HV2", "N2 "))
+    design = json.loads(files[0].read_text(encoding="utf-8"))
+    design["groups"] += ["Fax", "Cluster Group", "Proposed"]
+    written(files[0], json.dumps(design))
+    done = run("review", *files, "--format", form)
+    hidden = run("review", *files, "--format", form, "--stand-ins", tmp_path / "names.json")
+
+    assert (done.returncode, hidden.returncode) == (0, 0)
+    assert "roles of the output: Fax." in unwrapped(done.stdout)
+    assert "Fax" not in hidden.stdout
 
 
 def test_an_omitted_role_hides_no_warning_and_matters_to_a_design_without_checkpoints(tmp_path):

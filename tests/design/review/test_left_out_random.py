@@ -53,11 +53,11 @@ def hiding_facts(pair, designed, actual):
         if name not in designed:
             yield "the design lists every resource that"
         elif designed[name]["keys"] != actual[name]["keys"]:
-            yield f"does not show the checkpoints of [^.]*{name}"
+            yield f"does not show [^.]*the checkpoints of [^.;]*{name}"
     groups = {actual[name]["group"] for name in pair}
     for name, entry in designed.items():
         if entry["group"] in groups and entry["owners"] != actual.get(name, {}).get("owners"):
-            yield f"does not show the possible owners of [^.]*{name}"
+            yield f"does not show [^.]*the possible owners of [^.;]*{name}"
 
 
 @pytest.mark.parametrize(("seed", "count"), [(0, 200), repeated(1, 1000)])

@@ -1,6 +1,8 @@
 """A key that YAML splits at a comma, or joins at a line break, never hides a collision."""
 
 import random
+from codecs import BOM_UTF8
+from pathlib import Path
 
 import pytest
 import yaml
@@ -51,6 +53,16 @@ HIDDEN = {
     "comma at the end": (r"[HKLM\Software\Acme, Inc.]", INC, "quotes"),
     "between keys": (f"[{LOG}, {INC}, Data]", INC, "quotes"),
     "two commas": (r"[Software\A, B,C\D]", r"Software\A, B,C\D", "quotes"),
+    "apostrophe": (r"[Software\O'B, Inc.]", r"Software\O'B, Inc.", "double each apostrophe"),
+    "joined apostrophe": (block(r"Software\O'B", CORE), CORE, "double each apostrophe"),
+    "number": (block(f"{LOG} #2"), f"'{LOG} #2'", "single quotes around the whole key on line 9"),
+    "number and comment": (block(rf"{LOG} #2\A #b  # c"), rf"'{LOG} #2\A'", "quotes"),
+    "number in a field": (block(f"key: {LOG} #2"), f"'{LOG} #2'", "quotes"),
+    "number in a view": (
+        block(f"key: {LOG} #2", "view: 32"),
+        f"{{key: '{LOG} #2', view: 32}}",
+        "quotes",
+    ),
     "like a root": (r"[Software\Acme, Security\X]", r"Software\Acme, Security\X", "quotes"),
 }
 
@@ -78,6 +90,16 @@ def test_encodings_and_line_ends_change_nothing(design, encoding, newline):
 
     assert expected.status == 3
     assert clusckpt.review(design(*lists, encoding=encoding, newline=newline)) == expected
+
+
+@pytest.mark.parametrize("count", [1, 2, 3])
+def test_byte_order_marks_change_nothing(design, count):
+    path = Path(design(block(LOG, CORE), block(CORE)))
+    expected = clusckpt.review(path)
+    path.write_bytes(BOM_UTF8 * count + path.read_bytes())
+
+    assert expected.status == 3
+    assert clusckpt.review(path) == expected
 
 
 @pytest.mark.parametrize(
@@ -108,6 +130,11 @@ def test_a_finding_on_a_fragment_gets_the_advice_instead_of_a_repair(design, oth
     "lists",
     [
         (block(r"Software\Acme Software\App"), r"[Software\App]"),
+        (block(f"{LOG} # 2"), block(f"'{LOG} # 2'")),
+        (block(f"'{LOG}' #2"), block(f"'{LOG} #2'")),
+        (block(f"{LOG} #old"), block(f"{LOG} #old")),
+        (block(f"{LOG} #why?"), block(f"'{LOG} #2'")),
+        (block(f"{LOG} #old, {CORE}"), block(CORE)),
         ("[App, Data]", "[App]"),
         ("[App, Data]", "[Other]"),
         (f"[{CORE}, Sofware\\Other]", f"[{CORE}]"),

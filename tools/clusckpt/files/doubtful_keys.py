@@ -14,6 +14,7 @@ from typing import Final, NamedTuple
 from clusckpt.files.messages import listed, quoted
 from clusckpt.files.written_keys import TOP_LEVEL_KEYS, read_key
 from clusckpt_model.names import SEPARATOR, fold
+from clusckpt_spec.formats.cluster import View
 
 ANY: Final = "*"
 """Ends a correction that stands for every key that starts with the text before it."""
@@ -94,14 +95,15 @@ class Doubt(NamedTuple):
 
 
 class SourceDoubt(NamedTuple):
-    """Keys in one `field` of a resource that YAML may have split or joined; see `unquoted_keys`.
+    """Keys in one `field` of a resource that YAML may have misread; see `unquoted_keys`.
 
     Attributes:
-        written: the keys as they are read: the fragments of a split key, or one joined key.
+        written: the keys as they are read: the fragments of a split key, or else one key.
         meant: the keys that the author may have meant.
         advice: how to write those. It has no name or key, so a review with pseudonyms can show it.
         is_likely: whether the source alone suggests the mistake. If not, the doubt is reported only
             if a key in `meant` collides with one that is written elsewhere.
+        view: the registry view of the keys.
     """
 
     resource: str
@@ -110,6 +112,7 @@ class SourceDoubt(NamedTuple):
     meant: tuple[str, ...]
     advice: str
     is_likely: bool
+    view: View = "native"
 
     @property
     def description(self) -> str:

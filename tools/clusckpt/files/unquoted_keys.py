@@ -1,9 +1,10 @@
-r"""Find the keys of a YAML design that a comma may have split, or a line break may have joined.
+r"""Find the keys of a YAML design that the syntax may have split, joined or cut short.
 
     registry_checkpoints: [Software\Acme, Inc.\Core]    # two keys, where one was meant
     registry_checkpoints:
       - Software\Acme\Log                               # one key, where two were meant
         Software\Acme\Core
+      - Software\Acme\Line #2                           # the key ends before the number
 
 Only the source shows this. As for any doubtful key, the design is read as it is written.
 """
@@ -21,14 +22,19 @@ from clusckpt.files.syntax import Token
 from clusckpt.files.written_keys import read_key
 from clusckpt.files.yaml_text import yaml_tokens
 from clusckpt_model.names import SEPARATOR
+from clusckpt_spec.formats.cluster import View
 
 FOLD_COLUMN: Final = 80
 """YAML writers fold long text at the first space after this column, or at the last one before."""
 
-_MAX_COMMAS: Final = 4
-"""In one key. It keeps the number of spellings linear in the length of a list."""
+_MAX_BREAKS: Final = 4
+"""Commas or comments in one key. It keeps the number of spellings linear."""
 
 _LINE_BREAK: Final = re.compile(r"\r\n|[\r\n]")
+_NUMBER_SIGN: Final = re.compile(r" #\S")
+_CUT_OFF: Final = re.compile(r" ++#\S(?:[^\r\n#]|(?<![ \t])#)*+")
+"""A comment with no space after its sign, up to the next comment or the end of the line."""
+
 _COMPANY_SUFFIX: Final = re.compile(
     r"(?:Inc|Ltd|LLC|LLP|Corp|Co|GmbH|L\.?P|S\.?A|N\.?V|B\.?V)\.?(?:\\|\Z)", re.IGNORECASE
 )
@@ -47,19 +53,69 @@ def source_doubts(document: Document) -> Iterator[SourceDoubt]:
     text = document.text
     if is_json(text):
         return
+    if _NUMBER_SIGN.search(text):
+        yield from _cut_by_comments(document)
     lists: dict[Location, list[Token]] = {place: [] for place in _suspect_lists(document.content)}
     if not lists:  # Most designs need no second pass over their text.
         return
     for location, token in scalars(yaml_tokens(text, document.path)):
-        is_key = location[:-1] in lists and isinstance(token.value, str)
-        if is_key and text[token.start] not in "'\"|>":
+        if location[:-1] in lists and _is_unquoted(text, token):
             lists[location[:-1]].append(token)
     for location, tokens in lists.items():
         resource = value_at(document.content, (*location[:-1], "name"))
         key_list = _KeyList(text, str(resource), str(location[-1]))
         for index, token in enumerate(tokens):
             yield from _joined(key_list, token)
-            yield from _split(key_list, tokens[index : index + _MAX_COMMAS + 1])
+            yield from _split(key_list, tokens[index : index + _MAX_BREAKS + 1])
+
+
+def _is_unquoted(text: str, token: Token) -> bool:
+    return isinstance(token.value, str) and text[token.start] not in "'\"|>"
+
+
+def _cut_by_comments(document: Document) -> Iterator[SourceDoubt]:
+    """Yield the doubts about keys before a comment, in the short form or as the field `key`."""
+    for location, token in scalars(yaml_tokens(document.text, document.path)):
+        match location:
+            case ("resources", index, field, _) | ("resources", index, field, _, "key"):
+                if field in KEY_LISTS and _is_unquoted(document.text, token):
+                    resource = value_at(document.content, ("resources", index, "name"))
+                    key_list = _KeyList(document.text, str(resource), str(field))
+                    view = value_at(document.content, (*location[:-1], "view"))
+                    yield from _cut(key_list, token, "32" if str(view) == "32" else "native")
+
+
+def _cut(key_list: _KeyList, token: Token, view: View) -> Iterator[SourceDoubt]:
+    """Yield each key that a comment may continue: `A #1` and `A #1 #old` for `A #1 #old`.
+
+    None is likely, because real comments are written that way too.
+    """
+    whole = str(token.value)
+    end = token.end
+    for _ in range(_MAX_BREAKS):
+        comment = _CUT_OFF.match(key_list.text, end)
+        if comment is None:
+            return
+        rest = comment[0].rstrip()
+        whole += rest
+        end += len(rest)
+        yield SourceDoubt(
+            key_list.resource,
+            key_list.field,
+            written=(read_key(str(token.value)).key,),
+            meant=(read_key(whole.removesuffix(",")).key,),
+            advice=f"{_quote_advice(whole, token.line)}, or a space after # if that is a comment",
+            is_likely=False,
+            view=view,
+        )
+
+
+def _quote_advice(key: str, line: int) -> str:
+    return f"put single quotes around the whole key on line {line}{_apostrophe_advice(key)}"
+
+
+def _apostrophe_advice(key: str) -> str:
+    return " (and double each apostrophe in it)" if "'" in key else ""
 
 
 def _suspect_lists(content: object) -> Iterator[Location]:
@@ -97,7 +153,7 @@ def _split(key_list: _KeyList, tokens: Sequence[Token]) -> Iterator[SourceDoubt]
             key_list.field,
             written=tuple(fragments),
             meant=(read_key(whole).key,),
-            advice=f"put single quotes around the whole key on line {tokens[0].line}",
+            advice=_quote_advice(whole, tokens[0].line),
             is_likely=is_likely,
         )
 
@@ -129,12 +185,13 @@ def _joined(key_list: _KeyList, token: Token) -> Iterator[SourceDoubt]:
             remedies.append(_remedy(number, is_block=is_block, has_dash=has_dash))
         column = len(line.rstrip())
     if remedies:
+        quote = f"put single quotes around the text{_apostrophe_advice(str(token.value))}"
         yield SourceDoubt(
             key_list.resource,
             key_list.field,
             written=(read_key(str(token.value)).key,),
             meant=tuple(read_key(key.removesuffix(",")).key for key in keys),
-            advice=f"{', '.join(remedies)}, or put single quotes around the text if it is one key",
+            advice=f"{', '.join(remedies)}, or {quote} if it is one key",
             is_likely=is_likely,
         )
 

@@ -52,23 +52,26 @@ def yaml_tokens(text: str, path: str) -> Iterator[Token]:
     Raises:
         UnusableInput: The text is not valid YAML, or contains something that is not allowed.
     """
+    # libyaml does not count a byte order mark in its positions, and the Python parser does.
+    body = text.lstrip("\ufeff")
+    offset = len(text) - len(body)
     documents = 0
     try:
-        for number, event in enumerate(yaml.parse(text, Loader=_LOADER)):
+        for number, event in enumerate(yaml.parse(body, Loader=_LOADER)):
             line = 1 if event.start_mark is None else event.start_mark.line + 1
             documents += isinstance(event, yaml.DocumentStartEvent)
             _reject_unsupported(event, documents, path, line)
             if number > VALUE_LIMIT:
                 raise _size_error(path, line)
-            yield from _tokens_of(event, path, line)
+            yield from _tokens_of(event, path, line, offset)
     except yaml.YAMLError as error:
         raise _syntax_error(error, text, path) from error
 
 
-def _tokens_of(event: yaml.Event, path: str, line: int) -> Iterator[Token]:
+def _tokens_of(event: yaml.Event, path: str, line: int, offset: int) -> Iterator[Token]:
     if isinstance(event, yaml.ScalarEvent):
         marks = event.start_mark, event.end_mark
-        span = (0 if mark is None else mark.index for mark in marks)
+        span = (0 if mark is None else offset + mark.index for mark in marks)
         yield Token("scalar", line, _scalar(event, path, line), *span)
     elif isinstance(event, yaml.MappingStartEvent):
         yield Token("mapping", line)

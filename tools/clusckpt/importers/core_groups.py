@@ -10,7 +10,7 @@ CORE_GROUP_TYPES: Final = frozenset(
     | {"availablestorage", "2"}
     | {"clustersharedvolume", "4"}
     | {"clusterstoragepool", "5"}
-    | {"coresddc"}
+    | {"coresddc", "123"}
 )
 """The values of GroupType in lower case. JSON and WMI have the number in place of the name."""
 

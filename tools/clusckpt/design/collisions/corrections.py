@@ -110,9 +110,11 @@ def _split_or_joined(
         if resource is None or doubt.field != "registry_checkpoints":
             continue
         corrections = [*doubt.meant]
-        for misspelt in filter(None, map(doubt_about, doubt.meant)):
+        # A comment is free text, in which a search for misspellings would find other keys.
+        uncommented = (key for key in doubt.meant if " #" not in key)
+        for misspelt in filter(None, map(doubt_about, uncommented)):
             corrections += misspelt.corrections
-        first, *rest = map(RegistryCheckpoint, doubt.written)
+        first, *rest = (RegistryCheckpoint(key, doubt.view) for key in doubt.written)
         start = _DoubtfulKey(first, tuple(corrections), doubt.advice, doubt.is_likely)
         yield resource, start
         for entry in rest:

@@ -121,10 +121,11 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
     others = tuple(name for name in analysis.not_known if name in complete)
     if roles := _unknown_roles(given):
         noun = "role" if len(roles) == 1 else "roles"
+        whose = "its" if len(roles) == 1 else "their"
         missing = (
             f"the checkpoints of what the design omits: the output shows the {noun} "
             f"{listed(roles)}, so the design does not list every resource; add the {noun} to the "
-            "design, or run Get-ClusterCheckpoint"
+            f"design with {whose} resources, or run Get-ClusterCheckpoint"
         )
         yield NotKnown(others, missing, LIST_CHECKPOINTS)
     elif others:

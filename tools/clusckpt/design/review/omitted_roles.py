@@ -1,4 +1,4 @@
-"""Find the roles in the cluster's output which refute that a design lists every resource."""
+"""Find the roles in the cluster's output that a design omits, or has without a resource."""
 
 from collections.abc import Callable, Collection, Iterator
 
@@ -30,6 +30,24 @@ def omitted_roles(files: Collection[Facts], name_of: Callable[[str], str]) -> tu
     known |= {fold(group.name) for facts in outputs for group in facts.groups if group.is_core}
     shown = {fold(name): name for facts in outputs for name in map(name_of, _groups(facts))}
     return tuple(name for name in shown.values() if not _is_accounted_for(name, known))
+
+
+def empty_roles(files: Collection[Facts]) -> list[str]:
+    """Return the roles of the output that the design names, but gives no resource."""
+    designs = [facts for facts in files if facts.is_design]
+    outputs = [facts for facts in files if is_output(facts)]
+    empty = {fold(group.name): group.name for facts in designs for group in facts.groups}
+    for resource in (resource for facts in designs for resource in facts.resources):
+        empty.pop(fold(resource.group or ""), None)
+    core = {fold(group.name) for facts in outputs for group in facts.groups if group.is_core}
+    shown = {fold(name) for facts in outputs for name in _groups(facts)}
+    cut = [name for name in shown if name.endswith(ELLIPSES)]
+    roles = (name for name in empty.values() if not _is_accounted_for(name, core))
+    return [
+        role
+        for role in roles
+        if fold(role) in shown or any(could_show([name], [role]) for name in cut)
+    ]
 
 
 def shows_all_checkpoints(outputs: Collection[Facts]) -> bool:

@@ -29,10 +29,16 @@ def version_notes(versions: Versions, findings: Sequence[Finding]) -> Iterator[s
     if "resources" in versions.real.not_known:
         # The review can still pass, if none of the listed resources has a checkpoint to lose.
         yield "No file lists every resource. Those that are not listed may collide."
-    for kind, names in subjects.items():
+    if roles := subjects.pop("members", None):
         yield (
-            f"The output does not show the {kind} of {abbreviated_list(names)}. The review "
-            f"assumes that the design has the right {kind}."
+            f"The design has no resource for these roles of the output: {', '.join(roles)}. The "
+            "review assumes that they have no further checkpoint. Add their resources."
+        )
+    if subjects:
+        facts = (f"the {kind} of {abbreviated_list(names)}" for kind, names in subjects.items())
+        yield (
+            f"The output does not show {'; '.join(facts)}. The review assumes that the design has "
+            f"the right {'values' if len(subjects) > 1 else next(iter(subjects))}."
         )
     if any(map(_exceeds_cluster, findings)):
         yield (

@@ -28,6 +28,8 @@ class DesignFacts:
     def _values(self, fact: DesignFact) -> Sequence[str]:
         if fact.kind == "resources":
             return ["the design lists every resource of its groups"]
+        if fact.kind == "members":
+            return []
         if fact.kind == "nodes":
             return self._cluster.nodes
         if fact.kind == "owner":
