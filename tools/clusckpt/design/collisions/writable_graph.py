@@ -8,7 +8,7 @@ on an attribute called `name`.
 import re
 import sys
 from collections import Counter
-from collections.abc import ItemsView, Mapping
+from collections.abc import Container, ItemsView, Mapping
 from typing import Any, Final, Self
 
 import networkx as nx
@@ -124,17 +124,30 @@ def with_names(graph: CollisionGraph) -> "nx.DiGraph[str]":
 
     A name that several vertices have, such as a node and a resource, is followed by the kind.
     """
-    count = Counter(own["name"] for _, own in graph.nodes(data=True))
+    uses = Counter(attributes["name"] for _, attributes in graph.nodes(data=True))
     named = WritableDiGraph()
     names: dict[Vertex, str] = {}
-    for vertex, own in graph.nodes(data=True):
-        name = own["name"]
-        while count[name] > 1 or (name != own["name"] and name in count) or name in named:
-            name += f" ({own['kind']})"
-        named.add_node(names.setdefault(vertex, name), **own)
-    for start, end, own in graph.edges(data=True):
-        named.add_edge(names[start], names[end], **own)
-        if entry := own.get("entry"):
-            text = named[names[start]][names[end]]["entry"] = EntryText(entry.given)
+    for vertex, attributes in graph.nodes(data=True):
+        names[vertex] = _unique_name(attributes["name"], attributes["kind"], uses, named)
+        named.add_node(names[vertex], **attributes)
+    for start, end, attributes in graph.edges(data=True):
+        named.add_edge(names[start], names[end], **attributes)
+        if entry := attributes.get("entry"):
+            text = EntryText(entry.given)
             text.entry = entry
+            named.edges[names[start], names[end]]["entry"] = text
     return named
+
+
+def _unique_name(name: str, kind: str, uses: Mapping[str, int], taken: Container[str]) -> str:
+    """Append the kind to a shared name, until no other vertex has the result or was given it.
+
+    >>> uses = {"SQL": 2, "SQL (node)": 1}
+    >>> _unique_name("SQL", "resource", uses, ()), _unique_name("SQL", "node", uses, ())
+    ('SQL (resource)', 'SQL (node) (node)')
+    """
+    if uses[name] == 1:
+        return name
+    while name in uses or name in taken:
+        name += f" ({kind})"
+    return name

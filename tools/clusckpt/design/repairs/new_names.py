@@ -141,8 +141,10 @@ class NameAllocator:
             for resource in cluster.resources
             for given in resource.crypto_checkpoints
         }
-        self._places: dict[str, Folded] = {}
-        self._given: dict[Folded, set[Folded]] = {}
+        # The resource for which each new branch was allocated. Its other keys may go there too.
+        self._resource_of_branch: dict[str, Folded] = {}
+        # The keys that each resource lists, with those allocated to it.
+        self._keys_of_resource: dict[Folded, set[Folded]] = {}
 
     def renamed(self, resource: Resource, entry: Entry, met: Iterable[Root]) -> str:
         """Allocate and return a new name for a checkpoint.
@@ -165,22 +167,34 @@ class NameAllocator:
     def _renamed_key(
         self, resource: Resource, checkpoint: Checkpoint, level: int, view: View
     ) -> str:
-        """Return the first free name at a level of the canonical path, which includes the view."""
-        given = parse_path(checkpoint.given)
-        index = level - (len(checkpoint.root) - len(given))
-        owner = fold(resource.name)
-        own = self._given.setdefault(owner, {fold(e.key) for e in resource.registry_checkpoints})
-        for name in candidate_names(given[index], resource.name):
-            path = (*given[:index], name)
-            place = join_path(fold_path(canonical(path, view, platform=self._platform)))
-            after = join_path((*path, *given[index + 1 :]))
-            mine = self._places.get(place) == owner or not self._is_taken(place)
-            if mine and fold(after) not in own:
+        r"""Return the key with the first free name at a level of its canonical path.
+
+        That path includes the view. Here it is `Software\Wow6432Node\X\Y`, so level 2 is `X`:
+
+        >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, RegistryCheckpoint
+        >>> names = NameAllocator(Cluster(CLUSTER_FORMAT, (), (), ()))
+        >>> checkpoint = checkpoint_of(RegistryCheckpoint(r"Software\X\Y", "32"))
+        >>> print(names._renamed_key(Resource("B", "G"), checkpoint, 2, "32"))
+        Software\X (B)\Y
+        """
+        written = parse_path(checkpoint.given)
+        levels_of_view = len(checkpoint.root) - len(written)
+        index = level - levels_of_view
+        resource_name = fold(resource.name)
+        listed = {fold(entry.key) for entry in resource.registry_checkpoints}
+        keys_of_resource = self._keys_of_resource.setdefault(resource_name, listed)
+        for name in candidate_names(written[index], resource.name):
+            path = (*written[:index], name)
+            branch = join_path(fold_path(canonical(path, view, platform=self._platform)))
+            new_key = join_path((*path, *written[index + 1 :]))
+            is_reserved = self._resource_of_branch.get(branch) == resource_name
+            is_usable = is_reserved or not self._is_taken(branch)
+            if is_usable and fold(new_key) not in keys_of_resource:
                 break
-        self._places[place] = owner
-        own.add(fold(after))
-        insort(self._keys, place)
-        return after
+        self._resource_of_branch[branch] = resource_name
+        keys_of_resource.add(fold(new_key))
+        insort(self._keys, branch)
+        return new_key
 
     def _is_taken(self, place: str) -> bool:
         """Return whether any root is at or under a path."""

@@ -41,16 +41,22 @@ class _Scripts:
     """How the scripts relate. Their order is not known, nor whether one of them calls another."""
 
     def __init__(self, files: Mapping[str, Sequence[Change]]) -> None:
+        # The file that a call runs, by the name of the file or of a function that it defines.
         self._providers = {fold(PureWindowsPath(path).name): path for path in files}
-        self._files_with: dict[object, set[str]] = defaultdict(set)
+        self._files_by_action: dict[Action, set[str]] = defaultdict(set)
+        # The files that do more than start groups: all of them, and by what they act on.
+        self._changing_files: set[str] = set()
+        self._files_by_resource: dict[Folded, set[str]] = defaultdict(set)
+        self._files_by_checkpoint: dict[tuple[Folded, Folded], set[str]] = defaultdict(set)
         every = [(path, change) for path, changes in files.items() for change in changes]
         for path, change in every:
-            self._files_with[change.action].add(path)
+            self._files_by_action[change.action].add(path)
             if change.action is Action.DEFINE:
                 self._providers[fold(change.resource)] = path
             if change.action is not Action.START:
-                for subject in (_subject(change), (fold(change.resource), ""), None):
-                    self._files_with[subject].add(path)
+                self._changing_files.add(path)
+                self._files_by_resource[fold(change.resource)].add(path)
+                self._files_by_checkpoint[_checkpoint_id(change)].add(path)
         self._called = {self.provider(c) for _, c in every if c.action is Action.CALL}
 
     def provider(self, call: Change) -> str | None:
@@ -59,14 +65,22 @@ class _Scripts:
 
     def may_start(self, path: str, change: Change) -> bool:
         """Return whether a command can start a group, by itself or through another script."""
-        elsewhere = self._files_with[Action.START] - {path}
+        elsewhere = self._files_by_action[Action.START] - {path}
         return change.action is Action.START or (change.action is Action.CALL and bool(elsewhere))
 
     def runs(self, path: str, change: Change) -> bool:
         """Return whether a change is certain or guards, whatever the other scripts do."""
-        guards = change.guards and all(self._files_with[add] <= {path} for add in ADDITIONS)
-        is_alone = path not in self._called and self._files_with[_subject(change)] == {path}
+        guards = change.guards and all(self._files_by_action[add] <= {path} for add in ADDITIONS)
+        is_alone = path not in self._called and self._files_affecting(change) == {path}
         return is_alone and (change.certain or guards)
+
+    def _files_affecting(self, change: Change) -> set[str]:
+        """Return the files that act on the same thing as a change."""
+        if change.action is Action.REMOVE_GROUP:  # It can affect any resource.
+            return self._changing_files
+        if change.checkpoint:
+            return self._files_by_checkpoint[_checkpoint_id(change)]
+        return self._files_by_resource[fold(change.resource)]
 
 
 @dataclass(slots=True)
@@ -251,8 +265,5 @@ def _peaks(changes: Sequence[Change]) -> Iterator[int]:
         has_added |= change.action in ADDITIONS
 
 
-def _subject(change: Change) -> object:
-    """Return what a change affects, or None if that can be any resource."""
-    if change.action is Action.REMOVE_GROUP:
-        return None
+def _checkpoint_id(change: Change) -> tuple[Folded, Folded]:
     return fold(change.resource), fold(str(change.checkpoint or ""))
