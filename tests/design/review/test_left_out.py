@@ -109,7 +109,7 @@ def test_only_a_role_with_unknown_checkpoints_refutes_the_design(tmp_path, outpu
     assert ("add the role" in unwrapped(str(review))) == (status == 3)
 
 
-@pytest.mark.parametrize("form", FORMS)
+@pytest.mark.parametrize("form", ["text", "html"])
 def test_a_role_without_resources_in_the_design_is_named(tmp_path, form):
     resources = {"App": {"group": "GA", "owners": NODES, "keys": ["Software\\A"]}}
     output = groups("Fax") + groups("Cluster Group") + PROMPT
@@ -209,7 +209,7 @@ def test_a_script_has_the_same_check_whatever_the_files():
     ]
     (check,) = {text.partition("\n$Colliding =")[2].partition("\n$Plans")[0] for text in scripts}
 
-    assert_facts(check, "Name = 'Scan'", "Name = 'Post'", "a common node")
+    assert_facts(check, "Name = 'Post'", "Name = 'Scan'", "a common node")
     assert faults(scripts[2]) == []
 
 
