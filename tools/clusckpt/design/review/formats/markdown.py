@@ -170,6 +170,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     )
     if lines := collection_commands(review):
         yield from (*block("powershell", lines), "")
+    yield from _section("Assumptions", map(code, review.assumptions))
     yield from _section(
         "Could not be read",
         (
