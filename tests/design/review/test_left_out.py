@@ -109,7 +109,7 @@ def test_only_a_role_with_unknown_checkpoints_refutes_the_design(tmp_path, outpu
     assert ("add the role" in unwrapped(str(review))) == (status == 3)
 
 
-@pytest.mark.parametrize("form", ["text", "html"])
+@pytest.mark.parametrize("form", FORMS)
 def test_a_role_without_resources_in_the_design_is_named(tmp_path, form):
     resources = {"App": {"group": "GA", "owners": NODES, "keys": ["Software\\A"]}}
     output = groups("Fax") + groups("Cluster Group") + PROMPT
