@@ -29,9 +29,13 @@ DATA = Path(__file__).parents[1] / "data" / "edits-and-restores"
 RESTORED = "1 online A 0", "10 backup", "15 set N1 5", "200 restore N1"
 
 
-def strict_verdict(trace):
+def strict_judgement(trace):
     options = CheckOptions(other_readings=False, strict=True)
-    return decision_for(trace.header, BudgetedLines(trace.lines), options).judgement.kind.value
+    return decision_for(trace.header, BudgetedLines(trace.lines), options).judgement
+
+
+def strict_verdict(trace):
+    return strict_judgement(trace).kind.value
 
 
 def verdict_of_guards(trace):
@@ -100,6 +104,15 @@ def test_polls_of_a_group_that_stays_offline_do_not_use_up_the_budget():
     trace = tiny_log(*starts, *RESTORED, *polls, cluster={"resources": resources})
 
     assert strict_verdict(without_done(trace)) == "conforms"
+
+
+def test_a_possible_restart_does_not_change_the_rule_of_a_wrong_read():
+    timed = tiny_log("1 online A 0", "10 backup", "15 set N1 5", "200 restore N2", "210 read N2 5")
+
+    for trace in (timed, without_done(timed)):
+        assert (
+            strict_judgement(trace).deciding_report.violation.rule == "CKPT-RESTORE-BEFORE-ONLINE"
+        )
 
 
 def test_a_trace_that_a_test_saved_has_no_limit():

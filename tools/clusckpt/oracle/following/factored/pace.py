@@ -147,6 +147,7 @@ class LineTiming:
             offline, and each may restart within the line or be kept offline.
         is_too_late_to_restart: whether the pending time has passed since then, in a timed log.
         restarts_before, restarts: before and after the line, the limits in a log with only `at`.
+        is_between_lines: whether the line has not begun. Such a restart can then come unseen.
         slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
             any time, and there may be restarts and moves that nothing shows.
         slow_movers: the groups for which `admits_slow_move` has been true.
@@ -165,6 +166,7 @@ class LineTiming:
     is_too_late_to_restart: bool = False
     restarts_before: Restarts = NO_RESTARTS
     restarts: Restarts = NO_RESTARTS
+    is_between_lines: bool = False
 
     def excuses(self, product: Product) -> bool:
         """Return whether this line logs every restore that has failed in it."""
@@ -221,12 +223,17 @@ def advanced(
     """
     if component.is_idle:
         return component.closed()
-    with_log = bool(_observation_at(line, moment).logged)
+    seen = line.observed or Observation()
+    if moment is PointInLine.BEFORE_EVENT and line.event.traits.can_change(
+        "states", "owners", "nodes"
+    ):
+        seen = Observation()  # it may show the effect of the event
+    with_log = bool(seen.logged)
     count = 0
     visited: dict[object, list[Product]] = defaultdict(list)
     kept: dict[object, list[Product]] = defaultdict(list)
     for start in component.products:
-        judge = _StepChooser(component, start, pace, line, moment)
+        judge = _StepChooser(component, start, pace, seen, moment)
         if used is not None:
             is_delay = isinstance(line.event, events.CaptureDelayPasses)
             may_capture = is_delay and moment is PointInLine.BEFORE_EVENT
@@ -252,22 +259,6 @@ def advanced(
                 raise TooManyCandidates
             waiting += successors[:1] if component.is_sample else successors
     return component.with_products([product for similar in kept.values() for product in similar])
-
-
-def _observation_at(line: TraceLine, moment: PointInLine) -> Observation:
-    """Return what a line observes, unless that may be the effect of an event still to come."""
-    is_early = moment is PointInLine.BEFORE_EVENT
-    if is_early and line.event.traits.can_change("states", "owners", "nodes"):
-        return Observation()
-    return line.observed or Observation()
-
-
-def _is_only_poll(line: TraceLine) -> bool:
-    """Return whether a line does nothing but observe states and owners."""
-    seen = line.observed
-    if seen is None or not isinstance(line.event, events.Observe):
-        return False
-    return seen == Observation(states=seen.states, owners=seen.owners, groups=seen.groups)
 
 
 def _after_step(
@@ -308,11 +299,9 @@ class _StepChooser:
         component: Component,
         start: Product,
         pace: LineTiming,
-        line: TraceLine,
+        seen: Observation,
         moment: PointInLine,
     ) -> None:
-        seen = _observation_at(line, moment)
-        self._line = line
         self._component = component
         self._pace = pace
         self._moment = moment
@@ -607,20 +596,15 @@ class _StepChooser:
         """Return whether a resource may restart unseen after a restore, and whether it is late."""
         if self._restarts.applies(name, state, ResourceState.OFFLINE):
             is_in_time = self._restarts.is_in_time[name]
-            return is_in_time and self._can_see_restart(name, state), not is_in_time
+            return is_in_time and self._is_point_for_restart(name, state), not is_in_time
         return False, self._pace.is_too_late_to_restart
 
-    def _can_see_restart(self, name: Folded, state: ClusterState) -> bool:
-        """Return whether the rest of the line can depend on a restart.
-
-        If not, the restart is left for a later line, or for its deadline. Otherwise each poll of a
-        group that is still offline would try every subset of its members.
-        """
-        if self._moment is PointInLine.AFTER_OBSERVATION:
-            return False
+    def _is_point_for_restart(self, name: Folded, state: ClusterState) -> bool:
+        """Return whether this is between lines, or before a poll that shows the group at work."""
         group = state.resources[name].group
         labels = {self._groups.get(group), *map(self._states.get, state.members(group))}
-        return not (_is_only_poll(self._line) and labels <= {None, _OFFLINE})
+        is_before = self._moment is not PointInLine.AFTER_OBSERVATION
+        return self._pace.is_between_lines or (is_before and not labels <= {None, _OFFLINE})
 
     def _seen_state(self, name: Folded, state: ClusterState) -> str | None:
         """Return the state in which this line shows a resource."""

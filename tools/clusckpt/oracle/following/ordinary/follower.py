@@ -23,7 +23,7 @@ from clusckpt_model.logs.cluster import PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 
 @dataclass
@@ -122,23 +122,31 @@ class OrdinaryFollower(ProductFollower):
         elif not is_from_system(self._header):
             pace.restarts_before = pace.restarts
             pace.restarts = self._restart_deadlines.follow(line)
-            if pace.restarts.is_in_time and pace.restarts.has_expired_since(pace.restarts_before):
-                self._take_last_restarts(line)
+            if any(pace.restarts_before.is_in_time.values()) and not self.has_ended:
+                self._allow_restarts_before(line)
 
-    def _take_last_restarts(self, line: TraceLine) -> None:
-        """Allow the restarts just before a deadline, also in groups that a line leaves alone."""
-        if self.has_ended:
+    def _allow_restarts_before(self, line: TraceLine) -> None:
+        """Add the states in which resources have restarted since the last line.
+
+        That is put off until a line can depend on it, or a deadline passes. Otherwise each poll of
+        a group that is still offline would try every subset of its members.
+        """
+        pace = replace(self._now.pace, is_between_lines=True)
+        is_last_chance = pace.restarts.has_expired_since(pace.restarts_before)
+        if _is_only_poll(line) and not is_last_chance:
             return
         pause = TraceLine(line.number, events.Observe())
 
         def restarted(part: Component) -> Component:
-            return advanced(part.begin_line(), self._now.pace, pause, PointInLine.BEFORE_EVENT)
+            return advanced(part.begin_line(), pace, pause, PointInLine.BEFORE_EVENT)
 
-        def everywhere(states: FactoredStates) -> FactoredStates:
-            return self._flush_all(states.components).mapped(states.components, restarted)
+        def with_restarts(states: FactoredStates) -> FactoredStates:
+            numbers = states.components if is_last_chance else states.route(line).components
+            waiting = [number for number in numbers if not states.components[number].is_at_rest]
+            return self._flush_all(waiting).mapped(waiting, restarted)
 
         try:
-            self._now.states = self._attempt(everywhere, ())
+            self._now.states = self._attempt(with_restarts, ())
         except UNDECIDED_ERRORS as reason:
             self._give_up(reason, line)
 
@@ -203,3 +211,11 @@ class OrdinaryFollower(ProductFollower):
         elif event.traits.starts != "none" and not self._now.states.is_class:
             # A class must not start them at any later line; the full search finds its restarts.
             kept_offline |= dict.fromkeys(kept_offline, False)
+
+
+def _is_only_poll(line: TraceLine) -> bool:
+    """Return whether a line does nothing but observe states and owners."""
+    seen = line.observed
+    if seen is None or not isinstance(line.event, events.Observe):
+        return False
+    return seen == Observation(states=seen.states, owners=seen.owners, groups=seen.groups)
