@@ -44,6 +44,7 @@ from operator import attrgetter, invert
 from typing import Final, NamedTuple
 
 from clusckpt.oracle.common.budget import OutOfWork, spend
+from clusckpt.oracle.ordering.failures import Failure, Move, Reason
 from clusckpt.oracle.ordering.reasons import (
     Writers,
     facts_before,
@@ -66,10 +67,7 @@ _END: Final = Moment(
     TraceLine(0, Observe()), Folded(""), Folded(""), inf, inf, NEVER, NEVER, NEVER, NEVER
 )
 
-_Move = tuple[int | None, Action]
-"""An action with the index of its moment, or with None for a hidden step."""
-
-_Path = tuple["_Path", _Move, State] | None
+_Path = tuple["_Path", Move, State] | None
 """A linked list of the moves that were taken, each with the state after it."""
 
 
@@ -113,20 +111,10 @@ class Result(NamedTuple):
     guards: frozenset[str] = frozenset()
 
 
-class _Failure(NamedTuple):
-    """No run exists from a state with these facts, in which these lines remain or were taken."""
-
-    facts: tuple[Test, ...]
-    remaining: frozenset[int]
-    taken: frozenset[int]
-    observed: frozenset[tuple[int, Var]]
-    guards: frozenset[str]
-
-
-_Visit = Generator[_Move, _Failure | None, _Failure]
+_Visit = Generator[Move, Failure | None, Failure]
 """A recursive call, as a generator: it yields each move to try, and receives its failure."""
 
-_Frame = tuple[State, int, _Path, _Move, _Visit | None]
+_Frame = tuple[State, int, _Path, Move, _Visit | None]
 """A state, its first remaining line and its path, with the move that was tried there."""
 
 
@@ -168,7 +156,7 @@ class _Search:
         self._initial = definition.initial
         self._hidden = definition.hidden
         self._is_taken = bytearray(len(self._moments) + 1)
-        self._cache: dict[int, list[_Failure]] = defaultdict(list)
+        self._cache: dict[int, list[Failure]] = defaultdict(list)
         self._path: _Path = None
         self._uses = Counter[Test]()
         self._first_steps: dict[Guard | None, deque[tuple[tuple[Test, ...], Action]]] = defaultdict(
@@ -237,7 +225,7 @@ class _Search:
             run.append(Taken(moment, action, path[2] if path else self._initial, after))
         return run[::-1]
 
-    def _search(self) -> _Failure | None:
+    def _search(self) -> Failure | None:
         """Return None if there is a run, and otherwise the reason why there is none.
 
         The recursion is as deep as the log is long, so it uses an explicit stack.
@@ -272,7 +260,7 @@ class _Search:
                 first = is_taken.find(0, first)
         return None
 
-    def _undo(self, frame: _Frame, failure: _Failure) -> tuple[State, int, _Visit | None]:
+    def _undo(self, frame: _Frame, failure: Failure) -> tuple[State, int, _Visit | None]:
         """Go back one move. Return no visit if the earlier state fits the failure too."""
         state, first, self._path, move, visit = frame
         if move[0] is not None:
@@ -284,7 +272,7 @@ class _Search:
             next(visit)
         return state, first, visit
 
-    def _guess(self, state: State, first: int, previous: _Move | None) -> _Move | None:
+    def _guess(self, state: State, first: int, previous: Move | None) -> Move | None:
         """Return a move to try without looking for reasons. Nearly always, it is the right one."""
         ways = self._ways[first]
         if previous and (move := self._next_overtaker(state, first, previous)):
@@ -293,7 +281,7 @@ class _Search:
             (first, ways[0]) if ways and ways[0].is_enabled(state) else self._as_before(state, ways)
         )
 
-    def _next_overtaker(self, state: State, first: int, previous: _Move) -> _Move | None:
+    def _next_overtaker(self, state: State, first: int, previous: Move) -> Move | None:
         """If a write was just taken ahead of the first line, guess that the next write is too.
 
         The guess is made only if both writes set the same variable.
@@ -310,14 +298,14 @@ class _Search:
         is_ready = self._blocker(index, first) is None and ways[0].is_enabled(state)
         return (index, ways[0]) if is_ready else None
 
-    def _as_before(self, state: State, ways: Sequence[Action]) -> _Move | None:
+    def _as_before(self, state: State, ways: Sequence[Action]) -> Move | None:
         """Return the hidden step that was tried first when this guard failed in a similar state."""
         for facts, action in self._first_steps.get(_failed(ways, state), ()):
             if all_hold(facts, state) and action.is_enabled(state):
                 return None, action
         return None
 
-    def _cached(self, state: State, first: int) -> _Failure | None:
+    def _cached(self, state: State, first: int) -> Failure | None:
         """Return a recorded failure whose description fits this state and the lines taken."""
         is_taken = self._is_taken.__getitem__
         failures = self._cache[first]
@@ -331,18 +319,18 @@ class _Search:
                 return failure
         return None
 
-    def _visit(self, state: State, first: int, tried_first: _Move | None) -> _Visit:
+    def _visit(self, state: State, first: int, tried_first: Move | None) -> _Visit:
         """Try the moves that might help, and return the reason if they all fail.
 
         The first reason has the guards of every step on the way to a failure. With those failures
         in the cache, a second attempt often needs far fewer facts, and so fits more states.
         """
-        reason = _Reason(state, first)
+        reason = Reason(state, first)
         if tried_first:
             reason.tried.add(id(tried_first[1]))
             self._restate(reason, tried_first, (yield tried_first))
         if (yield from self._complete(reason)):
-            second = _Reason(state, first)
+            second = Reason(state, first)
             second.relevant = reason.relevant
             yield from self._complete(second)
             reason = min(
@@ -378,7 +366,7 @@ class _Search:
             self._earliest[id(indexes)] = [*accumulate(begins, min)][::-1]
         return self._earliest[id(indexes)]
 
-    def _complete(self, reason: "_Reason") -> Generator[_Move, _Failure | None, bool]:
+    def _complete(self, reason: Reason) -> Generator[Move, Failure | None, bool]:
         """Extend a reason until it covers every move that could invalidate it.
 
         Each such move is known to fail, must wait for another line, has a guard that fails, or else
@@ -418,7 +406,7 @@ class _Search:
                 self._restate(reason, move, (yield move))
         return has_searched
 
-    def _cached_after(self, reason: "_Reason", move: _Move) -> _Failure | None:
+    def _cached_after(self, reason: Reason, move: Move) -> Failure | None:
         """Return a recorded failure that fits the state after a move, if there is one."""
         (index, action) = move
         is_taken = self._is_taken
@@ -433,7 +421,7 @@ class _Search:
             is_taken[index] = False
         return failure
 
-    def _next_move(self, reason: "_Reason") -> _Move | None:
+    def _next_move(self, reason: Reason) -> Move | None:
         """Return the next move that could falsify one of the reason's facts, or None.
 
         Lines other than writes and hidden steps come first, then writes, and inferred steps last.
@@ -451,7 +439,7 @@ class _Search:
                 return reason.inferred.popleft() if reason.inferred else None
         return reason.moves.popleft()
 
-    def _hidden_moves(self, numbers: Sequence[int], reason: "_Reason") -> Iterator[_Move]:
+    def _hidden_moves(self, numbers: Sequence[int], reason: Reason) -> Iterator[Move]:
         """Yield some hidden steps as moves, except for late effects that cannot happen now.
 
         A *late effect* is that of a call that never returned. It cannot happen if the call has not
@@ -470,7 +458,7 @@ class _Search:
             ):
                 yield None, action
 
-    def _consider_lines(self, reason: "_Reason", fact: Test, writers: Writers) -> None:
+    def _consider_lines(self, reason: Reason, fact: Test, writers: Writers) -> None:
         """Account for each line that could falsify a fact.
 
         If the line was taken, the reason records that. If it must follow the first line, it cannot
@@ -504,7 +492,7 @@ class _Search:
         head = next(other for other in later if not self._is_taken[other])
         return head if precedes(self._moments[head], moment) else None
 
-    def _keep(self, reason: "_Reason", index: int) -> None:
+    def _keep(self, reason: Reason, index: int) -> None:
         """Add "this line remains" to a reason, and queue its moves, which then must fail too."""
         if index not in reason.remaining and not precedes(
             self._moments[reason.first], self._moments[index]
@@ -512,7 +500,7 @@ class _Search:
             reason.remaining.add(index)
             reason.moves += ((index, action) for action in self._ways[index])
 
-    def _failed_guard(self, reason: "_Reason", move: _Move) -> tuple[str, list[Test] | None]:
+    def _failed_guard(self, reason: Reason, move: Move) -> tuple[str, list[Test] | None]:
         """Return a guard that makes an action impossible, with the facts that make it fail.
 
         Any choice is correct. Facts that no hidden step can change give the shortest proofs.
@@ -541,7 +529,7 @@ class _Search:
         return best
 
     def _chosen_facts(
-        self, reason: "_Reason", options: list[list[Test]], *, is_read: bool
+        self, reason: Reason, options: list[list[Test]], *, is_read: bool
     ) -> list[Test]:
         """Choose one fact that refutes each option of a guard.
 
@@ -556,7 +544,7 @@ class _Search:
         self._uses.update(facts if is_read else ())
         return facts
 
-    def _restate(self, reason: "_Reason", move: _Move, failure: _Failure | None) -> None:
+    def _restate(self, reason: Reason, move: Move, failure: Failure | None) -> None:
         """Add the reason for a failure after a move, in terms of the state before it."""
         assert failure  # noqa: S101 - only the start of a generator receives None
         (index, action) = move
@@ -585,44 +573,3 @@ def _failed(ways: Sequence[Action], state: State) -> Guard | None:
         (guard for way in ways[:1] for guard in way.guards if not guard.holds(state)), None
     )
     return failed if isinstance(failed, Guard) and failed.name != "data" else None
-
-
-class _Reason:
-    """A failure that is being established, with the moves and facts that are still to examine."""
-
-    def __init__(self, state: State, first: int) -> None:
-        self.state = state
-        self.first = first
-        self.facts = dict[Test, None]()
-        self.remaining = {first}
-        self.taken = set[int]()
-        self.observed = set[tuple[int, Var]]()
-        self.tried = set[int]()
-        self.inferred = deque[_Move]()  # They come last, so that a report has none without need.
-        self.relevant = set[Var]()
-        self.guards = set[str]()
-        self.moves = deque[_Move]()
-        self.new_facts = deque[Test]()
-        self.facts_for_writes = list[Test]()
-
-    def add(self, facts: Iterable[Test]) -> None:
-        for fact in facts:
-            if fact not in self.facts:
-                self.facts[fact] = None
-                self.new_facts.append(fact)
-
-    def consider(self, moves: Iterable[_Move], fact: Test) -> None:
-        """Queue each move that would falsify a fact. For the others, add why they preserve it."""
-        for move in moves:
-            spend(3)
-            if (facts := facts_before(move[1], self.state, fact)) is None:
-                (self.inferred if move[1].is_inferred else self.moves).append(move)
-            else:
-                self.add(facts)
-
-    def finished(self) -> _Failure:
-        remaining = frozenset(self.remaining)
-        taken = frozenset(self.taken)
-        return _Failure(
-            tuple(self.facts), remaining, taken, frozenset(self.observed), frozenset(self.guards)
-        )

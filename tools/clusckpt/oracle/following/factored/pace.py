@@ -39,6 +39,7 @@ from clusckpt.oracle.following.factored.component import (
 )
 from clusckpt.oracle.following.factored.layout import Cell
 from clusckpt.oracle.following.factored.postponing import cells_with_changes, enabling_steps
+from clusckpt.oracle.following.factored.restarts import NO_RESTARTS, Restarts
 from clusckpt.oracle.following.factored.transitions import Precision
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import ClusterState, group_state
@@ -98,37 +99,6 @@ class Unfinished:
     def delays_move(self, group: Folded, owner: Folded) -> bool:
         """Return whether a group may take any time to leave a node."""
         return group in self.groups or (group in self.moves and self.moves[group] in {None, owner})
-
-
-class Restarts(NamedTuple):
-    """The resources that may be waiting to restart after a restore of the database.
-
-    Attributes:
-        node: where it was restored. On another node, the group's arrival explains a start.
-        is_in_time: for each resource, whether its restart can still come.
-    """
-
-    node: Folded
-    is_in_time: Mapping[Folded, bool]
-
-    def applies(self, name: Folded, state: ClusterState, expected: ResourceState) -> bool:
-        """Return whether a resource has a deadline, and is in some state on the restored node."""
-        if name not in self.is_in_time or name not in state.resources:
-            return False
-        return state.resources[name].state is expected and state.owner_of(name) == self.node
-
-    def has_expired_since(self, earlier: "Restarts") -> bool:
-        """Return whether some deadline has passed between an earlier line and this one."""
-        late = (name for name, is_in_time in self.is_in_time.items() if not is_in_time)
-        return any(map(earlier.is_in_time.get, late))
-
-    def in_progress(self, state: ClusterState) -> frozenset[Folded]:
-        """Return the resources whose restart has begun, and has not finished."""
-        starting = ResourceState.ONLINE_PENDING
-        return frozenset(name for name in self.is_in_time if self.applies(name, state, starting))
-
-
-NO_RESTARTS: Final = Restarts(Folded(""), {})
 
 
 @dataclass(slots=True)
@@ -306,13 +276,10 @@ class _StepChooser:
         self._pace = pace
         self._moment = moment
         self._start = state = start.control.state
-        self._unfinished = pace.before if moment is PointInLine.BEFORE_EVENT else pace.after
-        self._kept_offline = (
-            pace.kept_offline_before if moment is PointInLine.BEFORE_EVENT else pace.kept_offline
-        )
-        self._restarts = (
-            pace.restarts_before if moment is PointInLine.BEFORE_EVENT else pace.restarts
-        )
+        is_before_event = moment is PointInLine.BEFORE_EVENT
+        self._unfinished = pace.before if is_before_event else pace.after
+        self._kept_offline = pace.kept_offline_before if is_before_event else pace.kept_offline
+        self._restarts = pace.restarts_before if is_before_event else pace.restarts
         self._states = {fold(name): label for name, label in seen.states.items()}
         self._owners = {fold(group): fold(node) for group, node in seen.owners.items()}
         self._groups = {fold(group): label for group, label in seen.groups.items()}
@@ -321,7 +288,7 @@ class _StepChooser:
         }
         # The last line left work undone only where it had to. That may end at any time in this one.
         self._behind = frozenset[Folded]()
-        if moment is PointInLine.BEFORE_EVENT:
+        if is_before_event:
             self._behind = frozenset(
                 resource.group
                 for resource in state.resources.values()

@@ -11,7 +11,7 @@ from math import inf
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.following.factored.outline import Outline
-from clusckpt.oracle.following.factored.pace import NO_RESTARTS, Restarts
+from clusckpt.oracle.following.factored.restarts import NO_RESTARTS, Restarts
 from clusckpt_model.logs.cluster import ONLINE, PENDING_SECONDS, STARTING, STOPPING
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
