@@ -67,6 +67,7 @@ def text_of(name):
     return (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
 
 
+@pytest.mark.gate_cases("*-True", "small/*", "runs/bad-cached*", "runs/ok-crashes*")
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize(("name", "line"), FIRST_VIOLATION.items())
 def test_verdict(name, line, strict):
@@ -117,6 +118,7 @@ def test_a_crash_is_suggested_only_if_it_explains_the_line(name, is_advised):
     assert any("NodeCrash" in text for text in report_on(name).advice) == is_advised
 
 
+@pytest.mark.gate_cases("bad-deaf-10s")
 @pytest.mark.parametrize("name", ["bad-merge", "bad-deaf-10s"])
 def test_slice_has_only_the_wrong_value_and_violates(name, tmp_path):
     run("check", str(DATA / "runs" / f"{name}.jsonl"), "--slice", str(tmp_path))
@@ -148,6 +150,7 @@ def many_writes(count, seen, **fields):
     return parse_trace("\n".join(map(json.dumps, [header, start, *writes, stop, last])), "many")
 
 
+@pytest.mark.gate_cases("5000-*")
 @pytest.mark.parametrize(("seen", "verdict"), [(7, "conforms"), (0, "violates")])
 @pytest.mark.parametrize(
     ("count", "fields"), [(5_000, {"returned": "unknown", "done": None}), (20_000, {})]

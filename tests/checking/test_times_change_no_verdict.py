@@ -86,10 +86,13 @@ def verdict(trace, *, strict=False):
 SAMPLES = [*samples()]
 LONGEST = {
     "tests/data/hard/slow-missing-207.jsonl",
+    "tests/data/hard/slow-shared-5.jsonl",
+    "tests/data/ordinary/lost-write-12.jsonl",
     "tests/data/realistic/nested-3.jsonl",
     "tests/data/realistic/one-root-many-crashes.jsonl",
     "tests/data/realistic/ten-fci.jsonl",
     "tests/data/released/trace-page.jsonl",
+    "tests/data/verdicts/file_server-200.jsonl",
 }
 """These take longer than all others together. Other tests check their verdicts without times."""
 

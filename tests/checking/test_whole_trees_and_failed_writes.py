@@ -113,6 +113,7 @@ def test_whole_stored_copy(check, view, tree, verdict):
     assert check(text_of(*lines, view=view)).verdict == verdict
 
 
+@pytest.mark.gate_cases("0")
 @pytest.mark.parametrize("seed", range(5))
 def test_any_lost_subtree_is_detected(check, seed):
     random = Random(seed)  # noqa: S311 - repeatable
@@ -181,6 +182,7 @@ def test_unobserved_subkeys(check, lines, keys):
     assert (report.verdict, report.advice) == ("conforms", (unobserved(keys),) if keys else ())
 
 
+@pytest.mark.gate_cases("*-header0", "line1-*")
 @pytest.mark.parametrize("header", [{}, {"capture_delay": 5}, {"missing": ["ownership"]}])
 @pytest.mark.parametrize(
     ("line", "effect"),

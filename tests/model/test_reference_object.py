@@ -83,6 +83,7 @@ def loses_data(start, design, victim, other, node):
     )
 
 
+@pytest.mark.gate_cases("mscs-page*")
 @pytest.mark.parametrize(
     ("reading", "first"), [("mscs-page", 0), case("windows-observed", 100, thorough=True)]
 )

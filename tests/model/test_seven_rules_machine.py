@@ -47,7 +47,7 @@ from tests.support.expected_cluster import (
     plain_name,
     subtree,
 )
-from tests.support.selection import case, sampled
+from tests.support.selection import case, repeated, sampled
 
 NODES, OWNERS = ("N1", "N2", "N3"), {"G1": "N1", "G2": "N2"}
 KEYS = ("APP", "APP\\DB", "APP\\DB\\LOG", "WEB")
@@ -472,16 +472,20 @@ def run(rulebook, model=step, number=0, size=SIZE):
 
 
 @pytest.mark.parametrize(
-    "rulebook",
-    [MSCS_PAGE_RULES, case(WINDOWS_OBSERVED_RULES, thorough=True)],
-    ids=["mscs-page", "windows-observed"],
+    ("rulebook", "seeds", "minimum"),
+    [
+        (MSCS_PAGE_RULES, SEEDS, 25),
+        case(WINDOWS_OBSERVED_RULES, SEEDS[:1], 1, thorough=True),
+        repeated(WINDOWS_OBSERVED_RULES, SEEDS, 25),
+    ],
+    ids=["mscs-page", "windows-observed", "windows-observed, all seeds"],
 )
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-INSTANCES")
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
-def test_the_model_obeys_the_seven_rules(rulebook):
+def test_the_model_obeys_the_seven_rules(rulebook, seeds, minimum):
     share = settings(SIZE, max_examples=80)
-    exercised = sum((run(rulebook, number=number, size=share) for number in SEEDS), Counter())
+    exercised = sum((run(rulebook, number=number, size=share) for number in seeds), Counter())
 
     assert [
         name
@@ -495,7 +499,7 @@ def test_the_model_obeys_the_seven_rules(rulebook):
             "events after a database restore",
             "starts after a database restore",
         )
-        if exercised[name] < 25
+        if exercised[name] < minimum
     ] == []
     assert {key[1] for key in exercised if isinstance(key, tuple)} <= {*planted.FIRST_TO_FAIL}
 
@@ -512,6 +516,7 @@ def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
         assert str(failure.value).startswith(f"{planted.EDITS[name]['rule']} is violated")
 
 
+@pytest.mark.gate_cases("due capture*", "order*", "status*")
 @pytest.mark.thorough
 @pytest.mark.parametrize(("assertion", "name"), planted.FIRST_TO_FAIL.items())
 def test_each_assertion_is_the_first_to_fail_for_some_bug(assertion, name):
@@ -531,6 +536,7 @@ def test_a_planted_bug_is_found(name):
         run(bug.rulebook, bug.behaviour, planted.QUICK_SEEDS.get(name, 0), UNSHRUNK)
 
 
+@pytest.mark.gate_cases("restore after online")
 @pytest.mark.thorough
 @pytest.mark.parametrize("bug", sampled(planted.BUGS, *SHRUNK))
 def test_a_planted_bug_is_found_shrunk_and_named(bug):

@@ -58,6 +58,7 @@ def _prove_beyond_the_page(reading: Reading) -> Iterator[Verdict]:
         yield from discharge_all(remaining[position] for position in batch)
 
 
+@pytest.mark.gate_cases("mscs-page")
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-INSTANCES")
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL", "CKPT-KB-SAVE-AT-OFFLINE", "CKPT-KB-RESTORE-AT-ONLINE")

@@ -229,6 +229,7 @@ def test_a_resource_stays_on_its_hosts():
     assert {check_unsat(after_action(system, a, claim)).result for a in actions} == {"holds"}
 
 
+@pytest.mark.gate_cases("faults")
 @pytest.mark.parametrize("without", [(), case("faults", thorough=True)])
 def test_invariants_stay_inductive_with_separate_hosts(without):
     """Under live-pair, a proof about a design assumes changed invariants."""
@@ -424,6 +425,7 @@ def test_aliases_of_a_key_collide(tmp_path, keys, selected):
     assert check_invariant(ALONE, design=design, resources=selected).verdict == "violated"
 
 
+@pytest.mark.gate_cases("disk0-*")
 @pytest.mark.parametrize(("disk", "status"), [(["East", "West"], 1), (["East"], 3)])
 def test_group_returns_only_to_an_owner_that_can_host_it(tmp_path, disk, status):
     """A starts on West with Disk, which is not selected. A move back finds its restored data."""

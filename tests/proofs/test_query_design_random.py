@@ -56,6 +56,7 @@ def compare(path, reading, seed, names, steps):
         assert result.verdict in allowed, f"{name}, {selected}, {path.read_text()}\n{result}"
 
 
+@pytest.mark.gate_cases("0-*", "8-live-pair")
 @pytest.mark.parametrize("reading", sampled(READINGS, "mscs-page", "windows-observed", "live-pair"))
 @pytest.mark.parametrize("seed", sampled([0, 1, 2, 8], 0, 8))
 def test_verdicts_agree_with_the_model(tmp_path, reading, seed):

@@ -69,6 +69,7 @@ def test_a_run_without_faults_says_that_it_rests_on_an_operator():
     assert not check_invariant(invariant(lambda s, n: s.up(n), n="node")).warnings
 
 
+@pytest.mark.gate_cases("0")
 @pytest.mark.parametrize("seed", [0, 3])
 def test_random_designs_notice_members_that_move_one_by_one(tmp_path, seed, monkeypatch):
     monkeypatch.setattr(ProofFacts, "group_moves", lambda *_: {})

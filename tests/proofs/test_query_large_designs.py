@@ -22,6 +22,7 @@ def ask(prefix, design=None):
     return check_invariant(query, design=design and SHOP / design)
 
 
+@pytest.mark.repeated
 def test_twenty_resources_are_proved():
     assert ask("t5", "shop.yaml").verdict == "proved"
 

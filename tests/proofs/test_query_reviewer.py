@@ -20,8 +20,8 @@ from clusckpt_proofs.queries import (
 )
 from clusckpt_proofs.queries.design import Design
 from clusckpt_proofs.queries.design_runs import DesignRun
-from tests.support.proofs.design_questions import ask
-from tests.support.selection import sampled, sizes
+from tests.support.proofs.design_questions import ask, queries
+from tests.support.selection import repeated, sampled, sizes
 
 pytestmark = pytest.mark.thorough
 
@@ -55,9 +55,18 @@ def test_verdict(query, design, verdict):
         assert clusckpt.check(result.trace, other_readings=False).passed
 
 
-@pytest.mark.parametrize("seed", sampled([2, 7, 29], 29))
-def test_random_designs_get_the_direct_answer(tmp_path, seed):
-    found = [(name, expected, result.verdict) for name, expected, result in ask(tmp_path, seed)]
+def queries_about_owners(design, seed):
+    """Return the cheapest queries, which do not mention data."""
+    return itertools.islice(queries(design, seed), 6)
+
+
+@pytest.mark.parametrize(
+    ("seed", "source"),
+    [(29, queries_about_owners), *(repeated(seed, queries) for seed in (2, 7, 29))],
+)
+def test_random_designs_get_the_direct_answer(tmp_path, seed, source):
+    answers = ask(tmp_path, seed, source)
+    found = [(name, expected, result.verdict) for name, expected, result in answers]
 
     assert [entry for entry in found if entry[1] != entry[2]] == []
     assert {entry[1] for entry in found} == {"proved", "violated", "reachable", "unreachable"}
@@ -177,6 +186,7 @@ def test_counterexample_is_short_and_plain():
     assert len(result.counterexample) <= 10
 
 
+@pytest.mark.repeated
 def test_overwrite_is_shown_by_plain_restores():
     result = answer("all_keep_their_data", "eight")
 

@@ -49,6 +49,9 @@ def formula(query):
     return check_invariant(query, timeout=0).formula
 
 
+@pytest.mark.gate_cases(
+    "ok_cache", "ok_sibling", "valid_guard_decorator", "valid_itertools_pairs", "valid_set_of_terms"
+)
 @pytest.mark.parametrize("path", VALID, ids=lambda path: path.stem)
 def test_valid_python_is_proved(path):
     """Every query of the file is proved, and no helper is reported as a forgotten query."""

@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import pytest
 import z3
 
 from clusckpt_proofs import check_invariant
@@ -10,6 +11,7 @@ from clusckpt_proofs.queries import load_queries, reachable
 (SCENARIO,) = load_queries(Path(__file__).parents[1] / "data/queries/published_scenario.py")
 
 
+@pytest.mark.repeated
 def test_published_scenario_is_found():
     """Microsoft's A[0]/A[1] scenario needs no bounds."""
     result = check_invariant(SCENARIO)

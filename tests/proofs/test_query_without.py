@@ -38,6 +38,7 @@ def assert_inductive(system, lemma, known, updates=None):
         assert check_unsat(terms).result == "holds", (lemma.name, name)
 
 
+@pytest.mark.gate_cases("*mscs-page", "*windows-observed")
 @pytest.mark.parametrize("reading", READINGS)
 @pytest.mark.parametrize("excluded", LEMMAS)
 def test_lemmas_are_inductive(reading, excluded):
@@ -49,6 +50,7 @@ def test_lemmas_are_inductive(reading, excluded):
             assert_inductive(system, lemma, [system.invariant])
 
 
+@pytest.mark.gate_cases("mscs-page", "windows-observed")
 @pytest.mark.parametrize("reading", READINGS)
 def test_nested_copies_lemma_is_inductive(reading):
     """It follows from two shipped invariants. With all of them, Z3 times out."""

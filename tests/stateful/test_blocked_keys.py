@@ -73,6 +73,7 @@ def test_conform_finds_a_denied_subkey_that_is_not_read():
     assert any("RegSetKeySecurity" in line for line in finding.trace)
 
 
+@pytest.mark.repeated
 @pytest.mark.usefixtures("machine_steps")
 def test_the_machine_finds_a_denied_subkey_that_is_not_read():
     """The default numbers of examples and steps are enough, and the program is shrunk."""

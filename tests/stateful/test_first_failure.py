@@ -48,6 +48,7 @@ def test_conform_adopts_no_choice_for_that_lost_write():
     assert clusckpt.conform(Manager, shrink=False).verdict == "violates"
 
 
+@pytest.mark.repeated
 @pytest.mark.thorough
 @pytest.mark.parametrize("number", sampled(range(2), 0))
 @pytest.mark.parametrize("bug", sampled(shipping_replicator.BUGS, "deletes_keys_last"))

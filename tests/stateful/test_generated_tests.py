@@ -42,6 +42,7 @@ def reproduction(machine, steps=50):
     return [note for note in failure.value.__notes__ if note.startswith("state.")][:-1]
 
 
+@pytest.mark.gate_cases("failover_does_not_watch")
 @pytest.mark.thorough
 @pytest.mark.parametrize("bug", sampled(BUGS, "failover_does_not_watch", "readd_reuses_journal"))
 def test_the_machine_finds_each_bug(bug):
@@ -50,6 +51,7 @@ def test_the_machine_finds_each_bug(bug):
         run_state_machine_as_test(machine_for(partial(Replicator, bug=bug)), settings=SEARCH)
 
 
+@pytest.mark.gate_cases("replay_deletes_by_prefix")
 @pytest.mark.thorough
 @pytest.mark.parametrize(
     "bug", sampled(BUGS, "fail_keeps_watching", "replay_deletes_by_prefix", "string_cut_at_nul")
@@ -134,6 +136,7 @@ def test_a_failed_resource_is_not_taken_offline():
     state.teardown()
 
 
+@pytest.mark.gate_cases("node-crash*")
 @pytest.mark.parametrize(
     ("case", "bug"),
     [("captured-while-online", "diff_ignores_type"), ("node-crash", "rejoin_without_watcher")],
@@ -150,6 +153,7 @@ def test_the_quick_suite_shrinks_to_ten_calls(monkeypatch, case, bug):
     assert len(finding.execution.trace.lines) <= 10
 
 
+@pytest.mark.gate_cases("watch_recreated")
 @pytest.mark.parametrize("bug", sampled(SEARCHED_BUGS, "xor_digest", "watch_recreated"))
 def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
     factory = partial(diff_replicator.Replicator, bug=bug)
@@ -159,6 +163,7 @@ def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
         run_state_machine_as_test(machine, settings=SEARCH)
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("bug", sampled(SEARCHED_BUGS, "slash_in_key", "shared_debounce"))
 def test_conform_shrinks_bugs_beyond_fixed_pools_and_one_root(bug):
     (finding,) = clusckpt.conform(partial(diff_replicator.Replicator, bug=bug)).findings

@@ -4,6 +4,7 @@ The plugin adds the markers `main` and `slow`, by which the scripts in .ci selec
 A plain `pytest` runs only the main tests.
 """
 
+import fnmatch
 from functools import cache
 from pathlib import Path
 from typing import Final
@@ -133,6 +134,24 @@ def pytest_configure(config):
 def pytest_ignore_collect(collection_path, config):
     """In a run of the main tests, leave out the other files without importing them."""
     return True if config.stash[_ONLY_MAIN] and not _has_main_tests(collection_path) else None
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_pycollect_makeitem():
+    """Mark the cases of a function as `repeated`, except those that its `gate_cases` names."""
+    outcome = yield
+    cases = None if outcome.excinfo else outcome.get_result()
+    if not (cases and isinstance(cases, list)):
+        return
+    marker = cases[0].get_closest_marker("gate_cases")
+    if marker is None:
+        return
+    by_id = {item.callspec.id: item for item in cases}
+    matches = [fnmatch.filter(by_id, pattern) for pattern in marker.args]
+    # A renamed case would otherwise leave the gate in silence.
+    assert all(matches), f"{cases[0].originalname}: a pattern of gate_cases matches no case"
+    for case_id in set(by_id).difference(*matches):
+        by_id[case_id].add_marker("repeated")
 
 
 def pytest_itemcollected(item):

@@ -123,6 +123,7 @@ def test_added_owner_change_pair_is_new(tmp_path):
     assert after.since.new == (after.findings[1].fingerprint,)
 
 
+@pytest.mark.gate_cases("[0-4]")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_overlap_is_shown(seed, tmp_path):
     """Each overlap of a naive comparison is in a finding, so a repair reveals no new one."""

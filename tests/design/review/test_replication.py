@@ -94,6 +94,7 @@ def test_large_set_of_shared_keys_misses_no_resource():
     assert not find_conflicts(design).conflicts
 
 
+@pytest.mark.gate_cases("live-pair")
 @pytest.mark.parametrize(
     "reading",
     sampled([*READINGS.values(), EAGER], READINGS["windows-observed"], READINGS["live-pair"]),

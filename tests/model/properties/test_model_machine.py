@@ -16,6 +16,7 @@ from tests.support.monitors.run import Run, start_run
 from tests.support.selection import case
 
 
+@pytest.mark.gate_cases("mscs-page", "windows-observed", "live-pair")
 @pytest.mark.parametrize(
     "reading",
     [case(r, thorough=r.name not in {"mscs-page", "windows-observed"}) for r in READINGS.values()],
@@ -29,6 +30,7 @@ def test_model_violates_no_rule(reading: Reading) -> None:
     check_model(lambda state: start_run(rules, state), bounded(60, 40))
 
 
+@pytest.mark.repeated
 @pytest.mark.thorough
 def test_every_kind_of_event_happens() -> None:
     """The runs of the machine have every kind of event in them, those of the service included.

@@ -15,7 +15,7 @@ from tests.support.oracle.histories.small_logs import sharing_log, small_log
 from tests.support.selection import sampled, sizes
 
 
-@pytest.mark.parametrize("first", sampled(range(0, 200, 50), 0, 150))
+@pytest.mark.parametrize("first", sampled(range(0, 200, 50), 150))
 def test_check_agrees_with_the_definition(first):
     """The last range has the seeds that show a checker without deadlines or prompt requests."""
     found = {seed: verdicts(seed) for seed in range(first, first + 50)}

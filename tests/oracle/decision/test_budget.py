@@ -150,6 +150,7 @@ def test_a_hard_legal_trace_ends_without_a_violation(generated, name):
     assert spent < 250_000
 
 
+@pytest.mark.gate_cases("*-violates-*")
 @pytest.mark.parametrize(
     ("path", "kind", "explained", "share"),
     [

@@ -25,6 +25,7 @@ def test_the_adapter_passes_a_run_that_tests_capture_and_restore():
     assert (report.verdict, report.faults, report.required_not_tested) == ("conforms", (), ())
 
 
+@pytest.mark.gate_cases("no capture")
 @pytest.mark.parametrize(
     ("correct", "wrong", "rule"),
     [

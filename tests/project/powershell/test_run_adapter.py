@@ -106,6 +106,7 @@ def test_initialize_returns_identity_and_capabilities() -> None:
     assert capabilities["observes"] == ["states", "owners", "registry", "checkpoints", "groups"]
 
 
+@pytest.mark.gate_cases("True")
 @pytest.mark.parametrize("wildcards", [True, False])
 def test_value_follows_its_resource_to_another_node(*, wildcards: bool) -> None:
     """Names may contain wildcards, and the responses contain only what was requested."""

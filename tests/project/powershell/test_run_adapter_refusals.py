@@ -30,6 +30,7 @@ def send(requests, registry, cluster=HERE, setup="", **arguments):
     return result, [response.get("error", {}).get("message", "") for response in responses]
 
 
+@pytest.mark.gate_cases("True-*Sub", "False-*WOW6432Node*")
 @pytest.mark.parametrize(
     ("root", "existing"), [(KEY, KEY), (KEY, SUB), (KEY, KEY_32), (KEY_32, KEY)]
 )

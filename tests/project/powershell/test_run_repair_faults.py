@@ -16,6 +16,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from tests.support.powershell.harness import HERE, RunResult, run
 from tests.support.powershell.repairs import BOX, NODES, OWN, REGISTRY, SHARED, design, script_for
+from tests.support.selection import sizes
 
 ONLY_IN_THE_STORED_COPY = r"""
 $global:StandIn.Registry.N1['Software\X'].Account = @{ Kind = 'String'; Content = 'data-of-A' }
@@ -95,8 +96,8 @@ class Scenario(msgspec.Struct):
     runs: list[Run]
 
 
-def scenarios(case, faults, script=None):
-    """Run every fault before every step, in one process."""
+def scenarios(case, faults, script=None, stride=1):
+    """Run every fault before every step in one process, or one in `stride` of those scenarios."""
     nodes = case.cluster.nodes
     arguments = {
         "Script": script or script_for(case.cluster, case.strategy),
@@ -105,6 +106,7 @@ def scenarios(case, faults, script=None):
         "Faulty": case.faulty,
         "Afterwards": case.sequences,
         "Setup": case.setup,
+        "Stride": stride,
     }
     driver = (HERE / "faults.ps1").read_text(encoding="utf-8")
     online = ("A", "B", "Web")
@@ -163,11 +165,12 @@ def harm(case, result, *, is_race):
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("pair", [*product(CASES, FAULTS)], ids="-".join)
-def test_no_fault_makes_the_script_lose_data(pair, record_property):
+@pytest.mark.parametrize("stride", sizes(11, 1))
+def test_no_fault_makes_the_script_lose_data(pair, stride, record_property):
     """The rules hold in the run with the fault, in each rerun and in the undo."""
     name, faults = pair
     case = CASES[name]
-    found = scenarios(case, FAULTS[faults])
+    found = scenarios(case, FAULTS[faults], stride=stride)
     record_property("scenarios", len(found))
     problems = {
         (scenario.fault, scenario.at, scenario.step, problem)
@@ -175,7 +178,7 @@ def test_no_fault_makes_the_script_lose_data(pair, record_property):
         for problem in broken_rules(case, scenario)
     }
 
-    assert len(found) > 10
+    assert len(found) > 10 // stride
     assert sorted(problems) == []
     # The undo on a shared node is refused, because it would overwrite A.
     finishing = [s for s in found if name != "same-node" or s.runs[-1].action == "repair"]

@@ -11,7 +11,7 @@ from clusckpt_model.state import ClusterState
 from clusckpt_proofs.agreement import FINITE_SCOPES, Comparison, FiniteScope, compare
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.readings import READINGS
-from tests.support.selection import case
+from tests.support.selection import case, repeated
 
 PINNED = {
     "one node, backup": (2526, 282, 42978, 1780),
@@ -44,19 +44,23 @@ PINNED = {
 """States of model and system, then steps of both; a change here is a change of the rules."""
 
 SMALLEST = next(scope for scope in FINITE_SCOPES if scope.name == "nested roots")
-SLOW = {
+LARGE = {
     "nested roots of two resources",
-    "one possible owner",
+    "nested roots on two nodes",
     "one group",
     "observed, one key",
-    "two nodes, one key",
-    "shared root",
-    "nested roots on two nodes",
-    "one node, backup",
     "ms-cmrp, one key",
-    "observed, shared root",
     "ms-cmrp, shared root",
     "vcs-regrep",
+}
+"""Only `.ci/long` compares these."""
+
+SLOW = {
+    "one possible owner",
+    "two nodes, one key",
+    "shared root",
+    "one node, backup",
+    "observed, shared root",
     "live-pair",
     "observed, backup",
     "observed, nested roots",
@@ -67,7 +71,10 @@ SLOW = {
 
 @pytest.mark.parametrize(
     "scope",
-    [case(scope, thorough=scope.name in SLOW) for scope in FINITE_SCOPES],
+    [
+        repeated(scope) if scope.name in LARGE else case(scope, thorough=scope.name in SLOW)
+        for scope in FINITE_SCOPES
+    ],
     ids=lambda scope: scope.name,
 )
 def test_model_and_transition_system_agree(scope: FiniteScope) -> None:

@@ -25,10 +25,11 @@ from clusckpt_spec.prose.lifecycle import (
     Lane,
     picture,
 )
-from clusckpt_spec.readings import MSCS_READINGS, Reading
+from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, MSCS_READINGS, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.compiler import Concrete, Program
 from clusckpt_spec.system.symbols import STATUS, Scope
+from tests.support.selection import sampled
 
 STATUSES: tuple[str, ...] = tuple(
     STATUS.constructor(at).name().replace("_", " ") for at in range(STATUS.num_constructors())
@@ -222,7 +223,9 @@ def lane_of(reading: Reading) -> Lane:
     return lane
 
 
-under_each_reading = pytest.mark.parametrize("reading", MSCS_READINGS, ids=lambda one: one.name)
+under_each_reading = pytest.mark.parametrize(
+    "reading", sampled(MSCS_READINGS, MSCS_PAGE, MS_CMRP), ids=lambda one: one.name
+)
 
 
 def test_diagram_states_match_the_transition_system() -> None:
@@ -267,7 +270,7 @@ def _is_loop(move: Move) -> bool:
     return move[0] in {"write", "delete_tree"} and move[1] == move[2]
 
 
-@pytest.mark.parametrize("lane", CHECKPOINT_LANES, ids=lambda lane: lane.name)
+@pytest.mark.parametrize("lane", sampled(CHECKPOINT_LANES, AT_ONCE), ids=lambda lane: lane.name)
 def test_every_arrow_effect_occurs_in_some_step(lane: Lane) -> None:
     changed = {move for reading in lane.readings for move, _ in seen(reading).copies}
     expected = {

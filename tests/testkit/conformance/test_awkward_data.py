@@ -42,6 +42,7 @@ def run_pasted(lines, system):
         oracle.close()
 
 
+@pytest.mark.gate_cases("normalized_name")
 @pytest.mark.parametrize("bug", BUGS)
 def test_conform_finds_the_bug_in_its_first_programs(bug):
     assert conform(with_bug(bug), budget=10, shrink=False).verdict == "violates"
@@ -67,6 +68,7 @@ def test_machine_shrinks_to_one_value_and_prints_a_test(number, bug):
         run_pasted(note.splitlines()[1:], with_bug(bug))
 
 
+@pytest.mark.gate_cases("long_dword*")
 @pytest.mark.parametrize(
     ("bug", "kind", "shown"),
     [
@@ -116,7 +118,7 @@ def test_data_that_a_class_cannot_write_is_excluded_and_reported():
 def test_a_pass_is_short_and_shrinks_nothing():
     report = conform(Replicator, budget=10)
 
-    assert report.executions == 10 + 1 + 5  # the budget, the catalogue, and a program a rule
+    assert report.executions == 10 + 1 + 6  # the budget, the catalogue, and the first programs
     assert len(str(report).splitlines()) <= 9  # with a line for each reason why a rule is untested
     assert "tested: capture (rule 1), offline change (rule 2), restore (rule 3)" in str(report)
 

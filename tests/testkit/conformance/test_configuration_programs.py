@@ -79,6 +79,7 @@ def test_the_fixed_programs_find_the_bug_in_a_class_that_shows_only_data(bug):
     assert any(run.violation for run in fixed_runs(type("Hidden", (bug, ShowsOnlyData), {})))
 
 
+@pytest.mark.gate_cases("mscs-page", "windows-observed")
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 def test_the_reference_makes_every_call_and_passes(reading):
     runs = [*fixed_runs(partial(ReferenceCluster, reading=reading), reading)]
@@ -88,6 +89,7 @@ def test_the_reference_makes_every_call_and_passes(reading):
         assert all(len(run.trace.lines) == len(run.program.events) for run in runs)
 
 
+@pytest.mark.gate_cases("FullReplicator", "ShowsOnlyData")
 @pytest.mark.parametrize("kind", [ReferenceCluster, FullReplicator, *VARIANTS])
 def test_a_valid_class_passes_the_programs_and_the_walks(kind):
     random_runs = [*walks(kind, seed=0, count=10)]

@@ -110,6 +110,7 @@ def run_machine(system, **members):
     return "".join(take_reports())
 
 
+@pytest.mark.repeated
 @pytest.mark.thorough
 def test_default_run_of_conform_has_every_history():
     runs = []

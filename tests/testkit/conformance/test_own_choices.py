@@ -155,6 +155,7 @@ def test_each_pair_of_choices_conforms(choices):
         assert report.kind == "conforms", report
 
 
+@pytest.mark.repeated
 @pytest.mark.thorough
 @pytest.mark.parametrize("seed", sampled([0, 1, 3, 5], 3))
 def test_many_choices_at_once_pass_generated_programs(seed):
