@@ -32,6 +32,10 @@ def test_failures_refusals_and_slow_stops_keep_their_verdicts_and_fields():
     paths = [trace["trace"] for trace in then["traces"]]
     now = as_json(clusckpt.check(*paths, reading="windows-observed", strict=True))
     prose = PROSE | {"advice", "cause", "told"}
+    # Its write survives a death 98 seconds later, which only a capture explains. Releases before
+    # 0.14.0 took the death for an orderly stop, and left out these rules.
+    signed = then["traces"][paths.index("0.10.0/trace-signed.jsonl")]["rests_on"]
+    signed["rules"] = ["CKPT-CAPTURE-ONLINE", "CKPT-KB-CAPTURE-ONLINE", *signed["rules"]]
 
     assert has_all(without_prose(now, prose), without_prose(then, prose))
 
