@@ -233,6 +233,7 @@ def test_an_owner_alone_needs_no_second_pass(returned, owner):
 LARGE = [header(8, 2), header(8, 2, chained=True), header(8, 8), header(8, 8, chained=True)]
 
 
+@pytest.mark.gate_cases("2 roots")
 @pytest.mark.parametrize(
     "start",
     sampled(LARGE, LARGE[0], LARGE[-1]),  # Only the first runs out of budget in a second pass.

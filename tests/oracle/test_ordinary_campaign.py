@@ -53,6 +53,14 @@ def test_a_legal_run_passes_unconditionally(style, tmp_path):
     assert results == {seed: ("unconditional", []) for seed in results}
 
 
+@pytest.mark.gate_cases(
+    "drops one*",
+    "ignores deleted*",
+    "no save at*",
+    "never restores*",
+    "unlogged restart*",
+    "slow start*",
+)
 @pytest.mark.parametrize(("bug", "seed"), list(zip(BUGS, BUG_SEEDS, strict=True)))
 def test_a_visible_bug_is_found(bug, seed, tmp_path):
     run = simulate(seed)

@@ -21,6 +21,21 @@ def test_the_matrix_has_every_bug_of_the_seven_rules_and_every_valid_variant():
     assert {variant.name for variant in VALID_VARIANTS} <= {case.quirk for case in VARIANTS}
 
 
+@pytest.mark.gate_cases(
+    "skip capture",
+    "capture while offline",
+    "restore after online",
+    "keep the checkpoint of*",
+    "lose checkpoints in*",
+    "one copy for*",
+    "pass codes to*",
+    "no restore at failover",
+    "merge instead*",
+    "stray subkey",
+    "blocked restore",
+    "restarts at once",
+    "captures as late as it may",
+)
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
 def test_every_route_gives_the_documented_verdict(case):
     assert [cell for cell in directed_cells(case) if cell.found != cell.expected] == []

@@ -38,6 +38,7 @@ def _small_reference():
         yield
 
 
+@pytest.mark.gate_cases("12-mscs-page", "12-windows-observed", "12-live-pair")
 @pytest.mark.parametrize("name", READINGS)
 @pytest.mark.parametrize("examples", sizes(12, 30))
 def test_states_and_verdict_match_the_reference_follower(name, examples):
@@ -70,6 +71,7 @@ def test_states_match_in_a_group_with_dependencies(seed):
     assert reference.violation is None
 
 
+@pytest.mark.repeated
 def test_every_event_type_is_drawn_and_compared():
     """Each type occurs in an accepted line, so the states after it are compared."""
     missing = set(get_args(events.AnyEvent))

@@ -23,6 +23,7 @@ from tests.support.oracle.histories.threads import FAULTS, Workload, random_work
 from tests.support.selection import sizes
 
 
+@pytest.mark.gate_cases("5-None", "5-no save", "5-cached", "5-deaf")
 @pytest.mark.parametrize("fault", [None, *FAULTS])
 @pytest.mark.parametrize("seeds", sizes(5, 16))
 def test_verdict_is_that_of_the_direct_checker(fault, seeds):
@@ -68,6 +69,7 @@ def with_true_observations(recording, _):
     return recording.text() + "\n".join(map(json.dumps, lines))
 
 
+@pytest.mark.gate_cases("in_other_order")
 @pytest.mark.parametrize(
     "rewrite", [in_other_case, in_milliseconds, in_other_order, with_true_observations]
 )
@@ -118,6 +120,7 @@ def has_accepted_order(trace, *, is_ordinary, limit=12):
     return False
 
 
+@pytest.mark.gate_cases("windows-observed-*", "live-pair-True")
 @pytest.mark.parametrize("is_ordinary", [True, False])
 @pytest.mark.parametrize("reading", READINGS)
 def test_the_model_accepts_no_order_of_a_refuted_history(reading, is_ordinary):

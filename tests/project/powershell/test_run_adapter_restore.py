@@ -133,6 +133,7 @@ WITHOUT_CMDLETS = {
 }
 
 
+@pytest.mark.repeated
 @pytest.mark.thorough
 @pytest.mark.parametrize("cases", sizes(SOME_CASES, ()), ids=["some cases", "all cases"])
 def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkeypatch, cases):

@@ -185,6 +185,7 @@ def test_no_fault_makes_the_script_lose_data(pair, stride, record_property):
     assert [(s.fault, s.at) for s in finishing if s.runs[-1].status != 0] == []
 
 
+@pytest.mark.gate_cases("same-node-*")
 @pytest.mark.thorough
 @pytest.mark.parametrize(
     ("name", "fault", "guard", "without", "problem"),

@@ -211,6 +211,7 @@ EXAMPLES = {
 }
 
 
+@pytest.mark.gate_cases("graph", "review", "state", "short query")
 @pytest.mark.parametrize(
     "name", [repeated(name) if name in {"stateful", "queries"} else name for name in EXAMPLES]
 )
@@ -259,6 +260,7 @@ class Machine(CheckpointMachine):
 """
 
 
+@pytest.mark.repeated
 @pytest.mark.thorough
 def test_mypy_finds_only_the_mistakes_in_a_users_program(unpacked, tmp_path):
     python_package("mypy")

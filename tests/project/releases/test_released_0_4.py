@@ -247,6 +247,7 @@ def test_certificates_are_accepted(capsys):
     assert [line for line in failures if any(f" {name}: " in line for name in names)] == []
 
 
+@pytest.mark.gate_cases("violates")
 @in_folder
 @pytest.mark.parametrize("verdict", STATUSES)
 def test_half_finished_quick_run_resumes(verdict):

@@ -118,6 +118,7 @@ def test_a_trace_can_record_only_the_open_choices(tmp_path):
     assert "A1 eventual" in done.stderr
 
 
+@pytest.mark.gate_cases("observes1")
 @pytest.mark.parametrize("observes", [None, ("registry", "stored")])
 def test_the_printed_command_reproduces_each_violation(observes, only, tmp_path):
     """This holds for findings and refuted readings, in a folder whose name needs quoting."""

@@ -67,6 +67,7 @@ def test_a_bug_is_caught(name: str) -> None:
     assert 0 < one.calls <= 10
 
 
+@pytest.mark.repeated
 def test_late_restore_is_caught_although_it_ends_before_the_call_returns() -> None:
     """Only some orders of two nested restores lose data, and the system's seed selects them."""
     name = "restore after online"

@@ -45,6 +45,7 @@ class AsciiOnly(Deleting):
         return tree | {"values": {name: v for name, v in tree["values"].items() if name.isascii()}}
 
 
+@pytest.mark.gate_cases("options0-Deleting", "options1-Replicator")
 @pytest.mark.parametrize("system", [Replicator, Deleting])
 @pytest.mark.parametrize("options", [{"budget": 35}, {"suite": "quick", "allow": ["crashes"]}])
 def test_a_correct_copier_conforms(system, options):
@@ -61,6 +62,7 @@ def test_a_correct_copier_passes_on_clusters_with_dependencies(examples):
     run_state_machine_as_test(machine, settings=bounded(examples, 30))
 
 
+@pytest.mark.gate_cases("options0")
 @pytest.mark.parametrize("options", [{"budget": 15}, {"suite": "quick"}])
 def test_an_exclusion_gets_past_a_defect_and_is_reported(options):
     failed = clusckpt.conform(AsciiOnly, shrink=False, exclude=["nuls"], **options)
