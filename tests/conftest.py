@@ -83,6 +83,15 @@ def machine_steps(monkeypatch):
     monkeypatch.setattr("clusckpt.stateful.failures.MAX_SHOWN_TEST", 0)
 
 
+@pytest.fixture
+def no_awkward_data():
+    """Leave out the catalogue of awkward data, which takes most of the time of a short run."""
+    from tests.support.stateful.machine_runs import without_catalogue  # noqa: PLC0415 - slow
+
+    with without_catalogue():
+        yield
+
+
 @pytest.fixture(autouse=True, scope="session")
 def _captured_progress():
     """Let pytest capture the progress lines of machines, whose violations are expected here."""

@@ -24,6 +24,7 @@ VIOLATIONS = {
 }
 
 
+@pytest.mark.gate_cases("*-True", "rule6-*", "offline-edit-*")
 @pytest.mark.parametrize("strict", [True, False])
 @pytest.mark.parametrize("path", sorted(DATA.glob("[rs]*/*")), ids=lambda path: path.stem)
 def test_verdict(path, strict):

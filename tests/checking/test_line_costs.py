@@ -33,6 +33,7 @@ def units(tmp_path, lines):
     return budget.spent
 
 
+@pytest.mark.gate_cases("backups-300", "open_keys-500", "big_tree")
 @pytest.mark.parametrize("name", ["backups-300", "file_server-200", "open_keys-500", "big_tree"])
 def test_a_legal_trace_with_much_state_passes_in_strict_mode(name):
     assert strict(DATA / f"{name}.jsonl") == ("conforms", None)

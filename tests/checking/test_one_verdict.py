@@ -83,6 +83,7 @@ def generated(kind, seed):
     return _corrupted(trace, seed) if kind == "corrupted" else trace, reading, capabilities
 
 
+@pytest.mark.gate_cases("*-2")
 @pytest.mark.parametrize("seed", sampled(range(6), 1, 2, 3))
 @pytest.mark.parametrize("kind", ["valid", "bug", "corrupted"])
 def test_every_route_gives_the_verdict_of_conform(kind, seed, tmp_path):

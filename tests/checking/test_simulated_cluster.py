@@ -21,6 +21,7 @@ CORRECT = [*range(48), 59, 2266, 2412]
 """In runs 10 and 59, the quorum is full. In the last two, only the skew allows a lost write."""
 
 
+@pytest.mark.gate_cases("*-?", "*-10", "correct-[2-9]?")
 @pytest.mark.parametrize(
     ("kind", "seed"),
     [*(("correct", seed) for seed in CORRECT), *(("faulty", n) for n in range(2 * len(FAULTS)))],
@@ -45,6 +46,7 @@ def test_eventful_run_conforms_where_polls_show_each_accident(seed):
     assert verdict(run.text("operator"), strict=True) == "conforms"
 
 
+@pytest.mark.gate_cases("7-*")
 @pytest.mark.parametrize("view", ["operator", "vendor"])
 @pytest.mark.parametrize("seed", [0, 1, 7])
 def test_fault_violates_without_the_lines_of_the_application(view, seed):

@@ -111,6 +111,9 @@ def test_the_samples_are_found():
     assert {*EXCEPTIONS, *LONGEST} <= {*SAMPLES}
 
 
+@pytest.mark.gate_cases(
+    "docs/*", "tests/data/truth/*", "tests/data/choices/*", "tests/data/incidents/*"
+)
 @pytest.mark.parametrize("name", [repeated(name) if name in LONGEST else name for name in SAMPLES])
 def test_sample(name):
     trace = None

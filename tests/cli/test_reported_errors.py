@@ -35,7 +35,7 @@ pytest_plugins = ["pytester"]
 HOSTILE = "injected <i> --> `\x1b[2J\nnext"
 REPAIRS = "design.review.findings.repair_design"
 REVIEW_FORMATS = "text json html markdown sarif svg dot graphml diff powershell"
-QUERIES = ("prove", "--invariant", str(DATA / "released" / "0.4.0" / "without_faults.py"))
+QUERIES = ("prove", "--invariant", str(DATA / "queries" / "never_stored.py"))
 CASES = [
     (CHECK, "oracle.explanation.minimization.slices.minimize_trace", 1, "text json html junit"),
     (REVIEW, REPAIRS, 1, REVIEW_FORMATS),

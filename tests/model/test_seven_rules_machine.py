@@ -504,6 +504,7 @@ def test_the_model_obeys_the_seven_rules(rulebook, seeds, minimum):
     assert {key[1] for key in exercised if isinstance(key, tuple)} <= {*planted.FIRST_TO_FAIL}
 
 
+@pytest.mark.gate_cases("r*-0", "crypto-*-0", "code-get-*-0")
 @pytest.mark.thorough
 @pytest.mark.parametrize("number", [0, pytest.param(2, marks=pytest.mark.repeated)])
 @pytest.mark.parametrize("name", planted.EDITS)
@@ -546,6 +547,7 @@ def test_a_planted_bug_is_found_shrunk_and_named(bug):
     assert length <= 10
 
 
+@pytest.mark.gate_cases("DeleteClusterResource")
 @pytest.mark.thorough
 @pytest.mark.parametrize("refused", planted.NEEDED_CALLS)
 def test_a_model_cannot_pass_by_refusing_calls(refused):

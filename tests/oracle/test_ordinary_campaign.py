@@ -44,6 +44,7 @@ def assert_found(run, folder):
     assert classify(check(run, folder, strict=True)) == "violates"
 
 
+@pytest.mark.gate_cases("full", "sparse", "missing")
 @pytest.mark.parametrize("style", STYLES)
 def test_a_legal_run_passes_unconditionally(style, tmp_path):
     """A legal run passes in strict mode, and needs no assumption by default."""
@@ -90,6 +91,7 @@ def test_a_header_field_does_not_hide_a_visible_bug(style, seed, tmp_path):
     assert_found(run, tmp_path)
 
 
+@pytest.mark.repeated
 def test_a_line_between_a_change_and_its_deadline_does_not_extend_it(tmp_path):
     """A capture that misses `capture_delay` is found, although no two lines are that far apart."""
     run = simulate(1405)

@@ -95,6 +95,7 @@ def test_group_prevents_collision():
     assert "any number" not in str(result)
 
 
+@pytest.mark.gate_cases("mscs-page", "windows-observed")
 @pytest.mark.parametrize("reading", READINGS)
 def test_initial_states_satisfy_the_invariants(reading):
     """A proof about a design assumes every shipped invariant and lemma."""
@@ -379,6 +380,7 @@ def test_counterexample_has_the_keys_of_other_resources():
     assert check_invariant(covers_all, design=design, resources="Payroll").verdict == "unreachable"
 
 
+@pytest.mark.gate_cases("other[!2]-*")
 @pytest.mark.parametrize(
     ("other", "fields", "verdict"),
     [
@@ -401,6 +403,7 @@ def test_unknown_checkpoints_of_others_decide_nothing(tmp_path, other, fields, v
     assert check_invariant(ALONE, design=design, resources="A", steps=0).verdict == verdict
 
 
+@pytest.mark.repeated
 def test_a_failed_induction_on_a_large_design_is_unknown(tmp_path):
     """Only parts of it were searched for a run, so "not inductive" would claim too much."""
     resources = [with_roots(f"R{number}", f"Software\\R{number}") for number in range(5)]

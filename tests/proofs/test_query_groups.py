@@ -39,6 +39,7 @@ def test_a_member_moves_along():
     assert check_invariant(query, design=DATA / "web3.json").verdict == "proved"
 
 
+@pytest.mark.repeated
 def test_a_long_plain_run_has_one_line_for_each_group_and_numbers_its_steps_without_gaps():
     result = answer("all_online.py", "pin5.json")
     ranges = re.findall(r"(?m)^ *(\d+)(?:-(\d+))?\. ", str(result))

@@ -27,6 +27,7 @@ def test_twenty_resources_are_proved():
     assert ask("t5", "shop.yaml").verdict == "proved"
 
 
+@pytest.mark.repeated
 def test_collision_is_one_group_move_and_two_starts_of_the_whole_design():
     result = ask("t5", "shop-clash.yaml")
 

@@ -34,6 +34,7 @@ def answer(query, design, **options):
     return check_invariant(chosen, design=DATA / f"reviewer/{design}.json", **options)
 
 
+@pytest.mark.gate_cases("some_*", "app0_*", "all_keep_*", "*-five-*", "only_*-eight-*")
 @pytest.mark.parametrize(
     ("query", "design", "verdict"),
     [

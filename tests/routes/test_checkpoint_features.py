@@ -286,6 +286,7 @@ def test_a_class_with_every_feature_passes_the_quick_suite(kind):
     assert "rules tested: capture (rule 1)" in str(report)
 
 
+@pytest.mark.repeated
 def test_the_example_class_passes():
     kind = runpy.run_path(str(REPOSITORY / "docs/examples/small_database.py"))["SmallDatabase"]
     features = ["CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-CRYPTO-CONTAINERS"]

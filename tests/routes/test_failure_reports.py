@@ -240,6 +240,7 @@ def test_pytest_prints_code_that_can_be_pasted(pytester, factory, has_steps):
     assert not [line for line in lines if re.match(r"E +(state|system)\b|.*record the", line)]
 
 
+@pytest.mark.usefixtures("no_awkward_data")
 def test_a_pass_of_a_class_mentions_no_refusal():
     report = clusckpt.conform(Correct, budget=30)
 

@@ -127,6 +127,7 @@ SCRIPTS = [
 ]
 
 
+@pytest.mark.gate_cases("[012]-*")
 @pytest.mark.parametrize("subset", ["all methods", "few methods"])
 @pytest.mark.parametrize(("script", "rule", "is_tested"), SCRIPTS, ids=range(len(SCRIPTS)))
 def test_watch_and_check(script, rule, is_tested, subset, tmp_path):

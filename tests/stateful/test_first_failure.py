@@ -44,6 +44,7 @@ def test_a_write_that_is_lost_after_a_failover_is_a_violation_of_five_calls(numb
     assert clusckpt.check(trace, other_readings=False).status == 1
 
 
+@pytest.mark.repeated
 def test_conform_adopts_no_choice_for_that_lost_write():
     assert clusckpt.conform(Manager, shrink=False).verdict == "violates"
 
@@ -58,6 +59,7 @@ def test_bugs_in_shipped_operations_are_found(bug, number):
     assert clusckpt.conform(system, seed=number, shrink=False).verdict == "violates"
 
 
+@pytest.mark.repeated
 @pytest.mark.thorough
 @pytest.mark.parametrize("budget", sizes(25, 80))
 def test_correctly_merged_operations_conform(budget):

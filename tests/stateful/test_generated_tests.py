@@ -74,6 +74,7 @@ def test_valid_variants_pass_the_machine(variant, examples):
     run_state_machine_as_test(machine, settings=bounded(examples, 50))
 
 
+@pytest.mark.repeated
 @pytest.mark.usefixtures("machine_steps")
 def test_a_reproduction_with_a_raw_value_runs_without_imports():
     """It shrinks although the system has a watcher thread."""

@@ -102,6 +102,7 @@ def test_a_skipped_subkey_is_found_at_the_defaults():
         exec("\n".join(steps), {"state": machine()})  # noqa: S102
 
 
+@pytest.mark.gate_cases("CutsValues", "CutsDepth")
 @pytest.mark.usefixtures("always_large")
 @pytest.mark.parametrize("bug", [CutsValues, CutsDepth, CutsData, DeletesOnePage])
 def test_other_limits_are_found(bug):

@@ -61,6 +61,7 @@ def test_a_sample_of_the_data_explains_the_earlier_lines(name):
     assert verdict(trace.header, [*trace.lines][:-1]).kind is VerdictKind.CONFORMS
 
 
+@pytest.mark.gate_cases("group")
 @pytest.mark.parametrize("shows", ["all", "one", "group"])
 def test_a_group_of_thirty_is_decided(shows):
     """The legal trace conforms. An unwritten value and an outdated one are violations."""
@@ -169,6 +170,7 @@ def test_views_accept_legal_traces_of_every_event(name, seed):
     assert_views_accept(*random_trace(random, rules, 14), rules)
 
 
+@pytest.mark.repeated
 @settings(max_examples=15)
 @given(seed=seeds)
 def test_views_accept_legal_traces_of_a_group(seed):

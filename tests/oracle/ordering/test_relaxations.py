@@ -13,6 +13,7 @@ from tests.support.oracle.histories.threads import random_workload, simulate
 from tests.support.selection import sampled
 
 
+@pytest.mark.gate_cases("300")
 @pytest.mark.parametrize("first", [0, 300])
 def test_parts_give_the_verdict_of_the_whole(first, monkeypatch):
     monkeypatch.setattr(relaxations, "_UNITS_FOR_THE_WHOLE", 0)

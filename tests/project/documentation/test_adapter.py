@@ -10,6 +10,7 @@ from tests.support.documents import DOCS, page
 ADAPTER = page("examples/adapter.py")
 
 
+@pytest.mark.repeated
 def test_the_adapter_passes_a_run_that_tests_capture_and_restore():
     report = clusckpt.conform(
         [

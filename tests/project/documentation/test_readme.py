@@ -133,6 +133,7 @@ def test_the_demo_shows_a_collision_and_a_shrunk_bug(tmp_path, monkeypatch):
     assert len(lines) <= 38
 
 
+@pytest.mark.repeated
 @pytest.mark.thorough
 def test_the_demo_fails_if_its_replicator_has_no_bug(monkeypatch):
     """The violation comes from the planted bug: with a restore that replaces, none is found."""

@@ -186,6 +186,7 @@ NAMES = (
 NAMES += ("\u00e9", "e\u0301")
 
 
+@pytest.mark.gate_cases("True")
 @pytest.mark.parametrize("wildcards", [True, False])
 def test_checkpoint_names_are_literal(*, wildcards: bool) -> None:
     """Each removal takes exactly one checkpoint, whatever its name would match."""

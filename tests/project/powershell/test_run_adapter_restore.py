@@ -62,6 +62,7 @@ def send(*events, ending=(), majority=False, **arguments):
     )
 
 
+@pytest.mark.gate_cases("end of input")
 @pytest.mark.parametrize("ending", [[("shutdown", {})], []], ids=["shutdown", "end of input"])
 def test_a_crash_is_undone(untouched, ending):
     """The node, its start type, its groups and the keys are back."""

@@ -27,7 +27,8 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from tests.support.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
-from tests.support.powershell.harness import RunResult, run
+from tests.support.powershell.harness import RunResult
+from tests.support.powershell.runspaces import run_in_runspace
 
 KEY, OTHER = r"Software\Acme", r"Software\Other"
 
@@ -44,7 +45,9 @@ def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> RunResult:
     lines = [command_line(event) for event in events]
     commands = [line.partition(": ")[2] if line.startswith("on ") else line for line in lines]
     script = "\n".join(["$ErrorActionPreference = 'Stop'", *commands])
-    left = run(script, cluster, {"N1": {KEY: {"Mode": "old"}}}, wildcards=wildcards, regex=False)
+    left = run_in_runspace(
+        script, cluster, {"N1": {KEY: {"Mode": "old"}}}, wildcards=wildcards, regex=False
+    )
 
     assert (left.status, left.errors, left.asked) == (0, "", [])
     return left

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.design.review.inputs import read_design
 from tests.support.explain.printed_plans import CASES, commands
-from tests.support.powershell.harness import run
+from tests.support.powershell.runspaces import run_in_runspace
 
 # The mock has reg.exe, and no registry provider.
 SET_ITEM_PROPERTY = """
@@ -23,7 +23,7 @@ def test_offline_edit_fix_survives_a_move(design, key, service, physical):
     ]
     script = "\n".join(lines).replace("$HOME\\", "$PSScriptRoot/")
     registry = {node: {physical: {"Port": "1"}} for node in ("N1", "N2")}
-    result = run(script, read_design([design]).cluster, registry)
+    result = run_in_runspace(script, read_design([design]).cluster, registry)
 
     assert (result.status, result.errors) == (0, "")
     assert result.registry["N2"][physical] == {"Port": "2"}

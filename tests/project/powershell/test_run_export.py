@@ -13,13 +13,14 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
 )
 from tests.support.powershell.export import CLUSTER, KEY, SCRIPT
-from tests.support.powershell.harness import RunResult, run
+from tests.support.powershell.harness import RunResult
+from tests.support.powershell.runspaces import run_in_runspace
 
 
 def export(cluster: Cluster, path: Path, *, wildcards: bool = True) -> RunResult:
     """Run the script with an output file."""
     script = SCRIPT.read_text(encoding="utf-8")
-    return run(script, cluster, arguments={"Path": str(path)}, wildcards=wildcards)
+    return run_in_runspace(script, cluster, arguments={"Path": str(path)}, wildcards=wildcards)
 
 
 def without_ids(path: Path) -> dict[str, Any]:

@@ -8,7 +8,7 @@ import clusckpt
 from tests.support.commands import run as run_command
 from tests.support.design.coverage.cases import SETTINGS_OF_B, SQL, cluster, resource
 from tests.support.powershell.export import SCRIPT
-from tests.support.powershell.harness import run
+from tests.support.powershell.runspaces import run_in_runspace
 
 SETTINGS_OF_A = rf"{SQL}\MSSQL15.A\MSSQLServer"
 DESIGN = cluster(
@@ -45,7 +45,7 @@ def collect(path, design=DESIGN, setup=SETUP, registry=REGISTRY, **arguments):
         "Set-StrictMode", f"{SUBKEY_NAMES}{setup}\nSet-StrictMode"
     )
     arguments = {"Path": str(path), "CompareRegistry": True} | arguments
-    result = run(script, design, registry, arguments=arguments)
+    result = run_in_runspace(script, design, registry, arguments=arguments)
     assert (result.status, result.errors, result.done) == (0, "", [])
     return json.loads(path.read_bytes())
 

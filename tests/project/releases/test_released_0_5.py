@@ -279,6 +279,7 @@ def test_query_result_has_its_formula():
     assert "stored(r, p)" in check_invariant(query, steps=1).formula
 
 
+@pytest.mark.gate_cases("0.5.0-*", "0.8.0-*")
 @in_folder
 @pytest.mark.parametrize(
     ("version", "count"), [("0.5.0", "52"), ("0.6.0", "58"), ("0.7.0", "58"), ("0.8.0", "58")]
@@ -306,6 +307,7 @@ def test_certificates_are_accepted(capsys, version, count):
     assert [line for line in failures if any(f" {name}: " in line for name in names)] == []
 
 
+@pytest.mark.gate_cases("conforms")
 @in_folder
 @pytest.mark.parametrize("verdict", STATUSES)
 def test_half_finished_quick_run_resumes(verdict):

@@ -99,6 +99,7 @@ def test_conform_runs_one_case(system, status):
     assert (report.status, report.passed) == (status, status == 0)
 
 
+@pytest.mark.gate_cases("conforms")
 @in_folder
 @pytest.mark.parametrize("verdict", STATUSES)
 def test_half_finished_quick_run_resumes(verdict, monkeypatch):

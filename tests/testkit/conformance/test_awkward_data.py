@@ -87,6 +87,14 @@ def test_the_named_exclusion_gets_past_the_bug(bug, kind, shown):
     assert conform(with_bug(bug), budget=10, exclude=[kind]).passed
 
 
+def test_a_predicate_gets_past_a_bug():
+    report = conform(with_bug("line_feed"), budget=10, exclude=[has_line_feed])
+
+    assert report.passed
+    assert "match a predicate" in str(report)
+
+
+@pytest.mark.repeated
 def test_a_predicate_gets_past_a_bug_on_every_route():
     tool, served = with_bug("line_feed"), [sys.executable, converting_replicator.__file__]
     reports = [

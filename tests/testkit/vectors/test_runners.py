@@ -96,6 +96,7 @@ def test_runners_have_at_most_80_lines(name: str) -> None:
     assert max(map(len, lines)) <= 100
 
 
+@pytest.mark.gate_cases("capture-*")
 @pytest.mark.parametrize(
     ("subject", "reading"),
     [("capture", "mscs-page"), ("codes", "mscs-page"), ("failures", "windows-observed")],
