@@ -31,7 +31,7 @@ from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from tests.support.commands import run
 from tests.support.proofs.design_queries import WRITES, not_overwritten
-from tests.support.selection import case
+from tests.support.selection import case, sizes
 
 EXAMPLES = Path(__file__).parents[2] / "docs/examples"
 GROUPED = Path(__file__).parents[1] / "data/queries/group-prevents-collision.yaml"
@@ -403,10 +403,11 @@ def test_unknown_checkpoints_of_others_decide_nothing(tmp_path, other, fields, v
     assert check_invariant(ALONE, design=design, resources="A", steps=0).verdict == verdict
 
 
-@pytest.mark.repeated
-def test_a_failed_induction_on_a_large_design_is_unknown(tmp_path):
+@pytest.mark.parametrize("count", sizes(2, 5))
+def test_a_failed_induction_on_a_large_design_is_unknown(tmp_path, monkeypatch, count):
     """Only parts of it were searched for a run, so "not inductive" would claim too much."""
-    resources = [with_roots(f"R{number}", f"Software\\R{number}") for number in range(5)]
+    monkeypatch.setattr("clusckpt_proofs.queries.design.MAX_SIZE", count - 1)
+    resources = [with_roots(f"R{number}", f"Software\\R{number}") for number in range(count)]
     design = write_design(tmp_path, resources, not_known=["resources"])
 
     assert check_invariant(ALONE, design=design, steps=0).verdict == "unknown"

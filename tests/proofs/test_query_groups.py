@@ -3,6 +3,8 @@
 import re
 import warnings
 from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 from z3 import Implies
@@ -11,6 +13,7 @@ import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import invariant, load_queries, step_property
+from clusckpt_proofs.queries.design_runs import GroupSteps
 from clusckpt_proofs.queries.design_system import ProofFacts
 from tests.support.proofs.design_questions import ask, group_queries
 
@@ -37,6 +40,15 @@ def test_a_member_moves_along():
     )
 
     assert check_invariant(query, design=DATA / "web3.json").verdict == "proved"
+
+
+def test_the_steps_of_a_group_share_a_line_and_are_numbered_without_gaps():
+    steps = GroupSteps(Mock())
+    for name, group in ("Disk", "G"), ("IP", "G"), ("Site", "H"):
+        for action in "begin_online", "complete_online":
+            steps.take(action, SimpleNamespace(name=name, group=group))
+
+    assert [*steps.lines(2)] == ["3-6. start Disk, IP", "7-8. start Site"]
 
 
 @pytest.mark.repeated

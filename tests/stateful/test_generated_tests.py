@@ -14,11 +14,13 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.stateful import CheckpointMachine, RuleBroken, clusters
+from clusckpt.stateful.printing import call_text
 from clusckpt.testkit.conformance import Budget, Plan
 from clusckpt.testkit.conformance.suites import quick
 from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.systems.objects import ObjectSystem
+from clusckpt_spec.formats.values import RawValue
 from tests.support.machines import bounded
 from tests.support.selection import sampled, sizes
 from tests.support.stateful import diff_replicator
@@ -72,6 +74,12 @@ def test_valid_variants_pass_the_machine(variant, examples):
     machine = machine_for(partial(Replicator, variant=variant))
 
     run_state_machine_as_test(machine, settings=bounded(examples, 50))
+
+
+def test_a_raw_value_is_printed_as_a_dictionary():
+    printed = call_text("set_value", {"value": RawValue("REG_BINARY", "01")})
+
+    assert printed == "state.set_value(value={'type': 'REG_BINARY', 'hex': '01'})"
 
 
 @pytest.mark.repeated

@@ -170,9 +170,7 @@ def test_views_accept_legal_traces_of_every_event(name, seed):
     assert_views_accept(*random_trace(random, rules, 14), rules)
 
 
-@pytest.mark.repeated
-@settings(max_examples=15)
-@given(seed=seeds)
+@pytest.mark.parametrize("seed", sampled(range(15), 0, 1, 2))
 def test_views_accept_legal_traces_of_a_group(seed):
     """The service is often behind, and statuses are often missing."""
     random = Random(seed)

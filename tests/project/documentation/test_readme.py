@@ -133,6 +133,14 @@ def test_the_demo_shows_a_collision_and_a_shrunk_bug(tmp_path, monkeypatch):
     assert len(lines) <= 38
 
 
+def test_the_demo_fails_if_its_machine_finds_nothing(monkeypatch):
+    monkeypatch.setattr("clusckpt.cli.demo.run_state_machine_as_test", lambda *_, **__: None)
+    done = run("demo", "--quick")
+
+    assert done.returncode == 1
+    assert "Unexpected: it is not true that the bug was found" in done.stdout
+
+
 @pytest.mark.repeated
 @pytest.mark.thorough
 def test_the_demo_fails_if_its_replicator_has_no_bug(monkeypatch):

@@ -42,6 +42,13 @@ def run_pasted(lines, system):
         oracle.close()
 
 
+@pytest.mark.parametrize("bug", BUGS)
+def test_the_catalogue_has_a_value_that_each_bug_changes(bug):
+    rows = ((name, *Replicator.to_bytes(value)) for _, name, value in catalogue())
+
+    assert any(BUGS[bug](*row) != row for row in rows)
+
+
 @pytest.mark.gate_cases("normalized_name")
 @pytest.mark.parametrize("bug", BUGS)
 def test_conform_finds_the_bug_in_its_first_programs(bug):
