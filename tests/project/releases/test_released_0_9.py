@@ -44,6 +44,9 @@ def test_calls_in_two_lines_and_warnings_keep_their_fields(stored, logs):
     (then,) = documents(FILES / stored)
     # The kind and the line of a warning are compared, but not its text.
     prose = PROSE - {"warnings"} | {"advice", "told"}
+    if stored == "check.json":
+        # The application dies on N1. Releases before 0.14.0 took that for an orderly stop.
+        then["traces"][0]["rests_on"]["rules"].remove("CKPT-KB-SAVE-AT-OFFLINE")
 
     assert has_all(without_prose(now, prose), without_prose(then, prose))
 
