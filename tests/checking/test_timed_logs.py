@@ -12,6 +12,7 @@ DATA = Path(__file__).parents[1] / "data" / "logs"
 BOX = "1\\Provider\\Box"
 
 
+@pytest.mark.gate_cases("*-True", "pass-*", "error-*", "0*")
 @pytest.mark.parametrize("strict", [True, False])
 @pytest.mark.parametrize("path", sorted(DATA.glob("*/*.jsonl")), ids=lambda path: path.stem)
 def test_verdict(path, strict):

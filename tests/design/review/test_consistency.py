@@ -185,6 +185,7 @@ def test_owner_repair_is_not_advised_if_it_cannot_help(strategy):
     assert "not an alternative: the resources cannot be kept on separate nodes" in text
 
 
+@pytest.mark.gate_cases("?")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_repair_owners_is_advised_exactly_if_it_helps(seed):
     """Otherwise, the rename explains why changing the possible owners does not help."""

@@ -51,6 +51,7 @@ def test_states_and_verdict_match_the_reference_follower(name, examples):
     check()
 
 
+@pytest.mark.gate_cases("[0-4]")
 @pytest.mark.parametrize("seed", sampled(range(40), *range(20)))
 def test_states_match_in_a_group_with_dependencies(seed):
     """A cell sees only its own resource, yet starts and stops with those that it is tied to."""

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.commands import run
+from tests.support.selection import repeated
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 PAGES = [REPOSITORY / "docs/tutorial.md", *sorted(REPOSITORY.glob("docs/how-to/*.md"))]
@@ -53,7 +54,12 @@ def matches(shown, output):
     return re.fullmatch(pattern, "".join(f"{x.rstrip()}\n" for x in output.rstrip().splitlines()))
 
 
-@pytest.mark.parametrize("path", PAGES, ids=lambda path: path.stem)
+@pytest.mark.parametrize(
+    "path",
+    # The tutorial takes the same steps as that guide, with another bug.
+    [repeated(page) if page.stem == "test-with-hypothesis" else page for page in PAGES],
+    ids=lambda path: path.stem,
+)
 def test_a_reader_can_follow_the_page(path, tmp_path, monkeypatch):
     monkeypatch.chdir(shutil.copytree(REPOSITORY / "docs/examples", tmp_path / "examples"))
     monkeypatch.setenv("PYTHONPATH", str(REPOSITORY))

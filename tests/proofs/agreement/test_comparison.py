@@ -45,6 +45,9 @@ PINNED = {
 
 SMALLEST = next(scope for scope in FINITE_SCOPES if scope.name == "nested roots")
 LARGE = {
+    "one possible owner",
+    "one node, backup",
+    "observed, shared root",
     "nested roots of two resources",
     "nested roots on two nodes",
     "one group",
@@ -56,11 +59,8 @@ LARGE = {
 """Only `.ci/long` compares these."""
 
 SLOW = {
-    "one possible owner",
     "two nodes, one key",
     "shared root",
-    "one node, backup",
-    "observed, shared root",
     "live-pair",
     "observed, backup",
     "observed, nested roots",

@@ -142,6 +142,7 @@ def test_each_ambiguity_has_a_topic():
     assert set().union(*TOPICS.values()) == PROGRAMS.keys()
 
 
+@pytest.mark.gate_cases("A2[568] *")
 @pytest.mark.thorough
 @pytest.mark.parametrize("choices", sampled(PAIRS, *RELATED), ids=label)
 def test_each_pair_of_choices_conforms(choices):
