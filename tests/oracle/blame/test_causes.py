@@ -279,6 +279,14 @@ def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first)
     assert mean(len(outcome.causes) for outcome in outcomes) <= 2.5
 
 
+@pytest.mark.parametrize("number", [2834, 2924])
+def test_a_partial_restore_and_any_wrong_restore_are_one_cause(number):
+    (cause,) = [cause for cause in planted_report(number).causes if "restore" in cause]
+
+    assert "missing, wrong or late" in cause
+    assert "skipped a part" in cause
+
+
 @pytest.mark.parametrize("kind", TreeKind)
 def test_each_kind_of_tree_has_a_row(kind):
     assert ROWS[kind].seen

@@ -26,6 +26,7 @@ from clusckpt.oracle.blame.wording import (
     NOT_STORED,
     ON_FORMER_OWNER,
     OTHER_CALL,
+    PART_SKIPPED,
     READS_AROUND_WRITES,
     ROWS,
     Detail,
@@ -180,8 +181,18 @@ def _with_explanations(
     seen = cause.template
     if tree and (row := ROWS[tree.kind]).if_ambiguous:
         seen = seen.replace(row.seen, row.if_ambiguous)
+    possible = _with_partial_restore_as_example(possible)
     cause = replace(cause, template=seen, possible=tuple(possible), further_fields=fields)
     return replace(violation, cause=cause)
+
+
+def _with_partial_restore_as_example(causes: list[PossibleCause]) -> list[PossibleCause]:
+    """Join a partial restore to the cause "any wrong restore", to which it is no alternative."""
+    general = GENERAL_CAUSES[RuleID.RESTORE_BEFORE_ONLINE]
+    if general not in causes or PART_SKIPPED not in causes:
+        return causes
+    joined = general._replace(template=f"{general.template}; for example, {PART_SKIPPED.template}")
+    return [joined if cause == general else cause for cause in causes if cause != PART_SKIPPED]
 
 
 def _is_listed(cause: PossibleCause, listed: Sequence[PossibleCause]) -> bool:
