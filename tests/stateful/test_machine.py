@@ -14,6 +14,7 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt import stateful
 from clusckpt.stateful import CheckpointMachine, RuleBroken
+from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import RegDeleteTree, RegSetValueEx
@@ -205,3 +206,5 @@ def test_an_undecided_example_is_neither_a_failure_nor_a_pass(monkeypatch):
 
     with pytest.raises((FailedHealthCheck, Unsatisfiable)):
         run_state_machine_as_test(machine_for(Replicator), settings=bounded(2, 3))
+    with pytest.warns(stateful.CoverageWarning, match="no example ran to its end"):
+        take_reports()

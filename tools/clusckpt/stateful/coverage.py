@@ -114,6 +114,8 @@ class Coverage:
 
     def advice(self) -> str:
         """Return what the run lacked for a test of capture or restore."""
+        if not self.examples:
+            return "no example ran to its end"
         if not self.has_checkpoint and "add_checkpoint" not in self.reached:
             return "use a `cluster` with a resource that has a registry checkpoint"
         absent = {*self.lacking, *self.disabled}
