@@ -50,10 +50,6 @@ EXCEPTIONS = {
         "conforms under an assumption",
         "the guards allow a move without a status to be slow; both violate in strict mode",
     ),
-    "tests/data/released/trace-page.jsonl": (
-        "undecided",
-        "an open choice uses up the budget, because followers and guards both try it",
-    ),
 }
 """The default verdict with times, and why it differs."""
 
