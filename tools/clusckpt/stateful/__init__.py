@@ -2,6 +2,9 @@
 
 Start with `CheckpointMachine` in `machine`. `strategies` has generators for use in other tests. The
 names in `__all__` are public; docs/how-to/test-with-hypothesis.md shows how to use them.
+
+`ending` raises the failure of an example, and `shrinking` ends the run with that failure if
+Hypothesis does not.
 """
 
 from clusckpt.oracle.decision import Unspecified
