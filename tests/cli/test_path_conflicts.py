@@ -147,3 +147,19 @@ def test_output_that_is_not_an_input_is_written(folder: Path) -> None:
 
     assert (result.exit_code, again.exit_code) == (1, 1)
     assert "can lose data" in (folder / "old").read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "review a.yaml --output",
+        "export a.yaml --to cluster --output",
+        "check a.jsonl --output",
+        "check a.jsonl --slice",
+    ],
+)
+def test_an_output_cannot_replace_a_new_pseudonym_mapping(folder, command):
+    before = contents(folder)
+
+    assert ALLOWED in refusal(f"{command} ./new.json --stand-ins new.json")
+    assert contents(folder) == before

@@ -87,7 +87,8 @@ def _conflicts(written: Path, used: Path, parameter: str) -> bool:
         target, other = (Path(os.path.normcase(os.path.realpath(path))) for path in (written, used))
     except ValueError:
         return False
-    if parameter in OUTPUT_PARAMETERS:
+    # The file of --stand-ins is an input that the command creates if it is missing.
+    if parameter in OUTPUT_PARAMETERS or parameter == "stand_ins":
         return target == other and not written.exists()
     is_inside = other in target.parents and written.exists() and parameter != "fleet"
     return used.is_dir() and (target == other or is_inside)
