@@ -7,6 +7,9 @@ from rpds import HashTrieMap
 
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, fold, parse_path
+from clusckpt_model.placement import (
+    without_dependency_sets,
+)
 from clusckpt_model.registry import EMPTY_KEY, canonical, tree_from_written
 from clusckpt_model.rules.capture import local_copy
 from clusckpt_model.state import (
@@ -44,7 +47,7 @@ def initial_state(header: Header) -> ClusterState:
     >>> state.nodes["N1"].up, state.resources["SQL"].state.name
     (True, 'OFFLINE')
     """
-    cluster = header.cluster
+    cluster = without_dependency_sets(header.cluster)
     all_nodes = frozenset(fold(node) for node in cluster.nodes)
     nodes = {fold(node): _initial_node(header, node) for node in cluster.nodes}
     platform = cluster.platform

@@ -9,20 +9,20 @@ from pathlib import Path
 from typing import Final, NoReturn
 
 from clusckpt.design.collisions.hosts import (
-    Hosts,
     Reach,
     dependency_closures,
-    hosts_of_groups,
-    hosts_of_resources,
-    possible_owners,
 )
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.files.registry_links import follow_links, with_links_resolved
+from clusckpt_model.hosts import Hosts
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, join_path, parse_path
+from clusckpt_model.placement import (
+    place_groups,
+)
 from clusckpt_proofs.queries.bounded import MAX_SIZE
 from clusckpt_proofs.queries.names import Name
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
@@ -50,6 +50,8 @@ class Member:
     doubtful_roots: tuple[str, ...] = ()
     """If the registry view of its checkpoints is unknown, their roots in both views."""
     has_unlisted_roots: bool = False
+    is_optional: bool = False
+    """Whether its group may run on nodes where it cannot, because it may be an alternative."""
 
     @property
     def has_a_place(self) -> bool:
@@ -197,7 +199,12 @@ class Design:
         """The assumptions that are printed with every verdict about this design."""
         chosen = [member.name for member in self.members[: self.selected]]
         names = ", ".join(chosen) if len(chosen) <= MAX_SIZE else abbreviated_list(chosen)
-        unknown = abbreviated_list([m.name for m in self.members if not m.hosts.known])
+        groups = place_groups(self.cluster)
+        inexact = [member for member in self.members if not member.hosts.known]
+        unclear = dict.fromkeys(m.group for m in inexact if groups[fold(m.group)].unclear_addresses)
+        unknown = abbreviated_list(
+            [m.name for m in inexact if m.group not in unclear or not m.owners.known]
+        )
         sentences = [
             (
                 f"This is about the design {self.source} only: nodes {', '.join(self.nodes)}; "
@@ -218,6 +225,11 @@ class Design:
             sentences.append("The file may not list every checkpoint, so a proof allows any more.")
         if unknown:
             sentences.append(f"The possible owners of {unknown} are unknown, so any are allowed.")
+        if unclear:
+            sentences.append(
+                f"The addresses of {abbreviated_list([*unclear])} may be alternatives, so a proof "
+                'must hold for "and" and for "or". State which it is with dependency_sets.'
+            )
         return tuple(sentences)
 
 
@@ -270,8 +282,7 @@ def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member
     """Yield a member for each resource. A key that has several spellings gets the first."""
     nodes = {fold(node): node for node in cluster.nodes}
     groups = {fold(group.name): group for group in cluster.groups}
-    targets = hosts_of_groups(cluster)
-    hosts = hosts_of_resources(cluster)
+    placements = place_groups(cluster)
     needs = dependency_closures(cluster)
     spellings = dict[tuple[Folded, ...], str]()
 
@@ -292,18 +303,20 @@ def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member
     for resource in resources:
         name = fold(resource.name)
         group = groups[fold(resource.group)]
+        placed = placements[fold(group.name)]
         doubtful = resource.registry_checkpoints if "view" in resource.not_known else ()
         yield Member(
             resource.name,
             group.name,
             nodes.get(fold(group.owner or "")),
-            possible_owners(resource),
-            targets[fold(group.name)],
-            hosts[name],
+            placed.owners[name],
+            placed.targets,
+            placed.hosts(name),
             needs[name] - {name},
             tuple(dict.fromkeys(map(spelled, resource.registry_checkpoints))),
             tuple(root for entry in doubtful for root in in_any_view(entry)),
             "registry_checkpoints" in resource.not_known,
+            name in placed.maybe_optional,
         )
 
 

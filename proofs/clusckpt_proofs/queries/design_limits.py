@@ -1,16 +1,21 @@
 """What a verdict about a design leaves out: its assumptions, and what only `review` can see."""
 
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
 
 from clusckpt.design.advice import ALL_ADVICE, places_of_advice
-from clusckpt.design.collisions.conflicts import TooManyOverlaps, find_conflicts
+from clusckpt.design.collisions.conflicts import (
+    TooManyOverlaps,
+    find_conflicts,
+    pairs_without_a_host,
+)
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt_model.state import CheckpointKind
 from clusckpt_proofs.queries.design import Design
-from clusckpt_proofs.queries.results import QueryResult
+from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import replicates
@@ -28,7 +33,19 @@ def with_limits(result: QueryResult, design: Design, reading: Reading) -> QueryR
         assumed, warned = _review_limits(design.written, replicates=replicates(reading))
         assumptions = assumptions + assumed
         warnings = warnings + warned
+    if result.verdict == "proved" and (doubt := _without_a_host(design, reading)):
+        result = replace(result, verdict=QueryVerdict.UNKNOWN, summary=doubt)
     return replace(result, assumptions=tuple(assumptions), warnings=tuple(warnings))
+
+
+def _without_a_host(design: Design, reading: Reading) -> str:
+    """Return why a proof is no pass, if a resource that shares a selected key can run nowhere."""
+    selected = {member.name for member in design.members[: design.selected]}
+    with suppress(TooManyOverlaps):  # `_review_limits` warns of that.
+        for pair in pairs_without_a_host(design.cluster, replicates=replicates(reading)):
+            if pair.first.root.kind is CheckpointKind.REGISTRY and selected & {*pair.resources}:
+                return f"It holds as written, but {_named(pair)} share a key, and {pair.reason}."
+    return ""
 
 
 @lru_cache(maxsize=2)

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.oracle.common import Policy
 from clusckpt.oracle.decision import BudgetedLines, decide
+from clusckpt.oracle.preparation.alternatives import Alternatives
 from clusckpt_model.names import Folded, fold, join_path, overlap, parse_path
 from clusckpt_model.rules import rulebook
 from clusckpt_proofs.agreement.scope import VALUE_NAME
@@ -125,7 +126,9 @@ def with_written_roots(design: Design, cluster: Cluster) -> Cluster:
 def accepted_trace(header: Header, lines: tuple[TraceLine, ...], reading: Reading) -> Trace | None:
     """Return a trace if the reference model accepts it."""
     policy = Policy((rulebook(reading),), budget=1)
-    return Trace(header, lines) if decide(header, BudgetedLines(lines), policy).has_passed else None
+    alternatives = Alternatives(header)
+    decision = decide(alternatives.header, BudgetedLines(alternatives.lines(lines)), policy)
+    return Trace(header, lines) if decision.has_passed else None
 
 
 def is_violated(

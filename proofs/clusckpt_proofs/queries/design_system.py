@@ -21,7 +21,7 @@ from typing import Final, TypeVar
 import z3
 from z3 import And, ForAll, If, Implies, Not, Or
 
-from clusckpt.design.collisions.hosts import NO_NODES, Hosts
+from clusckpt_model.hosts import NO_NODES, Hosts
 from clusckpt_model.names import Folded, fold, lies_under
 from clusckpt_proofs.queries.bounded import Constraints
 from clusckpt_proofs.queries.design import Design, DesignPart, Member, folded_path
@@ -143,7 +143,7 @@ class DesignTerms:
         return And(*facts, Implies(self._among(n, hosts.at_least), can_host))
 
     def _same_hosts(self, r: Term, q: Term, n: Term) -> Term:
-        """The members of a group can run on the same nodes, except where the group starts."""
+        """The members that a group needs can run on the same nodes, except where it starts."""
         return Or(n == FIRST_OWNER(r), _hosts(self.s, r, n) == _hosts(self.s, q, n))
 
     def _among(self, n: Term, names: Iterable[Folded] | None) -> Term:
@@ -289,7 +289,14 @@ class ProofFacts(DesignTerms):
                 [] if is_alone is None else [ForAll([r], Implies(has, s.alone(r) == is_alone))]
             )
         if not all(self._hosts_of(member).known for member in design.members):
-            yield ForAll([r, q, n], Implies(self._are_mates(r, q), self._same_hosts(r, q, n)))
+            are_tied = self._are_mates(r, q)
+            if any(member.is_optional for member in design.members):
+                are_tied = And(are_tied, self._is_needed(r), self._is_needed(q))
+            yield ForAll([r, q, n], Implies(are_tied, self._same_hosts(r, q, n)))
+
+    def _is_needed(self, r: Term) -> Term:
+        classes = self.classes(r, lambda member: member.is_optional)
+        return _any(has for has, is_optional in classes if not is_optional)
 
     def _of_keys(self) -> Iterator[Term]:
         s = self.s
@@ -374,7 +381,9 @@ class SearchFacts(DesignTerms):
                 design.by_name[fold(member.name)], replicates=self._replicates
             )
             yield from [] if is_alone is None else [s.alone(r) == is_alone]
-        yield from (ForAll([n], self._same_hosts(r, q, n)) for r, q in self._mates())
+        for (first, r), (second, q) in combinations(self.resources.items(), 2):
+            if first.group == second.group and not (first.is_optional or second.is_optional):
+                yield ForAll([n], self._same_hosts(r, q, n))
 
     def _start(self) -> Iterator[Term]:
         s = self.s
@@ -409,7 +418,7 @@ class SearchFacts(DesignTerms):
             moves = (t.owner(x) != s.owner(x) for x in self.resources.values())
             yield Or(s.owner(r) == s.owner(q), *moves)
         for (member, r), (provider, q) in permutations(self.resources.items(), 2):
-            if fold(provider.name) in member.needs:
+            if fold(provider.name) in member.needs and not provider.is_optional:
                 yield Implies(And(pending(t, r), Not(pending(s, r))), running(s, q))
                 yield Implies(And(online(t, r), Not(online(s, r))), online(s, q))
                 yield Implies(And(stopping(t, q), online(s, q)), Not(online(s, r)))

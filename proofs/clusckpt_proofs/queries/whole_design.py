@@ -8,12 +8,16 @@ A state of a large design has millions of entries, so each is computed only when
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 from functools import cache
 from itertools import chain, product
 from typing import Any, Final
 
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.placement import (
+    place_groups,
+)
 from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.readings import Reading
@@ -64,6 +68,7 @@ class WholeDesign:
         _first_owner: for each resource, the node that owns its group at the start.
         _owners: the possible owners that the design lists for each resource.
         _providers: for each resource, those on which it depends directly.
+        _placed: for each resource, where its group and the members can run.
         _roots: the registry checkpoint roots that the design lists for each resource.
         _elements: what quantifiers range over, by sort name. The keys are the roots, those in
             `_data`, an unused subkey of each of these, and an unused top-level key.
@@ -97,6 +102,8 @@ class WholeDesign:
         self._first_owner = {name: first_owners[group] for name, group in self._group.items()}
         self._owners = {n: {*map(fold, r.possible_owners or ())} for n, r in resources.items()}
         self._providers = {n: {*map(fold, r.dependencies)} for n, r in resources.items()}
+        placed = place_groups(cluster)
+        self._placed = {name: placed[group] for name, group in self._group.items()}
         self._roots = {
             name: {
                 registry_checkpoint(e, cluster.platform).folded_root for e in r.registry_checkpoints
@@ -185,12 +192,12 @@ class WholeDesign:
             return action == last and rest == [target] and name in self._mates(mover)
         if action in _MOVES:
             is_idle = _RUNNING.isdisjoint(self._now("status", self._mates(name)))
-            return is_idle and all(rest[0] in self._owners[mate] for mate in self._mates(name))
+            return is_idle and rest[0] in self._placed[name].targets.at_least
         if action == "begin_online":
             can_run = self._rigid("hosts", (name, *self._now("owner", [name])))
-            return can_run and {*self._now("status", self._providers[name])} <= _RUNNING
+            return can_run and self._has_providers(name, _RUNNING)
         if action == "complete_online":
-            return {*self._now("status", self._providers[name])} <= {_ONLINE}
+            return self._has_providers(name, {_ONLINE})
         if action in {"begin_offline", "delete"}:
             dependents = [mate for mate in self._mates(name) if name in self._providers[mate]]
             states = {*self._now("status", dependents)}
@@ -214,18 +221,15 @@ class WholeDesign:
             case "possible", name, node if replicates(self._reading):
                 return node in self._owners[name]  # Its copies reach them all.
             case "possible" | "hosts", name, node:
-                return all(node in self._owners[mate] for mate in self._mates(name)) or (
-                    node == self._first_owner[name] and self._can_stay(name, node)
-                )
+                return node in self._placed[name].hosts(name).at_least
             case "alone", name:
                 return not any(self._collide(name, other) for other in self._roots if other != name)
         return {"absent": ABSENT, "empty": EMPTY}[symbol]
 
-    def _can_stay(self, name: Folded, node: Folded) -> bool:
-        providers = self._providers[name]
-        return node in self._owners[name] and all(
-            self._rigid("hosts", (p, node)) for p in providers
-        )
+    def _has_providers(self, name: Folded, states: AbstractSet[Element]) -> bool:
+        """Return whether each dependency set of a resource has a member in one of some states."""
+        sets = self._placed[name].dependency_sets(name)
+        return not any(states.isdisjoint(self._now("status", names)) for names in sets)
 
     def _collide(self, name: Folded, other: Folded) -> bool:
         return any(overlap(a, b) for a in self._roots[name] for b in self._roots[other]) and any(

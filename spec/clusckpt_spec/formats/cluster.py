@@ -3,6 +3,7 @@
 The structures below are the format: the published JSON Schema is generated from them.
 """
 
+from itertools import chain
 from typing import Final, Literal
 
 import msgspec
@@ -34,6 +35,9 @@ UnknownOfResource = Literal["possible_owners", "registry_checkpoints", "crypto_c
 UnknownOfCluster = Literal["nodes", "resources"]
 """A list of the cluster that may be incomplete. Missing resources may have checkpoints."""
 
+DependencySets = tuple[tuple[str, ...], ...]
+"""A dependency expression: "and" between the sets, and "or" between the names of each."""
+
 
 class Resource(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     r"""A cluster resource. Omit `possible_owners` if they are unknown.
@@ -42,6 +46,10 @@ class Resource(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_def
     code. Each list is treated as complete, and an omitted checkpoint list as empty, unless
     `not_known` names it. `required_keys` lists the registry keys that must follow the resource to
     another node.
+
+    The resource needs one name of each of its `dependency_sets`, so `[[Disk], [IP 1, IP 2]]` means
+    `[Disk] and ([IP 1] or [IP 2])`. These names are added to `dependencies`. An adapter never
+    receives the sets.
     """
 
     name: str
@@ -54,6 +62,19 @@ class Resource(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_def
     crypto_checkpoints: tuple[str, ...] = ()
     not_known: tuple[UnknownOfResource, ...] = ()
     required_keys: tuple[RegistryCheckpoint, ...] = ()
+    dependency_sets: DependencySets | None = None
+
+    def __post_init__(self) -> None:
+        """Add the names that only the sets have to `dependencies`."""
+        if not self.dependency_sets:
+            return
+        names = [*self.dependencies]
+        listed = set(map(str.lower, names))
+        for name in chain.from_iterable(self.dependency_sets):
+            if name.lower() not in listed:
+                listed.add(name.lower())
+                names.append(name)
+        msgspec.structs.force_setattr(self, "dependencies", tuple(names))
 
 
 class Group(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -1,7 +1,7 @@
 """A resource can be hosted where its whole group can, and where the group is now."""
 
 from clusckpt.design.collisions import Hosts, hosts_of_resources
-from clusckpt.design.collisions.hosts import NO_NODES
+from clusckpt_model.hosts import NO_NODES
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 

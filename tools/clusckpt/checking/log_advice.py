@@ -1,14 +1,18 @@
 """Advice for a log that a header or a first line describes wrongly, and for an undecided one."""
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import Violation
 from clusckpt.oracle.common import is_from_system
+from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt_model.logs.cluster import OFFLINE, ONLINE, PARTLY_ONLINE, STOPPING
 from clusckpt_model.names import fold
+from clusckpt_model.placement import (
+    place_groups,
+)
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation
 
@@ -34,7 +38,8 @@ def state_advice(trace: TraceFile, violation: Violation) -> list[str]:
             requested.add(fold(line.event.resource))
         if line.number == violation.line:
             seen = line.observed or Observation()
-            return [*_online_at_first(trace, seen, requested), *_either_dependency(trace, seen)]
+            either = [*_either_dependency(trace, seen)] or [*_unclear_addresses(trace, violation)]
+            return [*_online_at_first(trace, seen, requested), *either]
     return []
 
 
@@ -67,8 +72,27 @@ def _either_dependency(trace: TraceFile, seen: Observation) -> Iterator[str]:
             yield (
                 f"{entry.name} needs all the dependencies that the header gives it; if it needs "
                 f"only {providers[ONLINE]} or {providers[OFFLINE]}, as with an address in each "
-                "subnet, leave both out of its dependencies, and their states out of the polls"
+                f"subnet, give it {_as_field((providers[ONLINE], providers[OFFLINE]))}"
             )
+
+
+def _unclear_addresses(trace: TraceFile, violation: Violation) -> Iterator[str]:
+    """Yield advice for the first group that "or" between its addresses would give more nodes."""
+    if violation.rule in SUBJECTS:  # These rules are about data.
+        return
+    for group in place_groups(trace.header.cluster).values():
+        addresses = [group.members[name] for name in sorted(group.addresses)]
+        if group.unclear_addresses and not group.targets.known:
+            yield (
+                f"the header lets {addresses[0].group} run only where all its addresses can; if "
+                "one is enough, give the resource that needs them "
+                f"{_as_field(address.name for address in addresses)}"
+            )
+            return
+
+
+def _as_field(alternatives: Iterable[str]) -> str:
+    return f'"dependency_sets": {json.dumps([[*alternatives]], ensure_ascii=False)}'
 
 
 def undecided_advice(trace: TraceFile) -> list[str]:

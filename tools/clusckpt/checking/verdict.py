@@ -25,6 +25,7 @@ from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, toleranc
 from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_after_stop, longer_time
 from clusckpt.oracle.explanation import header_hint, verdict_basis
 from clusckpt.oracle.preparation import is_failure, without_refused_writes
+from clusckpt.oracle.preparation.alternatives import Alternatives
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 
 ADDITION_SHARE: Final = 0.25
@@ -54,6 +55,8 @@ def check_trace(
     Raises:
         UnusableInput: A line of the trace is invalid.
     """
+    alternatives = Alternatives(trace.header)
+    trace = replace(trace, header=alternatives.header, lines=alternatives.lines(trace.lines))
     with failed_outputs() as errors:
         done = None
         if trace.cuts:

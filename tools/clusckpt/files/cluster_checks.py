@@ -153,9 +153,24 @@ def _possible_owner_faults(
 def _dependency_faults(
     resource: Resource, parent: Location, resources: KnownNames, groups: dict[Folded, Folded]
 ) -> Iterator[LocatedFault]:
-    named: LocatedNames = [
-        ((*parent, "dependencies", index), name) for index, name in enumerate(resource.dependencies)
-    ]
+    # The sets come first, because `dependencies` has their names even if the file does not.
+    for position, names in enumerate(resource.dependency_sets or ()):
+        location = (*parent, "dependency_sets", position)
+        if not names:
+            yield location, Fault("an empty dependency set", "at least one name", "remove the set")
+        yield from _provider_faults(resource, names, location, resources, groups)
+    flat = (*parent, "dependencies")
+    yield from _provider_faults(resource, resource.dependencies, flat, resources, groups)
+
+
+def _provider_faults(
+    resource: Resource,
+    names: tuple[str, ...],
+    parent: Location,
+    resources: KnownNames,
+    groups: dict[Folded, Folded],
+) -> Iterator[LocatedFault]:
+    named: LocatedNames = [((*parent, index), name) for index, name in enumerate(names)]
     yield from resources.unknown(named)
     yield from duplicate_faults("dependency", named)
     for location, name in named:

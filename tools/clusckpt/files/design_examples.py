@@ -27,6 +27,7 @@ EXAMPLES: Final = {
     "resources.type": "type: Generic Service",
     "resources.possible_owners": "possible_owners: [N1, N2]",
     "resources.dependencies": "dependencies: [Disk]",
+    "resources.dependency_sets": "dependency_sets: [[Disk], [IP 1, IP 2]]",
     "resources.crypto_checkpoints": r"crypto_checkpoints: [1\Acme Provider\Payroll]",
     "resources.not_known": "not_known: [registry_checkpoints]",
     **{
@@ -50,6 +51,7 @@ _SYNONYMS: Final = {
     "registry_checkpoints": "checkpoints? | (registry_?)?keys? | registry",
     "possible_owners": "(owner_?)?nodes? | owners? | hosts",
     "dependencies": "depends(_?on)? | requires",
+    "dependency_sets": "alternatives | (any|one)_?of | (dependency_?)?expression",
     "group": "role | owner_?group",
     "groups": "roles",
     "owner": "(owner_?)?node | current_?owner",

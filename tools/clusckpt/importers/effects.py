@@ -22,6 +22,8 @@ class Effect(IntEnum):
     HARMLESS = auto()
     STARTS = auto()
     """It can move or start a group, which turns a collision into a loss."""
+    DEPENDENCIES = auto()
+    """It edits dependencies. That matters only if they decide where a group can run."""
     PLACEMENT = auto()
     """It can change where resources run: their groups, their possible owners or the nodes."""
     NAMES = auto()
@@ -168,6 +170,11 @@ SWITCHES: Final = {
 }
 """The switches of cluster.exe, by the kind of object. The kind is "" for all other objects."""
 
+EDITS_DEPENDENCIES: Final = re.compile(
+    r"(?:set|add|remove)-clusterresourcedependency\b|cluster\b.*/(?:add|remove)dep", re.IGNORECASE
+)
+_OR_OPERATOR = re.compile(r"""[\])'"]\s*+or\s*+[\[('"$]|\$\w++\s++or\s++[\[$]""", re.IGNORECASE)
+
 _MAX_LINE: Final = 10_000
 """A longer line that is not parsed may change anything."""
 _OF_WINDOWS = re.compile(r"|\w[\w.-]*+|.*\\sys(?:tem32|native|wow64)")
@@ -307,11 +314,18 @@ def effect_of(name: str, arguments: str = "", *, near_database: bool = False) ->
         return Effect.LATER_CODE
     if name == "cluster":
         return _effect_of_call(parse_call(arguments))
+    if name == "set-clusterresourcedependency" and has_or_operator(text):
+        return Effect.PLACEMENT
     if listed := CMDLETS.get(name) or _OTHER_COMMANDS.get(name):
         return listed
     if not _is_harmless(name, text, near_database=near_database):
         return Effect.CHECKPOINTS
     return Effect.STARTS if may_move_groups(name, text) else Effect.HARMLESS
+
+
+def has_or_operator(text: str) -> bool:
+    """Return whether a text has the `or` of a dependency expression, or a string to join with."""
+    return _OR_OPERATOR.search(text) is not None
 
 
 def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:

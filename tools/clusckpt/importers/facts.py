@@ -8,7 +8,8 @@ A resource or group may be identified by name, by ID or by both. The merge step 
 determines which entries refer to the same object.
 """
 
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from enum import Enum, StrEnum, auto
 from typing import Final, Literal, NamedTuple
@@ -18,7 +19,7 @@ from clusckpt.importers.effects import Effect
 from clusckpt_model.names import Path
 from clusckpt_model.registry import RegistryKey
 from clusckpt_model.state import CheckpointKind
-from clusckpt_spec.formats.cluster import Platform, RegistryCheckpoint
+from clusckpt_spec.formats.cluster import DependencySets, Platform, RegistryCheckpoint
 
 Kinds = frozenset[CheckpointKind]
 """A set of checkpoint kinds: registry, crypto, both or neither."""
@@ -113,6 +114,17 @@ class ResourceFacts:
     whole: Kinds = NO_KINDS
     online: bool = False
     required_keys: tuple[RegistryCheckpoint, ...] = ()
+    dependency_sets: DependencySets | None = None
+
+    def with_dependencies_renamed(self, rename: Callable[[str], str]) -> "ResourceFacts":
+        """Return the facts with a function applied to the name of each dependency."""
+        if not self.dependencies:
+            return self
+        sets = self.dependency_sets
+        if sets:
+            sets = tuple(tuple(map(rename, names)) for names in sets)
+        names = tuple(map(rename, self.dependencies))
+        return replace(self, dependencies=names, dependency_sets=sets)
 
 
 @dataclass(frozen=True, slots=True)

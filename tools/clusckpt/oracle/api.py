@@ -26,6 +26,7 @@ from clusckpt.oracle.decision.judgement import replay as unchecked_replay
 from clusckpt.oracle.decision.live import LiveCheck
 from clusckpt.oracle.decision.passes import full_report
 from clusckpt.oracle.following.factory import is_standard
+from clusckpt.oracle.preparation.alternatives import Alternatives
 from clusckpt.oracle.preparation.prepared_trace import prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_writes
 from clusckpt.oracle.verdict import Report
@@ -169,11 +170,14 @@ def replay(
     ('violates', 3, 'CKPT-OFFLINE-OVERWRITTEN')
     """
     with _as_unusable_argument():
-        header = checked_header("replay", header)
+        alternatives = Alternatives(checked_header("replay", header))
+        header = alternatives.header
         _require_rulebook("replay", rules)
         require_iterable("replay", lines, "a list of TraceLine", _LINES_ADVICE)
         names = _cluster_names(header.cluster.nodes)
-        checked: Iterator[TraceLine] = (_checked_line(line, names) for line in lines)
+        checked: Iterator[TraceLine] = (
+            alternatives.line(_checked_line(line, names)) for line in lines
+        )
         is_history = isinstance(lines, Sequence) and any(
             isinstance(line, TraceLine) and orders_by_time(line) for line in lines
         )

@@ -21,6 +21,7 @@ from clusckpt.oracle.common import OutOfWork, Policy, default_budget, system_hea
 from clusckpt.oracle.decision import LiveCheck, failure_of
 from clusckpt.oracle.explanation import verdict_basis
 from clusckpt.oracle.preparation import without_refused_write
+from clusckpt.oracle.preparation.alternatives import Alternatives
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import failure_message
@@ -107,6 +108,7 @@ class CheckpointOracle:
         _policy_for: returns the policy for a trace header, with the settings of this oracle.
         _live, _names: the present trace with its check, and the names in its cluster. Each `begin`
             replaces them, and they are None before the first.
+        _alternatives: rewrites the lines of that trace for the model. `begin` sets it.
         _expected: the violated rule that `breaks` has accepted. `begin` resets it to None.
         _has_expected_violation: whether `breaks` has accepted a violation in any trace.
         _has_results: whether a line of any trace has a status or an observation.
@@ -198,7 +200,8 @@ class CheckpointOracle:
                 self._watch.finish()
             self._raise_violation()
         self._is_ending_trace = False
-        header = _header_of(cluster)
+        self._alternatives = Alternatives(_header_of(cluster))
+        header = self._alternatives.header
         self._earlier = self._verdicts_by_trace()
         self._earlier_undecided = self._earlier_undecided or self._why_undecided()
         self._earlier_assumptions = self.all_assumptions
@@ -227,7 +230,7 @@ class CheckpointOracle:
         start = _header_of(chosen.cluster if isinstance(chosen, FallbackCluster) else chosen)
         header = system_header(start, tries_choices=not self._are_named, is_class=True)
         self.begin(header)
-        self._watch = Watch(system, header, self.saw)
+        self._watch = Watch(system, self._alternatives.header, self.saw)
         self._watched.append(self._watch)
         self._open_objects.callback(self._watch.close)
         self._unused_settings += watch_notes(type(self._watch.target), start)
@@ -331,6 +334,7 @@ class CheckpointOracle:
         number = len(self._lines) + 2
         fields = line_fields(call, observed, keywords, FileLine(_FIXTURE_NAME, number))
         line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
+        line = self._alternatives.line(line)
         self.event_count += 1
         self._omissions.pop(len(self._earlier_traces), None)
         live.follow(line)

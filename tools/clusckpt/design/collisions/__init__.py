@@ -10,11 +10,12 @@ Start with `conflicts`.
 
 from clusckpt.design.collisions.conflicts import Analysis, Cause, TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.graph import CollisionGraph, Relation, collision_graph
-from clusckpt.design.collisions.hosts import Hosts, hosts_of_resources
+from clusckpt.design.collisions.hosts import hosts_of_resources
 from clusckpt.design.collisions.pairs import Conflict, Separated, Undecided
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root, roots_of
 from clusckpt.design.collisions.witness import ModelBug, Witness, WitnessStep, find_witness
 from clusckpt.design.collisions.witness_schedule import Effect
+from clusckpt_model.hosts import Hosts
 
 __all__ = [
     "Analysis",

@@ -10,8 +10,15 @@ from dataclasses import dataclass, replace
 from itertools import islice
 from operator import attrgetter
 
+from msgspec import structs
+
 from clusckpt.design.collisions.containers import containers_in_one_folder, possibly_same_containers
-from clusckpt.design.collisions.hosts import ANYWHERE, combined_reach, reach_of_resources
+from clusckpt.design.collisions.hosts import (
+    ANYWHERE,
+    combined_reach,
+    hosts_of_resources,
+    reach_of_resources,
+)
 from clusckpt.design.collisions.overlaps import Overlap, overlap_sets, pairs_to_classify
 from clusckpt.design.collisions.pairs import (
     ONE_KEY_FOLDER,
@@ -23,6 +30,7 @@ from clusckpt.design.collisions.pairs import (
     Undecided,
 )
 from clusckpt.design.collisions.roots import entries_of
+from clusckpt.files.messages import quoted
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
@@ -165,6 +173,37 @@ def find_conflicts(cluster: Cluster, *, replicates: bool = False) -> Analysis:
         not_known=tuple(name for name in remaining if name in unknown),
         replicates=replicates,
     )
+
+
+def pairs_without_a_host(cluster: Cluster, *, replicates: bool) -> Iterator[Undecided]:
+    """Yield the pairs that may share a key, and of which one resource can run on no node.
+
+    The theorem calls them separated. But nobody runs such a resource, so the input is probably
+    wrong, and it must not support a pass.
+    """
+    hosts = hosts_of_resources(cluster)
+    unplaced = {
+        resource.name: fold(resource.group)
+        for resource in cluster.resources
+        if hosts[fold(resource.name)].nowhere and entries_of(resource)
+    }
+    if not unplaced:
+        return
+    groups = set(unplaced.values())
+    resources = tuple(
+        structs.replace(resource, possible_owners=None)
+        if fold(resource.group) in groups
+        else resource
+        for resource in cluster.resources
+    )
+    anywhere = find_conflicts(structs.replace(cluster, resources=resources), replicates=replicates)
+    for pair in anywhere.undecided:
+        if names := [quoted(name) for name in pair.resources if name in unplaced]:
+            reason = (
+                f"{' and '.join(names)} can run on no node; correct the possible owners in the "
+                "group, or state its alternatives with dependency_sets"
+            )
+            yield Undecided(pair.first, pair.second, reason)
 
 
 def _overlaps(cluster: Cluster, classifier: PairClassifier) -> Iterator[Overlap]:

@@ -1,12 +1,4 @@
-"""Compute which nodes can host each resource and group.
-
-A group moves as a unit (MsCS/groups), so it can only move to a node that is a possible owner of all
-its resources. A resource can also be online on its group's current owner, if that node is a
-possible owner of the resource and all its dependencies.
-
-Unknown possible owners may be any nodes, but the other resources of the group still bound the
-result. A group without a known owner is assumed to be on a node that it could move to. If there is
-no such node, its location is unknown.
+"""Look up the hosts of all resources and groups of a design, by `clusckpt_model.placement`.
 
 If the reading replicates copies (A31), they reach every possible owner of the resource itself, also
 those that its group cannot move to.
@@ -14,81 +6,29 @@ those that its group cannot move to.
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from functools import reduce
 
 from msgspec.structs import replace
 
+from clusckpt_model.hosts import NO_NODES, Hosts, all_hosts, common_hosts
+from clusckpt_model.hosts import possible_owners as possible_owners  # noqa: PLC0414
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import (
+    GroupPlacement,
+    place_groups,
+    reachable,
+)
 from clusckpt_spec.formats import cluster as written
 from clusckpt_spec.formats.cluster import Cluster
 
 
 def dependency_closures(cluster: Cluster) -> Mapping[Folded, frozenset[Folded]]:
     """Map each resource to itself and its transitive dependencies (MsCS/resource-dependencies)."""
+    resources = {fold(resource.name): resource for resource in cluster.resources}
     direct = {
-        fold(resource.name): [*map(fold, resource.dependencies)] for resource in cluster.resources
+        name: resources.keys() & map(fold, resource.dependencies)
+        for name, resource in resources.items()
     }
-
-    def needed(name: Folded) -> frozenset[Folded]:
-        closure = {name}
-        pending = [name]
-        while pending:
-            further = {
-                dependency for dependency in direct[pending.pop()] if dependency in direct
-            } - closure
-            closure |= further
-            pending += further
-        return frozenset(closure)
-
-    return {name: needed(name) for name in direct}
-
-
-NO_NODES: frozenset[Folded] = frozenset()
-
-
-@dataclass(frozen=True, slots=True)
-class Hosts:
-    """Lower and upper bounds on the set of nodes that can host a resource or group.
-
-    `at_most` is None if there is no upper bound.
-    """
-
-    at_least: frozenset[Folded]
-    at_most: frozenset[Folded] | None
-
-    @property
-    def known(self) -> bool:
-        """Whether the set is known exactly."""
-        return self.at_least == self.at_most
-
-    @property
-    def nowhere(self) -> bool:
-        """Whether the set is certainly empty."""
-        return self.at_most is not None and not self.at_most
-
-    def may_include(self, node: Folded) -> bool:
-        """Return whether the node can be in the set."""
-        return self.at_most is None or node in self.at_most
-
-
-def common_hosts(first: Hosts, second: Hosts) -> Hosts:
-    """Return the intersection of two sets of hosts.
-
-    >>> n1, n2 = (Hosts(nodes, nodes) for nodes in (frozenset({"N1"}), frozenset({"N2"})))
-    >>> common_hosts(n1, n2).nowhere, common_hosts(n1, Hosts(NO_NODES, None)).nowhere
-    (True, False)
-    """
-    bounds = [hosts.at_most for hosts in (first, second) if hosts.at_most is not None]
-    at_most = frozenset.intersection(*bounds) if bounds else None
-    return Hosts(first.at_least & second.at_least, at_most)
-
-
-def all_hosts(sets: Iterable[Hosts]) -> Hosts:
-    """Return the union of sets of hosts."""
-    distinct = set(sets)
-    bounds = [hosts.at_most for hosts in distinct if hosts.at_most is not None]
-    at_most = NO_NODES.union(*bounds) if len(bounds) == len(distinct) else None
-    return Hosts(NO_NODES.union(*(hosts.at_least for hosts in distinct)), at_most)
+    return {name: frozenset(reachable([name], direct)) for name in direct}
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,61 +59,28 @@ def combined_reach(reaches: Iterable[Reach]) -> Reach:
 
 def reach_of_resources(cluster: Cluster, *, replicates: bool) -> Mapping[Folded, Reach]:
     """Map each resource to its reach, under a reading that replicates copies or does not."""
-    hosts = hosts_of_resources(cluster)
     return {
-        name: Reach(hosts[name], possible_owners(resource) if replicates else hosts[name])
-        for resource in cluster.resources
-        for name in (fold(resource.name),)
+        name: reach_of(group, name, replicates=replicates)
+        for group in place_groups(cluster).values()
+        for name in group.members
     }
 
 
-def possible_owners(resource: written.Resource) -> Hosts:
-    """Return the possible owners of a resource, ignoring the rest of its group."""
-    if resource.possible_owners is None:
-        return Hosts(NO_NODES, None)
-    owners = frozenset(map(fold, resource.possible_owners))
-    return Hosts(owners, None if "possible_owners" in resource.not_known else owners)
+def reach_of(group: GroupPlacement, name: Folded, *, replicates: bool) -> Reach:
+    """Return the reach of one member of a group."""
+    hosts = group.hosts(name)
+    return Reach(hosts, group.owners[name] if replicates else hosts)
 
 
 def hosts_of_groups(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
     """Map each non-empty group to the nodes that it can move to."""
-    return _hosts_of_groups(
-        (fold(resource.group), possible_owners(resource)) for resource in cluster.resources
-    )
+    return {name: group.targets for name, group in place_groups(cluster).items()}
 
 
 def hosts_of_resources(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
     """Map each resource to the nodes that can host it."""
-    alone = {fold(resource.name): possible_owners(resource) for resource in cluster.resources}
-    needs = dependency_closures(cluster)
-    groups = hosts_of_groups(cluster)
-    owners = owners_of_groups(cluster)
-    return {
-        fold(resource.name): _resource_hosts(
-            groups[fold(resource.group)],
-            owners.get(fold(resource.group)),
-            reduce(common_hosts, (alone[needed] for needed in needs[fold(resource.name)])),
-        )
-        for resource in cluster.resources
-    }
-
-
-def _hosts_of_groups(members: Iterable[tuple[Folded, Hosts]]) -> dict[Folded, Hosts]:
-    groups: dict[Folded, list[Hosts]] = {}
-    for group, hosts in members:
-        groups.setdefault(group, []).append(hosts)
-    return {group: reduce(common_hosts, hosts) for group, hosts in groups.items()}
-
-
-def _resource_hosts(group: Hosts, owner: Folded | None, own: Hosts) -> Hosts:
-    """Combine the hosts of a group with its current owner, if `own` allows that node."""
-    if owner is None:
-        return Hosts(NO_NODES, own.at_most) if group.nowhere else group
-    here = frozenset({owner})
-    at_least = group.at_least | (here & own.at_least)
-    if group.at_most is None or not own.may_include(owner):
-        return Hosts(at_least, group.at_most)
-    return Hosts(at_least, group.at_most | here)
+    groups = place_groups(cluster).values()
+    return {name: group.hosts(name) for group in groups for name in group.members}
 
 
 def owners_of_groups(cluster: written.Cluster) -> Mapping[Folded, Folded]:
@@ -184,11 +91,13 @@ def owners_of_groups(cluster: written.Cluster) -> Mapping[Folded, Folded]:
 
 
 def stranded_resources(cluster: Cluster) -> Iterator[tuple[written.Resource, str]]:
-    """Yield each resource whose group is on a node that it cannot run on, with that node."""
+    """Yield each resource whose group is on a node that it does not allow, with that node."""
+    groups = place_groups(cluster)
     owners = {fold(group.name): group.owner for group in cluster.groups}
     for resource in cluster.resources:
         owner = owners.get(fold(resource.group))
-        if owner is not None and not possible_owners(resource).may_include(fold(owner)):
+        limit = groups[fold(resource.group)].limit(fold(resource.name))
+        if owner is not None and not limit.may_include(fold(owner)):
             yield resource, owner
 
 

@@ -11,17 +11,18 @@ from itertools import islice
 from typing import Literal
 
 from clusckpt.design.collisions.hosts import (
-    Hosts,
     Reach,
-    hosts_of_groups,
     owners_of_groups,
-    possible_owners,
     reach_of_resources,
 )
 from clusckpt.design.collisions.overlaps import Overlap
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root
 from clusckpt.files.messages import quoted
+from clusckpt_model.hosts import Hosts, possible_owners
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import (
+    place_groups,
+)
 from clusckpt_spec.formats.cluster import Cluster
 
 
@@ -73,7 +74,7 @@ class Undecided(Pair):
     """
 
     reason: str
-    field: Literal["possible_owners", "owner", ""] = ""
+    field: Literal["possible_owners", "owner", "dependency_sets", ""] = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,6 +95,12 @@ ONE_KEY_FOLDER = (
     "container; give the containers different names"
 )
 
+AVAILABILITY_GROUP = (
+    "only the possible owners of an availability group keep them apart, and SQL Server rewrites "
+    "that list; give one resource another key, or, if no node has a replica for both, review a "
+    "design whose possible_owners give each of the two resources only the nodes of its replicas"
+)
+
 
 class PairClassifier:
     """Classifies the pairs of one design, and caches their common hosts."""
@@ -109,7 +116,7 @@ class PairClassifier:
         self._reach = {resource.name: reach[fold(resource.name)] for resource in cluster.resources}
         self._order = {name: index for index, name in enumerate(sorted(self._reach, key=fold))}
         self._group = {resource.name: fold(resource.group) for resource in cluster.resources}
-        self._groups = hosts_of_groups(cluster)
+        self._groups = place_groups(cluster)
         self._owners = owners_of_groups(cluster)
         self._unknown_by_group: dict[Folded, list[str]] = {}
         self._unknown_owners = frozenset(
@@ -178,7 +185,7 @@ class PairClassifier:
         """Describe which possible owners, in either group, are missing from the design."""
         groups = {self._group[entry.resource]: entry.group for entry in (first, second)}
         for group, name in groups.items():
-            if self._groups[group].nowhere and group not in self._owners:
+            if self._groups[group].targets.nowhere and group not in self._owners:
                 reason = (
                     f"no node is a possible owner of every resource in the group {quoted(name)}, "
                     "and its current owner is unknown"
@@ -188,6 +195,8 @@ class PairClassifier:
             entry.resource for entry in (first, second) if entry.resource in self._unknown_owners
         ]
         unknown = [self._unknown_by_group.get(group, []) for group in groups]
+        if not any(unknown):
+            return self._undecided_despite_owners(first, second)
         others = (name for names in unknown for name in names if name not in pair)
         named = [*pair, *islice(others, MAX_NAMES - len(pair))]
         shown = ", ".join(map(quoted, named))
@@ -195,3 +204,17 @@ class PairClassifier:
         more = f" and {left_out} more" if left_out else ""
         reason = f"the possible owners of {shown}{more} are unknown"
         return Undecided(first, second, reason, "possible_owners")
+
+    def _undecided_despite_owners(
+        self, first: CheckpointedRoot, second: CheckpointedRoot
+    ) -> Undecided:
+        """Describe what leaves a pair open although every list of possible owners is known."""
+        groups = {entry.group: self._groups[fold(entry.group)] for entry in (first, second)}
+        unclear = [quoted(name) for name, group in groups.items() if group.unclear_addresses]
+        if not unclear:
+            return Undecided(first, second, AVAILABILITY_GROUP)
+        reason = (
+            f"the addresses of {' and '.join(unclear)} have different possible owners, and the "
+            'input does not show whether a group needs one of them ("or") or all ("and")'
+        )
+        return Undecided(first, second, reason, "dependency_sets")

@@ -20,7 +20,7 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
 
     Args:
         cause: the conflicts to address.
-        parted: whether restricted possible owners are already proposed.
+        parted: whether restricted possible owners are already proposed, or must not be.
     """
     groups = dict.fromkeys(
         entry.group for conflict in cause.conflicts for entry in (conflict.first, conflict.second)

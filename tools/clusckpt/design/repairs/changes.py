@@ -16,9 +16,13 @@ from typing import TypeVar
 
 import msgspec
 
-from clusckpt.design.collisions import Conflict
-from clusckpt.design.collisions.hosts import Hosts, owners_of_groups
+from clusckpt.design.collisions import CheckpointedRoot, Conflict
+from clusckpt.design.collisions.hosts import owners_of_groups, reach_of
+from clusckpt_model.hosts import NO_NODES, possible_owners
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import (
+    GroupPlacement,
+)
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Resource, View
 
@@ -152,52 +156,88 @@ OWNER_COST = 3
 """The cost of removing a group's current owner, which forces a move. Other nodes cost 1."""
 
 
+def why_owners_are_fixed(group: GroupPlacement, entry: CheckpointedRoot) -> str:
+    """Return why no repair may narrow the list of a colliding resource, or an empty string."""
+    if group.has_availability_group:
+        return (
+            f"{entry.group} has an availability group, and Microsoft warns against moving such a "
+            "role or changing its possible owners"
+        )
+    if fold(entry.resource) in group.maybe_optional:
+        return f"{entry.group} may run without {entry.resource}, whose list cannot restrict it"
+    return ""
+
+
+def has_known_owners(group: GroupPlacement) -> bool:
+    """Return whether the lists of a group are known well enough to plan a separation."""
+    if group.targets.known:
+        return True
+    lists = map(possible_owners, group.members.values())
+    return group.targets.at_most is not None and all(owners.known for owners in lists)
+
+
+def nodes_to_separate(groups: Mapping[Folded, GroupPlacement], conflict: Conflict) -> list[Folded]:
+    """Return the nodes on which a pair meets, and those on which it may meet despite its lists."""
+    certain = [*map(fold, conflict.nodes)]
+    sides = [(groups[fold(e.group)], fold(e.resource)) for e in (conflict.first, conflict.second)]
+    if not any(group.may_exceed_lists for group, _ in sides):
+        return certain
+    first, second = (reach_of(*side, replicates=conflict.replicated) for side in sides)
+    possible = first.shared_with(second).at_most or NO_NODES
+    return [*certain, *sorted(possible.difference(certain))]
+
+
 def narrower_owners(
-    cluster: Cluster, hosts: Mapping[Folded, Hosts], conflicts: Iterable[Conflict]
+    cluster: Cluster, groups: Mapping[Folded, GroupPlacement], conflicts: Iterable[Conflict]
 ) -> tuple[NarrowedOwners, ...] | None:
     """Return possible owners that separate every conflict, or None if none are found.
 
-    The `hosts` of all involved groups must be known, or a shorter list may not separate them.
+    The separation holds for the upper bound of each group's nodes, and the nodes that a group keeps
+    are in the lower bound.
     """
     conflicts = list(conflicts)
-    groups = {
-        fold(entry.group) for conflict in conflicts for entry in (conflict.first, conflict.second)
-    }
-    if not all(conflict.cross_node for conflict in conflicts) or not all(
-        hosts[group].known for group in groups
-    ):
+    entries = [entry for conflict in conflicts for entry in (conflict.first, conflict.second)]
+    involved = {fold(entry.group) for entry in entries}
+    if not all(has_known_owners(groups[group]) for group in involved):
         return None
-    if any(too_few_nodes(hosts, conflict) for conflict in conflicts):
-        return None
-    demands = [
-        [{(fold(entry.group), fold(node))} for entry in (conflict.first, conflict.second)]
-        for conflict in conflicts
-        for node in conflict.nodes
-    ]
+    fixed = {fold(e.group) for e in entries if why_owners_are_fixed(groups[fold(e.group)], e)}
+    demands: list[list[set[RemovedOwner]]] = []
+    for conflict in conflicts:
+        pair = fold(conflict.first.group), fold(conflict.second.group)
+        changeable = [group for group in pair if group not in fixed]
+        if not changeable or not conflict.cross_node or too_few_nodes(groups, conflict):
+            return None
+        nodes = nodes_to_separate(groups, conflict)
+        demands += ([{(group, node)} for group in changeable] for node in nodes)
     owners = owners_of_groups(cluster)
     candidates = sorted({removal for alternatives in demands for (removal,) in alternatives})
     costs = {
         removal: OWNER_COST if owners.get(removal[0]) == removal[1] else 1 for removal in candidates
     }
-    removed = cheapest_changes(demands, costs, list(_removal_limits(hosts, owners, candidates)))
+    removed = cheapest_changes(demands, costs, list(_removal_limits(groups, owners, candidates)))
     return None if removed is None else tuple(_narrowed(cluster, conflicts, removed))
 
 
-def too_few_nodes(hosts: Mapping[Folded, Hosts], conflict: Conflict) -> bool:
+def too_few_nodes(groups: Mapping[Folded, GroupPlacement], conflict: Conflict) -> bool:
     """Return whether two groups share more nodes than they can spare. This needs no solver."""
-    first, second = (hosts[fold(e.group)].at_least for e in (conflict.first, conflict.second))
-    return len(first & second) > sum(max(len(nodes) - MIN_NODES, 0) for nodes in (first, second))
+    entries = conflict.first, conflict.second
+    first, second = (groups[fold(entry.group)].targets.at_least for entry in entries)
+    shared = first.intersection(second, map(fold, conflict.nodes))
+    return len(shared) > sum(max(len(nodes) - MIN_NODES, 0) for nodes in (first, second))
 
 
 def _removal_limits(
-    hosts: Mapping[Folded, Hosts], owners: Mapping[Folded, Folded], ordered: Iterable[RemovedOwner]
+    groups: Mapping[Folded, GroupPlacement],
+    owners: Mapping[Folded, Folded],
+    ordered: Iterable[RemovedOwner],
 ) -> Iterator[tuple[list[RemovedOwner], int]]:
     """Yield the removals that take a node from each group, and how many of them it can afford."""
     for group, removals in groupby(ordered, itemgetter(0)):
-        nodes = hosts[group].at_least
+        targets = groups[group].targets
+        nodes = targets.at_least
         # A group on a node that one of its members excludes has to move if its lists change.
         stays = nodes and owners.get(group) in {*nodes, None}
-        can_change = stays or len(nodes) >= MIN_NODES
+        can_change = (stays and targets.known) or len(nodes) >= MIN_NODES
         if limited := [removal for removal in removals if removal[1] in nodes or not can_change]:
             yield limited, max(len(nodes) - MIN_NODES, 0)
 

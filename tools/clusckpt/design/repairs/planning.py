@@ -18,12 +18,7 @@ from typing import Final
 
 from clusckpt.design import plans
 from clusckpt.design.collisions import CheckpointedRoot, Conflict
-from clusckpt.design.collisions.hosts import (
-    Hosts,
-    hosts_of_groups,
-    hosts_of_resources,
-    owners_of_groups,
-)
+from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.roots import Root, canonical_root, checkpoint_of
 from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
 from clusckpt.design.plans import OwnerOf, PlanStep, physical_key
@@ -31,6 +26,10 @@ from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt.files.messages import escaped
 from clusckpt.importers.pasted_text import is_printable
 from clusckpt_model.names import SEPARATOR, Folded, fold, join_path, parse_path
+from clusckpt_model.placement import (
+    GroupPlacement,
+    place_groups,
+)
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
@@ -72,14 +71,9 @@ class DesignIndex:
                 self._needed_by.setdefault(fold(needed), []).append(resource)
 
     @cached_property
-    def hosts(self) -> Mapping[Folded, Hosts]:
-        """The nodes to which each group can move."""
-        return hosts_of_groups(self.cluster)
-
-    @cached_property
-    def resource_hosts(self) -> Mapping[Folded, Hosts]:
-        """The nodes on which each resource can be online."""
-        return hosts_of_resources(self.cluster)
+    def groups(self) -> Mapping[Folded, GroupPlacement]:
+        """Where each group and its members can run."""
+        return place_groups(self.cluster)
 
     @cached_property
     def rivals(self) -> Mapping[Folded, set[Folded]]:
@@ -87,7 +81,7 @@ class DesignIndex:
         return _rivals(self._conflicts)
 
     def kept_hosts(self, narrowed: Iterable[NarrowedOwners]) -> dict[str, list[str]]:
-        """Return the nodes to which each changed group can still move.
+        """Return the nodes to which each changed group can certainly still move.
 
         The changed resources of a group lose the same nodes, so any of them gives the result.
         """
@@ -95,7 +89,7 @@ class DesignIndex:
             change.group: [
                 node
                 for node in change.after
-                if self.hosts[fold(change.group)].may_include(fold(node))
+                if fold(node) in self.groups[fold(change.group)].targets.at_least
             ]
             for change in {fold(change.group): change for change in narrowed}.values()
         }

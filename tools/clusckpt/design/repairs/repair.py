@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from clusckpt.design.collisions import Analysis, Cause, ModelBug, find_conflicts
-from clusckpt.design.collisions.hosts import Hosts, dependency_closures, hosts_of_groups
+from clusckpt.design.collisions.hosts import dependency_closures
 from clusckpt.design.plans import Plan
 from clusckpt.design.repairs.alternatives import choices, names_or_count, one_checkpoint
 from clusckpt.design.repairs.changes import (
@@ -16,14 +16,20 @@ from clusckpt.design.repairs.changes import (
     NarrowedOwners,
     RenamedRoot,
     changed_cluster,
+    has_known_owners,
     narrower_owners,
     too_few_nodes,
+    why_owners_are_fixed,
 )
 from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
 from clusckpt.design.repairs.planning import BACKUP, DesignIndex, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import (
+    GroupPlacement,
+    place_groups,
+)
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster
 
@@ -32,6 +38,10 @@ NO_OWNERS = (
     f"{MIN_NODES} possible owners for failover"
 )
 OWNERS_NOT_KNOWN = "the possible owners cannot be restricted, because they are unknown"
+EXPRESSION_NOT_KNOWN = (
+    "the possible owners cannot be restricted, because the input does not show whether a group "
+    "needs one of its addresses or all"
+)
 NOT_WITH_OTHERS = (
     "no restriction of possible owners was found that also fits the other findings of these groups"
 )
@@ -104,8 +114,9 @@ def repair_design(
     for index, fallback in zip(refused, fallbacks, strict=True):
         refusal = f"{repairs[index].refusal}; {fallback.refusal}" if fallback.refusal else ""
         # Without a rename the key stays shared, so list the ways to live with that.
-        has_new_owners = not refusal
-        options = () if fallback.renamed else choices(analysis.causes[index], parted=has_new_owners)
+        cause = analysis.causes[index]
+        omits_owners = not refusal or bool(_why_fixed(cause, design.groups))
+        options = () if fallback.renamed else choices(cause, parted=omits_owners)
         repairs[index] = replace(fallback, refusal=refusal, choices=tuple(options))
     _check_repaired(cluster, analysis, repairs)
     return tuple(
@@ -198,9 +209,9 @@ def _groups(cause: Cause) -> list[Folded]:
 
 def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
     """Separate the resources of all causes at once or, failing that, of as many as possible."""
-    hosts = hosts_of_groups(cluster)
+    groups = place_groups(cluster)
     separated = causes
-    narrowed = _narrowed(cluster, hosts, causes)
+    narrowed = _narrowed(cluster, groups, causes)
     if narrowed is None:
         separated = []
         narrowed = ()
@@ -208,7 +219,7 @@ def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
         # Causes that new names cannot repair get the nodes first, because they have no fallback.
         with_names = zip(tried, _by_names(cluster, tried), strict=True)
         for cause, _ in sorted(with_names, key=lambda pair: not pair[1].refusal):
-            more = _narrowed(cluster, hosts, [*separated, cause])
+            more = _narrowed(cluster, groups, [*separated, cause])
             if more is not None:
                 separated = [*separated, cause]
                 narrowed = more
@@ -217,26 +228,37 @@ def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
             own = tuple(change for change in narrowed if change.resource in cause.resources)
             yield Repair(narrowed=own)
         else:
-            yield Repair(refusal=_why_inseparable(cause, hosts, alone=len(causes) == 1))
+            yield Repair(refusal=_why_inseparable(cause, groups, alone=len(causes) == 1))
 
 
-def _why_inseparable(cause: Cause, hosts: Mapping[Folded, Hosts], *, alone: bool) -> str:
+def _why_inseparable(cause: Cause, groups: Mapping[Folded, GroupPlacement], *, alone: bool) -> str:
     for conflict in cause.conflicts:
         if not conflict.cross_node:
             names = " and ".join(conflict.resources)
             return f"{names} are in the same group, so possible owners cannot separate them"
-    if not all(hosts[group].known for group in _groups(cause)):
+    involved = [groups[name] for name in _groups(cause)]
+    if fixed := _why_fixed(cause, groups):
+        return f"{fixed}, and no other change of possible owners was found"
+    if not all(map(has_known_owners, involved)):
         return OWNERS_NOT_KNOWN
-    if alone or any(too_few_nodes(hosts, conflict) for conflict in cause.conflicts):
+    if any(group.unclear_addresses for group in involved):
+        return EXPRESSION_NOT_KNOWN
+    if alone or any(too_few_nodes(groups, conflict) for conflict in cause.conflicts):
         return NO_OWNERS
     return NOT_WITH_OTHERS
 
 
+def _why_fixed(cause: Cause, groups: Mapping[Folded, GroupPlacement]) -> str:
+    entries = (entry for pair in cause.conflicts for entry in (pair.first, pair.second))
+    reasons = (why_owners_are_fixed(groups[fold(entry.group)], entry) for entry in entries)
+    return next(filter(None, reasons), "")
+
+
 def _narrowed(
-    cluster: Cluster, hosts: Mapping[Folded, Hosts], causes: Iterable[Cause]
+    cluster: Cluster, groups: Mapping[Folded, GroupPlacement], causes: Iterable[Cause]
 ) -> tuple[NarrowedOwners, ...] | None:
     conflicts = (conflict for cause in causes for conflict in cause.conflicts)
-    return narrower_owners(cluster, hosts, conflicts)
+    return narrower_owners(cluster, groups, conflicts)
 
 
 def _check_repaired(cluster: Cluster, analysis: Analysis, repairs: Iterable[Repair]) -> None:

@@ -159,7 +159,7 @@ def _on_own_nodes(
         place = places[fold(data.entry.group)]
         # A resource that cannot run on its group's node writes nothing there. It starts on a node
         # of its own, because the replay needs its data.
-        can_run = place in index.resource_hosts[fold(data.entry.resource)].at_least
+        can_run = place in index.groups[fold(group)].hosts(fold(data.entry.resource)).at_least
         owners[group] = place if can_run else _ADDED + group
     moves = (step.action for step in plan if isinstance(step.action, events.MoveClusterGroup))
     targets = (fold(move.node) for move in moves if move.node)
@@ -170,7 +170,7 @@ def _on_own_nodes(
     for group in owners:
         # One member carries the present limits of the group, such as those of its disks. They must
         # still apply after the plan replaces the list of the other member.
-        hosts = tuple(node for node in nodes if node in index.hosts[fold(group)].at_least)
+        hosts = tuple(node for node in nodes if node in index.groups[fold(group)].targets.at_least)
         if hosts != nodes:
             resources.append(Resource(_ADDED + group, group, possible_owners=hosts))
     groups = tuple(starmap(Group, owners.items()))

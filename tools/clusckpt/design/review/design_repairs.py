@@ -5,24 +5,29 @@ cannot use today. Such a repair has no plan, because nothing that runs is change
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
 from msgspec import structs
 
 from clusckpt.design.collisions import Cause, CheckpointedRoot, Conflict, find_conflicts
-from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups, possible_owners
+from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
 from clusckpt.design.collisions.roots import roots_of
 from clusckpt.design.repairs import NarrowedOwners, Repair, RepairStrategy, repaired_cluster
 from clusckpt.design.repairs.alternatives import ACCEPTANCE, one_checkpoint
-from clusckpt.design.repairs.changes import MIN_NODES
+from clusckpt.design.repairs.changes import MIN_NODES, nodes_to_separate, why_owners_are_fixed
 from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.design.review.version_collisions import checkpoint_id, checkpoints_of, pair_id
 from clusckpt.design.review.versions import Versions
+from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import (
+    GroupPlacement,
+    place_groups,
+)
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 NO_OWNERS: Final = "no change to the proposed possible owners alone keeps the resources apart"
@@ -50,6 +55,7 @@ class DesignRepairs:
         self._resources = _by_name(self._cluster)
         self._real = _by_name(versions.real)
         self._real_hosts = hosts_of_groups(versions.real)
+        self._groups = place_groups(self._cluster)
         self._designed = _by_name(versions.designed)
         self._owners = owners_of_groups(versions.designed)
         self._members: dict[Folded, list[Folded]] = defaultdict(list)
@@ -140,7 +146,7 @@ class DesignRepairs:
         """Take each common node from a group that cannot run there today."""
         removed: dict[Folded, dict[Folded, Folded]] = defaultdict(dict)
         for conflict in conflicts:
-            for node in map(fold, conflict.nodes):
+            for node in nodes_to_separate(self._groups, conflict):
                 entries = [e for e in (conflict.second, conflict.first) if self._may_lose(e, node)]
                 if not (entries and conflict.cross_node):
                     return Repair(refusal=NO_OWNERS)
@@ -162,7 +168,7 @@ class DesignRepairs:
 
     def _may_lose(self, entry: CheckpointedRoot, node: Folded) -> bool:
         group = fold(entry.group)
-        if group in self._regrouped:
+        if group in self._regrouped or why_owners_are_fixed(self._groups[group], entry):
             return False
         if group in self._real_hosts:
             return not self._real_hosts[group].may_include(node)
@@ -189,11 +195,11 @@ class DesignRepairs:
             for name in widened or allowing & {colliding}:
                 lists[name] = tuple(other for other in lists[name] if fold(other) != node)
         needed = MIN_NODES
-        if today and _count_common(lists.values()) < needed:
+        if today and self._count_targets(members, lists) < needed:
             # The group could not fail over. Today's lists are no worse, even with a single node.
             lists |= {name: r.possible_owners for name, r in today.items() if r.possible_owners}
             needed = 1
-        if _count_common(lists.values()) < needed:
+        if self._count_targets(members, lists) < needed:
             return None
         return [
             NarrowedOwners(member.name, member.group, member.possible_owners, lists[name])
@@ -201,10 +207,17 @@ class DesignRepairs:
             if member.possible_owners and {*member.possible_owners} != {*lists[name]}
         ]
 
-
-def _count_common(lists: Iterable[Sequence[str]]) -> int:
-    sets = [set(map(fold, nodes)) for nodes in lists]
-    return len(set.intersection(*sets)) if sets else 0
+    def _count_targets(
+        self, members: Mapping[Folded, Resource], lists: Mapping[Folded, tuple[str, ...]]
+    ) -> int:
+        """Count the nodes that some lists leave a group. Its other members restrict nothing."""
+        if not lists:
+            return 0
+        changed = (
+            structs.replace(member, possible_owners=lists.get(name, self._cluster.nodes))
+            for name, member in members.items()
+        )
+        return len(GroupPlacement(changed, None, None).targets.at_least)
 
 
 def _choices(finding: Finding, repair: Repair) -> Iterator[str]:

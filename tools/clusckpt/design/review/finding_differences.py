@@ -6,12 +6,16 @@ from dataclasses import replace
 
 from clusckpt.design.collisions import CheckpointedRoot, Conflict
 from clusckpt.design.collisions.failures import failures_until_live
-from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups, possible_owners
+from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.review.differences import by_subject
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.versions import Versions
+from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import (
+    sets_of_alternatives,
+)
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Difference
 
@@ -28,7 +32,9 @@ class CausingDifferences:
         self._nodes_at_stake: dict[Folded, dict[Difference, set[Folded]]] = defaultdict(dict)
         nodes = set(map(fold, union.nodes))
         hosts = hosts_of_groups(versions.design_alone)
+        real_hosts = hosts_of_groups(versions.real)
         for resource in (*versions.real.resources, *versions.designed.resources):
+            group = fold(resource.group)
             for difference in self._of_resource[fold(resource.name)]:
                 excluded = nodes - possible_owners(resource).at_least
                 match difference.kind:
@@ -41,9 +47,13 @@ class CausingDifferences:
                         groups = map(fold, (*difference.in_design, *difference.in_output))
                         new, old = (hosts[g].at_least if g in hosts else nodes for g in groups)
                         at_stake = excluded.union(new ^ old)
+                    case "dependencies" if group in hosts and group in real_hosts:
+                        if not sets_of_alternatives(resource):
+                            continue
+                        at_stake = set(hosts[group].at_least ^ real_hosts[group].at_least)
                     case _:
                         continue
-                of_group = self._nodes_at_stake[fold(resource.group)]
+                of_group = self._nodes_at_stake[group]
                 of_group.setdefault(difference, set()).update(at_stake)
 
     def of(self, finding: Finding, regrouped: Iterable[Conflict]) -> tuple[Difference, ...]:

@@ -12,6 +12,11 @@ from itertools import groupby
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
+from clusckpt.design.review.dependency_sets import (
+    depends_on_expressions,
+    restricted_to,
+    without_redundant_sets,
+)
 from clusckpt.design.review.omitted_roles import omitted_roles
 from clusckpt.design.review.partial_objects import (
     PartialGroup,
@@ -37,6 +42,9 @@ from clusckpt.importers.powershell.columns import LIST_OWNERS
 from clusckpt.importers.reader import SCRIPT_SUFFIXES
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import (
+    place_groups,
+)
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -141,6 +149,7 @@ class DesignMerger:
             entry
             for path, facts in files.items()
             for part in self._output.open_parts(facts)
+            if part.effect is not Effect.DEPENDENCIES
             for entry in self._unless_accepted(path, part)
         ]
         self._add_created(fold(name) for facts in all_facts for name in facts.created)
@@ -154,6 +163,20 @@ class DesignMerger:
         if any(facts.changes for facts in all_facts):
             self._apply_changes(files)
         self.unreadable += self._unknown_owners()
+        self.unreadable += self._dependency_edits()
+
+    def _dependency_edits(self) -> list[Unreadable]:
+        """Return the edits of dependencies, if they can change which members a group needs."""
+        edits = [
+            (path, part)
+            for path, facts in self._files.items()
+            for part in facts.unread
+            if part.effect is Effect.DEPENDENCIES
+        ]
+        groups = place_groups(self._draft()).values() if edits else ()
+        if not any(map(depends_on_expressions, groups)):
+            return []
+        return [entry for edit in edits for entry in self._unless_accepted(*edit)]
 
     def _add_created(self, names: Iterable[Folded]) -> None:
         """A resource that is newer than a complete list has only the checkpoints that it gets."""
@@ -202,7 +225,7 @@ class DesignMerger:
             script.next_step(part.line, calls_file=calls_file) if script else ""
         )
         renames_only = part.effect is Effect.NAMES and not self._edits_checkpoints
-        moves = part.effect is Effect.PLACEMENT or renames_only
+        moves = part.effect in {Effect.DEPENDENCIES, Effect.PLACEMENT} or renames_only
         resource = _only_resource(part)
         yield Unreadable(
             path, part.line, part.text, part.reason, part.decides, resource, moves, step
@@ -211,9 +234,7 @@ class DesignMerger:
     def _collisions(self) -> set[frozenset[Folded]]:
         """Return the groups of each pair that may collide, in the middle of a script."""
         self.group_of = self._groups_of_resources()
-        reported = len(self.unreadable)
-        cluster = with_links_resolved(self._current_design())
-        del self.unreadable[reported:]  # the final design reports these again
+        cluster = with_links_resolved(self._draft())
         try:
             analysis = find_conflicts(cluster)
         except TooManyOverlaps:
@@ -250,13 +271,20 @@ class DesignMerger:
             self._design = self._current_design()
         return self._design
 
+    def _draft(self) -> Cluster:
+        """Return the design so far, without reporting its faults: `design` does that."""
+        reported = len(self.unreadable)
+        cluster = self._current_design()
+        del self.unreadable[reported:]
+        return cluster
+
     def _current_design(self) -> Cluster:
         resources = tuple(self._resource(resource) for resource in self.resources.values())
         groups = {fold(partial.name): partial for partial in map(_group, self.groups.values())}
         for resource in resources:
             groups.setdefault(fold(resource.group), Group(resource.group))
         platform = self.cluster.get_text("platform")
-        return Cluster(
+        cluster = Cluster(
             format=CLUSTER_FORMAT,
             nodes=tuple(self._nodes(groups.values(), resources)),
             groups=tuple(groups.values()),
@@ -265,6 +293,7 @@ class DesignMerger:
             platform="x86" if platform == "x86" else "x64",
             not_known=tuple(self._not_known()),
         )
+        return without_redundant_sets(cluster)
 
     def listed(self) -> frozenset[ListedKey]:
         """Return the keys whose registry view no file shows."""
@@ -316,13 +345,11 @@ class DesignMerger:
 
     def _with_names(self, resource: ResourceFacts) -> ResourceFacts:
         """Resolve the GUIDs of the group and the dependencies, so that files can be compared."""
-        group = resource.group
-        dependencies = resource.dependencies
-        if group:
-            group = self._group_name(group)
-        if dependencies:
-            dependencies = tuple(self.names.get(_normalized_guid(d), d) for d in dependencies)
-        return replace(resource, group=group, dependencies=dependencies)
+        if resource.group:
+            resource = replace(resource, group=self._group_name(resource.group))
+        return resource.with_dependencies_renamed(
+            lambda name: self.names.get(_normalized_guid(name), name)
+        )
 
     def _report_disputes(self, path: str, known: PartialObject) -> None:
         self.unreadable += (Unreadable(path, None, "", dispute) for dispute in known.disputes)
@@ -397,13 +424,16 @@ class DesignMerger:
         return bool(designed and {*map(fold, nodes or ())} - {*map(fold, designed)})
 
     def _resource(self, resource: PartialResource) -> Resource:
+        dependencies = tuple(self._dependencies(resource))
+        sets = resource.dependency_sets(resource.get_list("dependencies") or (), of_design=False)
         return Resource(
             name=resource.name,
             group=self.group_of[fold(resource.name)],
             id=resource.get_text("id"),
             type=resource.get_text("type"),
             possible_owners=resource.get_list("possible owners") or self._hosts(resource),
-            dependencies=tuple(self._dependencies(resource)),
+            dependencies=dependencies,
+            dependency_sets=restricted_to(sets, dependencies),
             registry_checkpoints=resource.keys(),
             crypto_checkpoints=resource.containers(),
             not_known=tuple(self._not_known_of(resource)),

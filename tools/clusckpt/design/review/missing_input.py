@@ -14,14 +14,23 @@ from typing import Final
 import msgspec
 
 from clusckpt.design.collisions import Analysis, Undecided, find_conflicts
-from clusckpt.design.collisions.conflicts import has_complete_lists, incompletely_known
+from clusckpt.design.collisions.conflicts import (
+    has_complete_lists,
+    incompletely_known,
+    pairs_without_a_host,
+)
 from clusckpt.design.collisions.hosts import stranded_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import has_32bit_keys
-from clusckpt.design.collisions.pairs import ONE_KEY_FOLDER, PROVIDER_LEFT_OUT
+from clusckpt.design.collisions.pairs import AVAILABILITY_GROUP, ONE_KEY_FOLDER, PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.missing_format import ADD_FORMAT
-from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_GROUPS, LIST_OWNERS
+from clusckpt.importers.powershell.columns import (
+    LIST_CHECKPOINTS,
+    LIST_DEPENDENCIES,
+    LIST_GROUPS,
+    LIST_OWNERS,
+)
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown
@@ -55,6 +64,15 @@ def view_dependent_pairs(given: ReviewInput, analysis: Analysis) -> tuple[Undeci
 
 
 def owner_dependent_pairs(cluster: Cluster, analysis: Analysis) -> tuple[Undecided, ...]:
+    """Return the pairs that only implausible possible owners keep apart."""
+    pairs = _stranded_pairs(cluster, analysis)
+    if unplaced := [*pairs_without_a_host(cluster, replicates=analysis.replicates)]:
+        known = {pair.sort_key for pair in (*analysis.conflicts, *analysis.undecided, *pairs)}
+        pairs += tuple(pair for pair in unplaced if pair.sort_key not in known)
+    return pairs
+
+
+def _stranded_pairs(cluster: Cluster, analysis: Analysis) -> tuple[Undecided, ...]:
     """Return the pairs that are apart only if a resource cannot run where its group is now."""
     stranded = {
         fold(resource.group): (resource, node) for resource, node in stranded_resources(cluster)
@@ -169,6 +187,10 @@ def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undeci
     hints = {
         "possible_owners": owners,
         "owner": f"; add the field to the group, for example owner: {nodes[0]}",
+        "dependency_sets": (
+            '; give the resource that needs them dependency_sets: [[IP 1, IP 2]] for "or", or '
+            '[[IP 1], [IP 2]] for "and"'
+        ),
         PROVIDER_LEFT_OUT: r"; name the provider, for example 1\Acme Provider\Payroll",
     }
     return tuple(
@@ -181,9 +203,17 @@ def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undeci
 
 def deciding_command(given: ReviewInput, pair: Undecided) -> str:
     """Return the command that collects what an undecided pair lacks, or an empty string."""
-    unpublished = pair.reason in {ONE_KEY_FOLDER, PROVIDER_LEFT_OUT, VIEW_NOT_KNOWN}
+    unpublished = pair.reason in {
+        AVAILABILITY_GROUP,
+        ONE_KEY_FOLDER,
+        PROVIDER_LEFT_OUT,
+        VIEW_NOT_KNOWN,
+    }
     if unpublished or given.hand_written:
         return ""
+    if pair.field == "dependency_sets":
+        is_proposed = any(difference.kind == "dependencies" for difference in given.differences)
+        return "" if is_proposed else LIST_DEPENDENCIES
     if pair.field == "owner":
         return _supported_command(given, LIST_GROUPS)
     groups = {fold(pair.first.group), fold(pair.second.group)}

@@ -12,7 +12,7 @@ from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, is_same
 from clusckpt.importers.facts import NO_KINDS, GroupFacts, Kinds, ResourceFacts
 from clusckpt_model.names import Folded, fold
-from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from clusckpt_spec.formats.cluster import DependencySets, RegistryCheckpoint
 from clusckpt_spec.formats.review import DifferenceKind
 
 _MAY_DIFFER: Final = {*get_args(DifferenceKind), "owner"}
@@ -38,6 +38,26 @@ class Statement(NamedTuple):
     def agrees_with(self, other: "Statement") -> bool:
         """Return whether two values are equal, apart from their order and case."""
         return {*map(fold, self.values)} == {*map(fold, other.values)}
+
+
+class Expression(NamedTuple):
+    """The dependencies that a file gives a resource, if it states sets."""
+
+    names: Statement
+    sets: DependencySets
+
+    @property
+    def statement(self) -> Statement:
+        """Each part that the resource needs, such as "Disk" and "IP 1 or IP 2"."""
+        stated = {fold(name) for names in self.sets for name in names}
+        parts = [" or ".join(sorted(names, key=fold)) for names in self.sets]
+        parts += (name for name in self.names.values if fold(name) not in stated)
+        return Statement(tuple(parts), self.names.path)
+
+    def differs_in_operators(self, other: "Expression") -> bool:
+        """Return whether two expressions combine the same names in different ways."""
+        has_same_names = self.names.agrees_with(other.names)
+        return has_same_names and not self.statement.agrees_with(other.statement)
 
 
 @dataclass(slots=True)
@@ -91,6 +111,10 @@ class PartialObject:
         """Return the values that the cluster's own output gives a property, if any."""
         return self._reported[attribute].values if self.is_reported(attribute) else ()
 
+    def designed(self, attribute: str) -> tuple[str, ...]:
+        """Return the values that a design gives a property, if any."""
+        return self._designed[attribute].values if attribute in self._designed else ()
+
     def differences(self) -> Iterator[tuple[DifferenceKind, Statement, Statement]]:
         """Yield each property that differs, with the design's value and the output's."""
         for kind in get_args(DifferenceKind):
@@ -128,7 +152,7 @@ class PartialResource(PartialObject):
 
     `whole` holds the checkpoint kinds whose lists are complete. `online` is true if a file shows
     the resource online. `hosts` are known possible owners, and there may be more. `unseen` holds
-    the keys whose view no file shows (A12).
+    the keys whose view no file shows (A12). `_expressions` is keyed by `Source.is_design`.
     """
 
     listings: list[ResourceFacts] = field(default_factory=list)
@@ -137,6 +161,7 @@ class PartialResource(PartialObject):
     hosts: dict[Folded, str] = field(default_factory=dict)
     unseen: set[Folded] = field(default_factory=set)
     required_keys: dict[RegistryCheckpoint, None] = field(default_factory=dict)
+    _expressions: dict[bool, Expression] = field(default_factory=dict)
 
     def add(self, facts: ResourceFacts, source: Source) -> None:
         """Merge the facts from one file."""
@@ -148,11 +173,35 @@ class PartialResource(PartialObject):
         for node in facts.possible_owners or ():
             self.hosts.setdefault(fold(node), node)
         self.learn("dependencies", facts.dependencies, source)
+        if facts.dependency_sets is not None:
+            names = Statement(facts.dependencies or (), source.path)
+            self._learn_expression(Expression(names, facts.dependency_sets), source)
         self.whole |= facts.whole
         self.online |= facts.online
         self.required_keys |= dict.fromkeys(facts.required_keys)
         if facts.registry_checkpoints or facts.crypto_checkpoints:
             self.listings.append(facts)
+
+    def _learn_expression(self, new: Expression, source: Source) -> None:
+        known = self._expressions.setdefault(source.is_design, new)
+        if known.differs_in_operators(new):
+            self._dispute("dependencies", new.statement, known.statement)
+
+    def dependency_sets(self, names: tuple[str, ...], *, of_design: bool) -> DependencySets | None:
+        """Return the sets for a list of dependencies. If one side states none, the other may."""
+        for is_design in (of_design, not of_design):
+            expression = self._expressions.get(is_design)
+            if expression and expression.names.agrees_with(Statement(names, "")):
+                return expression.sets
+        return None
+
+    def differences(self) -> Iterator[tuple[DifferenceKind, Statement, Statement]]:
+        """Also yield the dependencies if one side has "and" where the other has "or"."""
+        yield from PartialObject.differences(self)
+        designed = self._expressions.get(True)
+        reported = self._expressions.get(False)
+        if designed and reported and designed.differs_in_operators(reported):
+            yield "dependencies", designed.statement, reported.statement
 
     def has(self, checkpoint: Checkpoint) -> bool:
         """Return whether a file lists a checkpoint."""

@@ -8,15 +8,13 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from clusckpt.design.collisions.hosts import (
-    ANYWHERE,
-    Hosts,
-    hosts_of_groups,
-    hosts_of_resources,
-    possible_owners,
-)
+from clusckpt.design.collisions.hosts import ANYWHERE
 from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt_model.hosts import Hosts
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import (
+    place_groups,
+)
 from clusckpt_spec.formats.cluster import Cluster
 
 
@@ -46,26 +44,26 @@ class Placements:
         self._replicates = replicates
         self._nodes = {fold(node): node for node in cluster.nodes}
         self._resources = {resource.name: resource for resource in cluster.resources}
-        self._hosts = hosts_of_resources(cluster)
-        self._group_hosts = hosts_of_groups(cluster)
-        self._members: dict[Folded, dict[Hosts, list[str]]] = defaultdict(dict)
-        """The members of each group, by their possible owners."""
-        for resource in cluster.resources:
-            members = self._members[fold(resource.group)]
-            members.setdefault(possible_owners(resource), []).append(resource.name)
+        self._groups = place_groups(cluster)
+        self._members: dict[Folded, dict[tuple[Hosts, Hosts], list[str]]] = defaultdict(dict)
+        """The members of each group, by their possible owners and the nodes that they allow it."""
+        for group_name, group in self._groups.items():
+            for name, member in group.members.items():
+                nodes = group.owners[name], group.limit(name)
+                self._members[group_name].setdefault(nodes, []).append(member.name)
 
     def of_resource(self, name: str) -> Placement:
         """Return where a resource can run, with the members that exclude one of its own nodes."""
         resource = self._resources[name]
-        hosts = self._hosts[fold(name)]
-        own = possible_owners(resource)
-        group = self._group_hosts[fold(resource.group)]
+        group = self._groups[fold(resource.group)]
+        hosts = group.hosts(fold(name))
+        own = group.owners[fold(name)]
         allowed = {node for node in self._nodes if own.may_include(node)}
         limits = [*self._limits(resource.group, allowed)]
         if own.known and len(allowed) < len(self._nodes):
             limits.insert(0, "its own possible owners")
         nodes = self._text(hosts)
-        if here := [node for node in hosts.at_least if not group.may_include(node)]:
+        if here := [node for node in hosts.at_least if not group.targets.may_include(node)]:
             nodes += f" ({self._nodes.get(here[0], here[0])} only until its group moves)"
         copies = self._text(own) if self._replicates and own != hosts else ""
         return Placement(nodes, tuple(limits), copies)
@@ -79,15 +77,15 @@ class Placements:
     def of_groups(self) -> Iterator[tuple[str, str, Placement]]:
         """Yield each group with its current owner and the nodes that it can move to."""
         for group in self._cluster.groups:
-            hosts = self._group_hosts.get(fold(group.name))
-            nodes = self._text(hosts or ANYWHERE.hosts)
+            placed = self._groups.get(fold(group.name))
+            nodes = self._text(placed.targets if placed else ANYWHERE.hosts)
             limits = tuple(self._limits(group.name, set(self._nodes)))
             yield group.name, group.owner or "not known", Placement(nodes, limits)
 
     def _limits(self, group: str, allowed: set[Folded]) -> Iterator[str]:
         """Yield the members of a group that exclude one of some nodes, or may do so."""
-        for owners, names in self._members[fold(group)].items():
-            if not allowed <= owners.at_least:
+        for (owners, limit), names in self._members[fold(group)].items():
+            if not allowed <= limit.at_least:
                 nodes = self._text(owners, "not known", "none")
                 yield f"{abbreviated_list(names)} (possible owners {nodes})"
 

@@ -186,7 +186,7 @@ class _Pseudonyms:
             "possible owners": self.stand_ins.node,
             "group": group,
             "type": lambda _: "a hidden type",
-            "dependencies": resource,
+            "dependencies": lambda names: " or ".join(map(resource, names.split(" or "))),
             "preferred owners": self.stand_ins.node,
             "nodes": self.stand_ins.node,
         }

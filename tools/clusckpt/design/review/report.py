@@ -49,6 +49,9 @@ from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import listed
 from clusckpt_model.names import fold
+from clusckpt_model.placement import (
+    sets_of_alternatives,
+)
 from clusckpt_spec.formats.baseline import Accepted, Baseline
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Acceptance, Failover, NotKnown
@@ -58,6 +61,15 @@ MAX_CONFLICTS = 10_000
 
 MAX_DOUBLE_FAILURE_CHECKS = 200_000
 """Two-node failures are simulated only if node pairs times conflicts is at most this number."""
+
+_OTHER_NODES_ARE_UP = (
+    "In a simulated failure, all other nodes count as up. A real group skips a node that is paused "
+    "or down, so it may go to any other node that can host it."
+)
+_ALTERNATIVES = (
+    'With an "or" dependency, a group is assumed to run wherever one of the alternatives can. '
+    "That is our inference from two Microsoft pages on multi-subnet clusters."
+)
 
 
 def find_failures(
@@ -181,6 +193,8 @@ def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> R
     except TooManyOverlaps as error:
         advice = "split the resources that share a root across several smaller reviews"
         raise UnusableInput(given.files[0], None, str(error), "fewer pairs", advice) from error
+    if options.failed:
+        review = replace(review, assumptions=(*review.assumptions, _OTHER_NODES_ARE_UP))
     return replace(
         review,
         findings=tuple(with_uncounted(finding, given) for finding in review.findings),
@@ -281,6 +295,8 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
     yield from given.script_notes
     if given.listed:
         yield ASSUMPTION
+    if any(map(sets_of_alternatives, given.cluster.resources)):
+        yield _ALTERNATIVES
     if given.node_of_file:
         files = [
             f"{PurePath(path).name} is from {node}" for path, node in given.node_of_file.items()

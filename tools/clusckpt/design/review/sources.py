@@ -96,10 +96,9 @@ def _with_names(facts: Facts, names: Mapping[str, str]) -> Facts:
 
     resources = (
         replace(
-            resource,
+            resource.with_dependencies_renamed(name),
             name=name(resource.name),
             group=resource.group and name(resource.group),
-            dependencies=resource.dependencies and tuple(map(name, resource.dependencies)),
         )
         for resource in facts.resources
     )

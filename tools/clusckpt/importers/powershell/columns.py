@@ -127,6 +127,7 @@ LIST_CHECKPOINTS: Final = (
 )
 """The columns are named because a table otherwise has only those of its first row."""
 LIST_GROUPS: Final = f"Get-ClusterGroup | {PRINT_IN_FULL}"
+LIST_DEPENDENCIES: Final = f"Get-ClusterResource | Get-ClusterResourceDependency | {PRINT_IN_FULL}"
 LIST_OWNERS: Final = (
     f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {PRINT_IN_FULL}"
 )

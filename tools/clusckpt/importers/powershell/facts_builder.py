@@ -15,7 +15,7 @@ from typing import Final
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
 from clusckpt.importers.checkpoint_list import columns_of, could_show
-from clusckpt.importers.effects import NOT_KNOWN, Effect
+from clusckpt.importers.effects import EDITS_DEPENDENCIES, NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
     Facts,
@@ -251,11 +251,13 @@ class _FactsBuilder:
         if names:
             self._changed = True
             effect = max(names.values())
-            step = "list the resources, their owners and their checkpoints again after the command"
+            outdated = set[ObjectKind | None]().union(*map(_lists_outdated_by, names))
+            lists = "resources, their owners and their checkpoints"
+            if outdated == {"dependencies"}:
+                lists = "dependencies of all resources"
+            step = f"list the {lists} again after the command"
             unread = Unread(line, text, NOT_KNOWN[effect], effect=effect, next_step=step)
-            self._unapplied[unread] = {"owners"}
-            if not all(map(_CHANGES_OWNERS.match, names)):
-                self._unapplied[unread] |= {"resource", "checkpoint"}
+            self._unapplied[unread] = outdated
         adds = [command.edit for command in self._commands if command.edit and command.edit.adds]
         printed = [c for c in self._commands if c.kind == "checkpoint" and c.changes and c.prints]
         shown &= len(printed) >= len(adds)
@@ -375,7 +377,7 @@ class _FactsBuilder:
             self._inventory.unread.append(
                 Unread(obj.line, text, reason, resource=name, kinds=kinds, row=row)
             )
-        elif name and kind == "dependencies":  # They only keep a resource from running.
+        elif name and kind == "dependencies":  # The placement allows for an unknown expression.
             self._inventory.resources.append(ResourceFacts(name))
             self._inventory.report(obj, reason)
         else:
@@ -479,3 +481,9 @@ def _required_text(obj: CmdletObject, name: str) -> str:
     written = text_of(obj, name)
     reject_if(not written, f"the object has no {name}")
     return written
+
+
+def _lists_outdated_by(command: str) -> set[ObjectKind]:
+    if EDITS_DEPENDENCIES.match(command):
+        return {"dependencies"}
+    return {"owners"} if _CHANGES_OWNERS.match(command) else {"owners", "resource", "checkpoint"}

@@ -30,6 +30,7 @@ from clusckpt.importers.powershell.objects import (
     ObjectKind,
     node_names_of,
     parse_dependencies,
+    parse_dependency_sets,
     text_of,
 )
 from clusckpt.importers.powershell.outputs import (
@@ -77,8 +78,10 @@ class Inventory:
             case "owners":
                 self._add_owners(name, obj, output)
             case "dependencies":
-                named = parse_dependencies(text_of(obj, "DependencyExpression"))
-                self.resources.append(ResourceFacts(name, dependencies=named))
+                expression = text_of(obj, "DependencyExpression")
+                named = parse_dependencies(expression)
+                sets = parse_dependency_sets(expression)
+                self.resources.append(ResourceFacts(name, dependencies=named, dependency_sets=sets))
             case "checkpoint":
                 self.checkpoints.add(name)  # the resource exists even if the rest is unreadable
                 self.checkpoints.add(name, checkpoint_of(obj))

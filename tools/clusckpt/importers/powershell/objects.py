@@ -8,20 +8,21 @@ The property names are those that the FailoverClusters module prints, plus docum
 properties of the cluster database, such as AutoFailbackType for groups and NodeHighestVersion for
 nodes. The group of a resource is in "OwnerGroup", or in "Group" in older output.
 
-In a dependency expression, alternatives (`or`) count as ordinary dependencies, as they do when
-Windows lists dependencies: a resource that waits for all of them never comes online too early.
+A dependency expression is an `and` of `or` sets.
 Source: the FailoverClusters module reference, Set-ClusterResourceDependency.
 """
 
 import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
-from itertools import accumulate
+from itertools import accumulate, pairwise
 from typing import Final, Literal
 
 from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt_model.names import fold
+from clusckpt_spec.formats.cluster import DependencySets
 
 _TYPE_NAME_PREFIXES = ("@{", "System.", "Microsoft.")
 _TYPE_NAME = re.compile(r"@\{.*|\w+(?:\.\w+)+(?:`\d+)?(?:\[.*\])?", re.DOTALL)
@@ -282,6 +283,33 @@ def parse_dependencies(expression: str) -> tuple[str, ...]:
         reason = f"the DependencyExpression cannot be parsed: {quoted(expression)}"
         raise UnclearInput(reason)
     return tuple(dict.fromkeys(names))
+
+
+def parse_dependency_sets(expression: str) -> DependencySets | None:
+    """Return the `or` sets of a valid expression, or None if it has an `and` inside an `or`.
+
+    >>> parse_dependency_sets("([Cluster Disk 1]) and ([IP] or [IPv6])")
+    (('Cluster Disk 1',), ('IP', 'IPv6'))
+    """
+    inner = _EXPRESSION.fullmatch(expression)
+    if inner is None:
+        return ()
+    first, *names = _OPERATOR.split(inner[1])
+    sets = [{fold(first): first}]
+    operators = []
+    depth = 0
+    for text, name in zip(_OPERATOR.findall(inner[1]), names, strict=True):
+        operator = "and" if "and" in text.lower() else "or"
+        depth -= text.count(")")
+        operators.append((operator, depth))
+        depth += text.count("(")
+        if operator == "and":
+            sets.append({})
+        sets[-1][fold(name)] = name
+    for depths in map(dict, pairwise(operators)):
+        if len(depths) > 1 and depths["and"] > depths["or"]:
+            return None
+    return tuple(tuple(members.values()) for members in sets)
 
 
 def objects_in(content: object, lines: Mapping[int, int]) -> Iterator[CmdletObject]:

@@ -20,11 +20,13 @@ from clusckpt.importers.cluster_exe import cluster_exe_changes
 from clusckpt.importers.effects import (
     APPLIED,
     CMDLETS,
+    EDITS_DEPENDENCIES,
     NOT_KNOWN,
     Effect,
     command_name,
     effect_of,
     effects_in,
+    has_or_operator,
     is_sentence,
     named_effects,
     names_database,
@@ -110,6 +112,7 @@ class _ScriptReader:
             becomes false at the first sentence of prose that parses as a command.
         _near_database: whether the code names the key of the cluster database anywhere, except to
             export or query it.
+        _has_or_operator: whether the code has the `or` of a dependency expression anywhere.
         _rest: the bytes of the code, with spaces in place of the parts that were understood.
         _resources: the folded names of the resources to which a checkpoint was added so far.
         _changes: each change with its syntax node, in the order of reading. The node is None for a
@@ -132,6 +135,7 @@ class _ScriptReader:
         self._variables = Variables(script, source.fences)
         self._is_one_run = source.is_one_run
         self._near_database = names_database(script.text)
+        self._has_or_operator = has_or_operator(script.text)
         self._rest = bytearray(script.source)
         self._resources: set[Folded] = set()
         self._changes: list[tuple[Node | None, Change]] = []
@@ -200,6 +204,11 @@ class _ScriptReader:
             self._add(line, Change(Action.CALL, ""), command)
         if name in self._functions:
             return
+        if EDITS_DEPENDENCIES.match(f"{name} {arguments_of(command)}"):
+            # A variable can hold an expression that another line has built.
+            may_add_alternatives = "$" in arguments_of(command) and self._has_or_operator
+            edit = Effect.PLACEMENT if may_add_alternatives else Effect.DEPENDENCIES
+            self.report(line, NOT_KNOWN[Effect.PLACEMENT], edit)
         if effect is Effect.STARTS:
             self._add(line, started_by(command, Evaluator(self._variables)), command)
         elif effect is Effect.CHECKPOINTS and name not in {*CMDLETS, "cluster"}:

@@ -15,6 +15,9 @@ from clusckpt.testkit.systems.mistakes import SET_BY_INIT, reject_wrong_method
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.rpc import serve
 from clusckpt_model.names import SEPARATOR, Folded, fold
+from clusckpt_model.placement import (
+    without_dependency_sets,
+)
 from clusckpt_model.registry import Value
 from clusckpt_model.registry.serialization import value_of, written_value
 from clusckpt_spec.formats.cluster import Cluster, Resource
@@ -46,6 +49,7 @@ class Copier(ABC):
 
     def __init__(self, cluster: Cluster, registry: dict[str, WrittenTree]) -> None:
         """Write the initial registries, and capture each root on the owner of its group."""
+        cluster = without_dependency_sets(cluster)
         # These names are mangled, so that a subclass can use any name of its own.
         self.__resources = {resource.name: resource for resource in cluster.resources}
         self.__up = [*cluster.nodes]

@@ -105,6 +105,7 @@ def _with_one_root(resource: Resource, given: Folded) -> Resource:
         resource,
         possible_owners=None,
         dependencies=(),
+        dependency_sets=None,
         registry_checkpoints=tuple(
             entry for entry in resource.registry_checkpoints if fold(entry.key) == given
         ),
