@@ -8,21 +8,16 @@ from itertools import chain
 from pathlib import Path
 from typing import Final, NoReturn
 
-from clusckpt.design.collisions.hosts import (
-    Reach,
-    dependency_closures,
-)
+from clusckpt.design.collisions.hosts import Reach, dependency_closures
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.files.registry_links import follow_links, with_links_resolved
-from clusckpt_model.hosts import Hosts
+from clusckpt_model.hosts import Hosts, all_hosts, possible_owners
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, join_path, parse_path
-from clusckpt_model.placement import (
-    place_groups,
-)
+from clusckpt_model.placement import place_groups
 from clusckpt_proofs.queries.bounded import MAX_SIZE
 from clusckpt_proofs.queries.names import Name
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
@@ -50,8 +45,11 @@ class Member:
     doubtful_roots: tuple[str, ...] = ()
     """If the registry view of its checkpoints is unknown, their roots in both views."""
     has_unlisted_roots: bool = False
-    is_optional: bool = False
-    """Whether its group may run on nodes where it cannot, because it may be an alternative."""
+    starts_only_on: frozenset[Folded] | None = None
+    """For an alternative, the nodes on which a counterexample may start it.
+
+    Its `owners` and `hosts` also have every target, because it moves with its group.
+    """
 
     @property
     def has_a_place(self) -> bool:
@@ -202,8 +200,9 @@ class Design:
         groups = place_groups(self.cluster)
         inexact = [member for member in self.members if not member.hosts.known]
         unclear = dict.fromkeys(m.group for m in inexact if groups[fold(m.group)].unclear_addresses)
+        unlisted = {r.name for r in self.cluster.resources if not possible_owners(r).known}
         unknown = abbreviated_list(
-            [m.name for m in inexact if m.group not in unclear or not m.owners.known]
+            [m.name for m in inexact if m.group not in unclear or m.name in unlisted]
         )
         sentences = [
             (
@@ -309,14 +308,14 @@ def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member
             resource.name,
             group.name,
             nodes.get(fold(group.owner or "")),
-            placed.owners[name],
+            placed.limit(name),
             placed.targets,
-            placed.hosts(name),
+            all_hosts((placed.hosts(name), placed.targets)),
             needs[name] - {name},
             tuple(dict.fromkeys(map(spelled, resource.registry_checkpoints))),
             tuple(root for entry in doubtful for root in in_any_view(entry)),
             "registry_checkpoints" in resource.not_known,
-            name in placed.maybe_optional,
+            placed.hosts(name).at_most if name in placed.optional else None,
         )
 
 

@@ -15,6 +15,7 @@ from clusckpt.oracle.common import Policy
 from clusckpt.oracle.decision import BudgetedLines, decide
 from clusckpt.oracle.preparation.alternatives import Alternatives
 from clusckpt_model.names import Folded, fold, join_path, overlap, parse_path
+from clusckpt_model.placement import place_groups
 from clusckpt_model.rules import rulebook
 from clusckpt_proofs.agreement.scope import VALUE_NAME
 from clusckpt_proofs.queries.bounded import FiniteRun
@@ -88,6 +89,7 @@ def completed_cluster(
     design: Design, owners: Mapping[str, str], chosen: Mapping[str, Sequence[str]]
 ) -> Cluster:
     """Fill in what a design omits, from the `owners` and the possible owners of some groups."""
+    groups = place_groups(design.cluster)
     first = dict(owners)
     for member in design.members:
         targets = (node for node in design.nodes if member.targets.may_include(fold(node)))
@@ -95,8 +97,9 @@ def completed_cluster(
 
     def completed(resource: Resource) -> Resource:
         member = design.by_name[fold(resource.name)]
-        more = () if member.owners.known else chosen.get(member.group, design.nodes)
-        nodes = [n for n in design.nodes if n in more or fold(n) in member.owners.at_least]
+        listed = groups[fold(member.group)].owners[fold(member.name)]
+        more = () if listed.known else chosen.get(member.group, design.nodes)
+        nodes = [n for n in design.nodes if n in more or fold(n) in listed.at_least]
         return replace(resource, possible_owners=tuple(nodes), not_known=())
 
     return replace(

@@ -143,7 +143,7 @@ class DesignTerms:
         return And(*facts, Implies(self._among(n, hosts.at_least), can_host))
 
     def _same_hosts(self, r: Term, q: Term, n: Term) -> Term:
-        """The members that a group needs can run on the same nodes, except where it starts."""
+        """The members of a group can run on the same nodes, except where the group starts."""
         return Or(n == FIRST_OWNER(r), _hosts(self.s, r, n) == _hosts(self.s, q, n))
 
     def _among(self, n: Term, names: Iterable[Folded] | None) -> Term:
@@ -289,14 +289,7 @@ class ProofFacts(DesignTerms):
                 [] if is_alone is None else [ForAll([r], Implies(has, s.alone(r) == is_alone))]
             )
         if not all(self._hosts_of(member).known for member in design.members):
-            are_tied = self._are_mates(r, q)
-            if any(member.is_optional for member in design.members):
-                are_tied = And(are_tied, self._is_needed(r), self._is_needed(q))
-            yield ForAll([r, q, n], Implies(are_tied, self._same_hosts(r, q, n)))
-
-    def _is_needed(self, r: Term) -> Term:
-        classes = self.classes(r, lambda member: member.is_optional)
-        return _any(has for has, is_optional in classes if not is_optional)
+            yield ForAll([r, q, n], Implies(self._are_mates(r, q), self._same_hosts(r, q, n)))
 
     def _of_keys(self) -> Iterator[Term]:
         s = self.s
@@ -381,9 +374,7 @@ class SearchFacts(DesignTerms):
                 design.by_name[fold(member.name)], replicates=self._replicates
             )
             yield from [] if is_alone is None else [s.alone(r) == is_alone]
-        for (first, r), (second, q) in combinations(self.resources.items(), 2):
-            if first.group == second.group and not (first.is_optional or second.is_optional):
-                yield ForAll([n], self._same_hosts(r, q, n))
+        yield from (ForAll([n], self._same_hosts(r, q, n)) for r, q in self._mates())
 
     def _start(self) -> Iterator[Term]:
         s = self.s
@@ -411,6 +402,8 @@ class SearchFacts(DesignTerms):
         for member, r in self.resources.items():
             # A group cannot return to a first owner that only some of its members can run on.
             yield Implies(t.owner(r) != s.owner(r), self._among(t.owner(r), member.targets.at_most))
+            if member.starts_only_on is not None:
+                yield Implies(running(t, r), self._among(t.owner(r), member.starts_only_on))
         for r, q in self._mates():
             # Members move in order and each follows the last, so none can leave and return alone.
             yield Implies(t.owner(r) != s.owner(r), s.owner(r) == s.owner(q))
@@ -418,9 +411,15 @@ class SearchFacts(DesignTerms):
             moves = (t.owner(x) != s.owner(x) for x in self.resources.values())
             yield Or(s.owner(r) == s.owner(q), *moves)
         for (member, r), (provider, q) in permutations(self.resources.items(), 2):
-            if fold(provider.name) in member.needs and not provider.is_optional:
-                yield Implies(And(pending(t, r), Not(pending(s, r))), running(s, q))
-                yield Implies(And(online(t, r), Not(online(s, r))), online(s, q))
+            if fold(provider.name) in member.needs:
+                is_running = running(s, q)
+                is_online = online(s, q)
+                if provider.starts_only_on is not None:
+                    is_left_out = Not(self._among(s.owner(q), provider.starts_only_on))
+                    is_running = Or(is_running, is_left_out)
+                    is_online = Or(is_online, is_left_out)
+                yield Implies(And(pending(t, r), Not(pending(s, r))), is_running)
+                yield Implies(And(online(t, r), Not(online(s, r))), is_online)
                 yield Implies(And(stopping(t, q), online(s, q)), Not(online(s, r)))
                 yield Implies(t.status(q) == DELETED, t.status(r) == DELETED)
 

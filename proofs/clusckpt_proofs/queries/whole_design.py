@@ -15,9 +15,7 @@ from typing import Any, Final
 
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
-from clusckpt_model.placement import (
-    place_groups,
-)
+from clusckpt_model.placement import place_groups
 from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.readings import Reading
@@ -66,7 +64,6 @@ class WholeDesign:
         _actions: the names of the reading's actions, without the excluded ones.
         _group: the group of each resource.
         _first_owner: for each resource, the node that owns its group at the start.
-        _owners: the possible owners that the design lists for each resource.
         _providers: for each resource, those on which it depends directly.
         _placed: for each resource, where its group and the members can run.
         _roots: the registry checkpoint roots that the design lists for each resource.
@@ -100,7 +97,6 @@ class WholeDesign:
         first_owners = {fold(group.name): fold(group.owner or "") for group in cluster.groups}
         self._group = {name: fold(resource.group) for name, resource in resources.items()}
         self._first_owner = {name: first_owners[group] for name, group in self._group.items()}
-        self._owners = {n: {*map(fold, r.possible_owners or ())} for n, r in resources.items()}
         self._providers = {n: {*map(fold, r.dependencies)} for n, r in resources.items()}
         placed = place_groups(cluster)
         self._placed = {name: placed[group] for name, group in self._group.items()}
@@ -194,7 +190,8 @@ class WholeDesign:
             is_idle = _RUNNING.isdisjoint(self._now("status", self._mates(name)))
             return is_idle and rest[0] in self._placed[name].targets.at_least
         if action == "begin_online":
-            can_run = self._rigid("hosts", (name, *self._now("owner", [name])))
+            (owner,) = self._now("owner", [name])
+            can_run = owner in self._placed[name].hosts(name).at_least
             return can_run and self._has_providers(name, _RUNNING)
         if action == "complete_online":
             return self._has_providers(name, {_ONLINE})
@@ -219,9 +216,10 @@ class WholeDesign:
             case "covers", name, key:
                 return any(lies_under(root, key) for root in self._roots[name])
             case "possible", name, node if replicates(self._reading):
-                return node in self._owners[name]  # Its copies reach them all.
+                return node in self._placed[name].limit(name).at_least  # Its copies reach them all.
             case "possible" | "hosts", name, node:
-                return node in self._placed[name].hosts(name).at_least
+                group = self._placed[name]
+                return node in group.targets.at_least | group.hosts(name).at_least
             case "alone", name:
                 return not any(self._collide(name, other) for other in self._roots if other != name)
         return {"absent": ABSENT, "empty": EMPTY}[symbol]
