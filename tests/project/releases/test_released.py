@@ -168,6 +168,11 @@ DOCUMENTS = {
     "0.13.0/check.json": "clusckpt_spec.formats.check:CheckReport",
     "0.13.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.13.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.14.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.14.0/cluster.json": "clusckpt_spec.formats.cluster:Cluster",
+    "0.14.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.14.0/fleet.json": "clusckpt_spec.formats.fleet:FleetSummary",
+    "0.14.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -202,7 +207,7 @@ DATA += [name for name in DOCUMENTS if name.startswith("0.11.0/")]
 DATA += ["0.11.0/cluster.yaml", "0.11.0/trace-named-error.jsonl"]
 DATA += [name for name in DOCUMENTS if name.startswith("0.12.0/")]
 DATA += ["0.12.0/cluster.yaml", "0.12.0/trace-backup.jsonl", "0.12.0/trace-watched.jsonl"]
-DATA += [name for name in DOCUMENTS if name.startswith("0.13.0/")]
+DATA += [name for name in DOCUMENTS if name.startswith(("0.13.0/", "0.14.0/"))]
 DATA += sorted(f"0.13.0/{path.name}" for path in RELEASED.glob("0.13.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 

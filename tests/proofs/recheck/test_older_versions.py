@@ -23,7 +23,7 @@ from tests.support.releases.released import RELEASES
 
 WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
 STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
-UNRELEASED = {"stop_ends_by_call_or_fault"}
+UNRELEASED = set[str]()
 """The claims that were added after the last release in `RELEASED`."""
 
 
