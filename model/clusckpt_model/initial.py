@@ -7,9 +7,7 @@ from rpds import HashTrieMap
 
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, fold, parse_path
-from clusckpt_model.placement import (
-    without_dependency_sets,
-)
+from clusckpt_model.placement import without_dependency_sets
 from clusckpt_model.registry import EMPTY_KEY, canonical, tree_from_written
 from clusckpt_model.rules.capture import local_copy
 from clusckpt_model.state import (

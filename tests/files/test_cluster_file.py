@@ -149,7 +149,7 @@ def test_dump_and_parse_round_trip(nodes: list[str], group: str, resource: str) 
                 'FILE:8: got unknown field "possible_owner" at resources[0].possible_owner; '
                 'allowed: the fields "name", "group", "id", "type", "possible_owners", '
                 '"dependencies", "registry_checkpoints", "crypto_checkpoints", "not_known", '
-                '"required_keys"; next: did you mean "possible_owners"?'
+                '"required_keys", "dependency_sets"; next: did you mean "possible_owners"?'
             ),
         ),
         (

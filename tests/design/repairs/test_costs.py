@@ -14,11 +14,11 @@ CLUSTER = Cluster(
     NODES,
     (Group("G", "N1"),),
     (
-        Resource("Disk", "G"),
-        Resource("Service", "G", dependencies=("Disk",)),
-        Resource("Web", "G", dependencies=("Service",)),
-        Resource("Mail", "G", dependencies=("Web", "Disk")),
-        Resource("Other", "G"),
+        Resource("Disk", "G", possible_owners=NODES),
+        Resource("Service", "G", possible_owners=NODES, dependencies=("Disk",)),
+        Resource("Web", "G", possible_owners=NODES, dependencies=("Service",)),
+        Resource("Mail", "G", possible_owners=NODES, dependencies=("Web", "Disk")),
+        Resource("Other", "G", possible_owners=NODES),
     ),
 )
 

@@ -50,6 +50,7 @@ RESOURCES = {
         "group": "Cluster Group",
         "possible_owners": BOTH,
         "dependencies": ("Cluster IP Address",),
+        "dependency_sets": (("Cluster IP Address",),),
         "crypto_checkpoints": (
             (
                 r"1\Microsoft Enhanced Cryptographic Provider v1.0"

@@ -10,9 +10,7 @@ from clusckpt.oracle.common import is_from_system
 from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt_model.logs.cluster import OFFLINE, ONLINE, PARTLY_ONLINE, STOPPING
 from clusckpt_model.names import fold
-from clusckpt_model.placement import (
-    place_groups,
-)
+from clusckpt_model.placement import place_groups
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation
 

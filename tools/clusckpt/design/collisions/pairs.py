@@ -10,19 +10,13 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Literal
 
-from clusckpt.design.collisions.hosts import (
-    Reach,
-    owners_of_groups,
-    reach_of_resources,
-)
+from clusckpt.design.collisions.hosts import Reach, owners_of_groups, reach_of_resources
 from clusckpt.design.collisions.overlaps import Overlap
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root
 from clusckpt.files.messages import quoted
 from clusckpt_model.hosts import Hosts, possible_owners
 from clusckpt_model.names import Folded, fold
-from clusckpt_model.placement import (
-    place_groups,
-)
+from clusckpt_model.placement import place_groups
 from clusckpt_spec.formats.cluster import Cluster
 
 

@@ -20,9 +20,7 @@ from clusckpt.design.collisions import CheckpointedRoot, Conflict
 from clusckpt.design.collisions.hosts import owners_of_groups, reach_of
 from clusckpt_model.hosts import NO_NODES, possible_owners
 from clusckpt_model.names import Folded, fold
-from clusckpt_model.placement import (
-    GroupPlacement,
-)
+from clusckpt_model.placement import GroupPlacement
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Resource, View
 

@@ -26,10 +26,7 @@ from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt.files.messages import escaped
 from clusckpt.importers.pasted_text import is_printable
 from clusckpt_model.names import SEPARATOR, Folded, fold, join_path, parse_path
-from clusckpt_model.placement import (
-    GroupPlacement,
-    place_groups,
-)
+from clusckpt_model.placement import GroupPlacement, place_groups
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource

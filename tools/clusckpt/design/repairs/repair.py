@@ -26,10 +26,7 @@ from clusckpt.design.repairs.planning import BACKUP, DesignIndex, narrowing_plan
 from clusckpt.design.repairs.verification import violation
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
-from clusckpt_model.placement import (
-    GroupPlacement,
-    place_groups,
-)
+from clusckpt_model.placement import GroupPlacement, place_groups
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster
 

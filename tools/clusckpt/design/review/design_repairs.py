@@ -24,10 +24,7 @@ from clusckpt.design.review.version_collisions import checkpoint_id, checkpoints
 from clusckpt.design.review.versions import Versions
 from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import Folded, fold
-from clusckpt_model.placement import (
-    GroupPlacement,
-    place_groups,
-)
+from clusckpt_model.placement import GroupPlacement, place_groups
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 NO_OWNERS: Final = "no change to the proposed possible owners alone keeps the resources apart"

@@ -13,9 +13,7 @@ from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.versions import Versions
 from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import Folded, fold
-from clusckpt_model.placement import (
-    sets_of_alternatives,
-)
+from clusckpt_model.placement import sets_of_alternatives
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Difference
 

@@ -42,9 +42,7 @@ from clusckpt.importers.powershell.columns import LIST_OWNERS
 from clusckpt.importers.reader import SCRIPT_SUFFIXES
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
-from clusckpt_model.placement import (
-    place_groups,
-)
+from clusckpt_model.placement import place_groups
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

@@ -12,9 +12,7 @@ from clusckpt.design.collisions.hosts import ANYWHERE
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt_model.hosts import Hosts
 from clusckpt_model.names import Folded, fold
-from clusckpt_model.placement import (
-    place_groups,
-)
+from clusckpt_model.placement import place_groups
 from clusckpt_spec.formats.cluster import Cluster
 
 

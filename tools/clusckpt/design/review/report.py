@@ -49,9 +49,7 @@ from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import listed
 from clusckpt_model.names import fold
-from clusckpt_model.placement import (
-    sets_of_alternatives,
-)
+from clusckpt_model.placement import sets_of_alternatives
 from clusckpt_spec.formats.baseline import Accepted, Baseline
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Acceptance, Failover, NotKnown

@@ -53,6 +53,8 @@ _SHOWS: Final[dict[str, Shown]] = {
 """The optional properties that say where a resource can run."""
 
 _Value = TypeVar("_Value")
+_AVAILABILITY_GROUP = "SQL Server Availability Group"
+
 _Entry = TypeVar("_Entry", GroupFacts, ResourceFacts)
 
 
@@ -127,7 +129,7 @@ class Inventory:
         resource = ResourceFacts(
             name,
             self._optional(text_of, obj, "Id") or "",
-            self._optional(text_of, obj, "ResourceType") or None,
+            self._optional(_type_of, obj, "ResourceType") or None,
             group or None,
             self._optional(node_names_of, obj, "PossibleOwners"),
             online=str(obj.properties.get("state")).lower() in _ONLINE,
@@ -197,6 +199,14 @@ class Inventory:
         row = DamagedRow("checkpoint", resource, ()) if kinds else None if lists else row
         text = obj.display_text()
         self.unread.append(Unread(obj.line, text, reason, decides, resource, kinds, row=row))
+
+
+def _type_of(obj: CmdletObject, name: str) -> str:
+    """Return a resource type. A table often cuts the long one whose owners are no upper bound."""
+    start = str(obj.properties.get(name.lower())).rstrip(".…")
+    if start.startswith("SQL Server Av") and _AVAILABILITY_GROUP.startswith(start):
+        return _AVAILABILITY_GROUP
+    return text_of(obj, name)
 
 
 def _is_core_group(obj: CmdletObject) -> bool:

@@ -15,9 +15,7 @@ from clusckpt.testkit.systems.mistakes import SET_BY_INIT, reject_wrong_method
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.rpc import serve
 from clusckpt_model.names import SEPARATOR, Folded, fold
-from clusckpt_model.placement import (
-    without_dependency_sets,
-)
+from clusckpt_model.placement import without_dependency_sets
 from clusckpt_model.registry import Value
 from clusckpt_model.registry.serialization import value_of, written_value
 from clusckpt_spec.formats.cluster import Cluster, Resource
