@@ -54,6 +54,8 @@ MODEL_LAYERS = (
     "backups",
     "blocking",
     "components",
+    "hosts",
+    "placement",
     "rules",
     "initial",
     "steps",

@@ -24,6 +24,18 @@ def _skip_the_vacuity_check(monkeypatch):
     monkeypatch.setattr("clusckpt_proofs.queries.attempt.Attempt._vacuity", lambda *_: ())
 
 
+def is_vacuous(cluster, selected, seen):
+    """Return whether a selected resource shares a key, and one of the two is never online."""
+    running = {name for name, _ in seen.online}
+    roots = [(r.name, f"{e.key}\\") for r in cluster.resources for e in r.registry_checkpoints]
+    pairs = (
+        {name, other}
+        for (name, key), (other, above) in permutations(roots, 2)
+        if name != other and key.startswith(above)
+    )
+    return any(pair & {*selected} and pair - running for pair in pairs)
+
+
 def compare(path, reading, seed, names, steps):
     """Check some queries about a random selection of a random design."""
     rng = random.Random(f"{reading} {seed}")  # noqa: S311 - seeded test data
@@ -49,6 +61,8 @@ def compare(path, reading, seed, names, steps):
             query, reading, design=path, resources=selected, without=without, steps=steps
         )
         allowed = {"violated" if violated_in_model[name] else "proved"}
+        if allowed == {"proved"} and name != "anywhere" and is_vacuous(cluster, selected, seen):
+            allowed = {"unknown"}
         # A collision makes induction fail, even if no short run changes any data.
         if violated_in_model["alone"] and name in {"own data", "not overwritten"}:
             allowed |= {"not inductive", "unknown"}

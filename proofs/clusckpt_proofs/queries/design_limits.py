@@ -15,13 +15,17 @@ from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt_model.state import CheckpointKind
 from clusckpt_proofs.queries.design import Design
+from clusckpt_proofs.queries.formulas import SYMBOLS, state_symbols
 from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import replicates
+from clusckpt_spec.system.terms import Term
 
 
-def with_limits(result: QueryResult, design: Design, reading: Reading) -> QueryResult:
+def with_limits(
+    result: QueryResult, formula: Term, design: Design, reading: Reading
+) -> QueryResult:
     """Return a result with the assumptions that were made about the design.
 
     A proved, unreachable or reachable result also lists the findings of `clusckpt review` that a
@@ -33,7 +37,10 @@ def with_limits(result: QueryResult, design: Design, reading: Reading) -> QueryR
         assumed, warned = _review_limits(design.written, replicates=replicates(reading))
         assumptions = assumptions + assumed
         warnings = warnings + warned
-    if result.verdict == "proved" and (doubt := _without_a_host(design, reading)):
+    is_about_keys = any(
+        name == "alone" or "key" in SYMBOLS[name].domain for name in state_symbols(formula)
+    )
+    if result.verdict == "proved" and is_about_keys and (doubt := _without_a_host(design, reading)):
         result = replace(result, verdict=QueryVerdict.UNKNOWN, summary=doubt)
     return replace(result, assumptions=tuple(assumptions), warnings=tuple(warnings))
 

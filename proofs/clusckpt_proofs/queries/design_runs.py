@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.oracle.common import Policy
 from clusckpt.oracle.decision import BudgetedLines, decide
-from clusckpt.oracle.preparation.alternatives import Alternatives
+from clusckpt.oracle.preparation import Alternatives
 from clusckpt_model.names import Folded, fold, join_path, overlap, parse_path
 from clusckpt_model.placement import place_groups
 from clusckpt_model.rules import rulebook

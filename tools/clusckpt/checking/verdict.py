@@ -24,8 +24,7 @@ from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
 from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_after_stop, longer_time
 from clusckpt.oracle.explanation import header_hint, verdict_basis
-from clusckpt.oracle.preparation import is_failure, without_refused_writes
-from clusckpt.oracle.preparation.alternatives import Alternatives
+from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 
 ADDITION_SHARE: Final = 0.25

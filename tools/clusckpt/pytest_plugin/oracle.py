@@ -20,8 +20,7 @@ from clusckpt.oracle.api import checked_header, require_iterable, rulebook
 from clusckpt.oracle.common import OutOfWork, Policy, default_budget, system_header, work_budget
 from clusckpt.oracle.decision import LiveCheck, failure_of
 from clusckpt.oracle.explanation import verdict_basis
-from clusckpt.oracle.preparation import without_refused_write
-from clusckpt.oracle.preparation.alternatives import Alternatives
+from clusckpt.oracle.preparation import Alternatives, without_refused_write
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import failure_message

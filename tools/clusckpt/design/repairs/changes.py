@@ -156,7 +156,7 @@ OWNER_COST = 3
 
 def why_owners_are_fixed(group: GroupPlacement, entry: CheckpointedRoot) -> str:
     """Return why no repair may narrow the list of a colliding resource, or an empty string."""
-    if group.has_availability_group:
+    if group.has_availability_group:  # Failover clustering and Always On availability groups
         return (
             f"{entry.group} has an availability group, and Microsoft warns against moving such a "
             "role or changing its possible owners"

@@ -4,16 +4,19 @@ Start with `prepare`. A trace whose calls take time, overlap or have an unknown 
 `History`. Any other is rewritten as plain events of the model: `whole_keys` replaces `exact`, and
 `refused_writes` the writes that failed. `capture_delay` and `resource_failures` add the events
 that times and observations imply. `request_errors` gives the error of a request a meaning, from
-what `request_results` finds in the other lines.
+what `request_results` finds in the other lines. Before all of that, each entry point lets
+`Alternatives` remove the "or" dependencies, which the model lacks.
 """
 
 from clusckpt.oracle.preparation.accepted_run import accepted_lines, exact_header
+from clusckpt.oracle.preparation.alternatives import Alternatives
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures, is_failure
 
 __all__ = [
+    "Alternatives",
     "PreparedTrace",
     "WithCaptureDelay",
     "WithImpliedFailures",
