@@ -8,6 +8,7 @@ import msgspec
 import pytest
 
 from clusckpt import rulebook
+from clusckpt_model.initial import registry_checkpoint
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import invariant, load_queries
 from clusckpt_spec.readings import READINGS
@@ -27,11 +28,15 @@ def _skip_the_vacuity_check(monkeypatch):
 def is_vacuous(cluster, selected, seen):
     """Return whether a selected resource shares a key, and one of the two is never online."""
     running = {name for name, _ in seen.online}
-    roots = [(r.name, f"{e.key}\\") for r in cluster.resources for e in r.registry_checkpoints]
+    roots = [
+        (r.name, registry_checkpoint(e).folded_root)
+        for r in cluster.resources
+        for e in r.registry_checkpoints
+    ]
     pairs = (
         {name, other}
         for (name, key), (other, above) in permutations(roots, 2)
-        if name != other and key.startswith(above)
+        if name != other and key[: len(above)] == above
     )
     return any(pair & {*selected} and pair - running for pair in pairs)
 

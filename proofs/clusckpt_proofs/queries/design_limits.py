@@ -14,8 +14,9 @@ from clusckpt.design.collisions.conflicts import (
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt_model.state import CheckpointKind
+from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.design import Design
-from clusckpt_proofs.queries.formulas import SYMBOLS, state_symbols
+from clusckpt_proofs.queries.formulas import state_symbols
 from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.readings import Reading
