@@ -204,6 +204,11 @@ class GroupPlacement:
             places = Hosts(NO_NODES, None)
         return common_hosts(places, self._starts[name])
 
+    @property
+    def able_to_run_now(self) -> set[Folded]:
+        """The members that can certainly be online on the current owner."""
+        return {name for name in self.members if self.owner in self.hosts(name).at_least}
+
     def limit(self, name: Folded) -> Hosts:
         """Return the nodes from which a member does not keep its group away."""
         return all_hosts((self.owners[name], self.targets))
@@ -246,8 +251,7 @@ def without_dependency_sets(cluster: Cluster) -> Cluster:
     widened: dict[Folded, tuple[str, ...]] = {}
     for group in place_groups(replace(cluster, resources=completed)).values():
         # Some members may run on an owner that is no target. They need their alternatives there.
-        running = (name for name in group.members if group.owner in group.hosts(name).at_least)
-        needed_on_owner = reachable(running, group.providers)
+        needed_on_owner = reachable(group.able_to_run_now, group.providers)
         for name in group.optional:
             allowed: set[Folded | None] = set(group.limit(name).at_least)
             if name in needed_on_owner:

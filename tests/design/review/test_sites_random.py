@@ -140,8 +140,8 @@ def check_seed(seed, folder):
     return counts
 
 
-@pytest.mark.gate_cases("?", "1?")
-@pytest.mark.parametrize("seed", range(200))
+@pytest.mark.gate_cases("?", "1?", "500137")
+@pytest.mark.parametrize("seed", [*range(200), 500137])
 def test_review_agrees_with_a_plain_evaluation(seed, tmp_path):
     check_seed(seed, tmp_path)
 
