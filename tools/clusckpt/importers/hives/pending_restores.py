@@ -181,6 +181,13 @@ def predict_restores(files: Iterable[Facts]) -> Restores:
     return Restores(tuple(compared), tuple(uncompared))
 
 
+def roots_in_database(files: Iterable[Facts], saved: Sequence[ExportedKey]) -> list[Path | None]:
+    """Return the root of each stored copy, or None if no cluster database lists it."""
+    listed = _database_entries(files, saved)
+    entries = (listed.get((fold(stored.resource), fold(stored.number))) for stored in saved)
+    return [entry.key if entry else None for entry in entries]
+
+
 def _database_entries(
     files: Iterable[Facts], saved: Iterable[ExportedKey]
 ) -> dict[tuple[Folded, Folded], _DatabaseEntry]:

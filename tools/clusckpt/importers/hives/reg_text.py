@@ -95,6 +95,12 @@ VERSION_5 = "Windows Registry Editor Version 5.00"
 VERSION_4 = "REGEDIT4"
 _HEADER = re.compile(rf"({VERSION_5}|{VERSION_4})[ \t]*+(?:\r?\n|\Z)")
 _HEADER_BYTES = 200
+_DAMAGE = (
+    ("the colour codes of a terminal", re.compile(r"\x1b\[[0-9;]*[mK]"), ""),
+    ("non-breaking spaces", re.compile("\N{NO-BREAK SPACE}"), " "),
+    ("lines that end in a carriage return alone", re.compile(r"\r(?!\n|\Z)"), "\n"),
+)
+"""What copying does to a file. It cannot be undone, because a value can have the same bytes."""
 _UTF_16 = (b"\xff\xfe", b"\xfe\xff")
 
 _LINE = re.compile(
@@ -134,13 +140,16 @@ class RegExport:
 
 
 def begins_as_reg(raw: bytes) -> bool:
-    r"""Return whether a file begins with a `.reg` header line.
+    r"""Return whether a file begins with a `.reg` header line, even a damaged one.
 
     >>> begins_as_reg(b"REGEDIT4\r\n"), begins_as_reg(b"REGEDIT5\r\n")
     (True, False)
     """
     whole_characters = min(_HEADER_BYTES, len(raw) - len(raw) % 2)
-    return _HEADER.match(_decode(raw[:whole_characters])) is not None
+    head = _decode(raw[:whole_characters])
+    for _, damage, original in _DAMAGE:
+        head = damage.sub(original, head)
+    return _HEADER.match(head) is not None
 
 
 def read_reg(raw: bytes, path: str) -> RegExport:
@@ -163,7 +172,9 @@ def read_reg(raw: bytes, path: str) -> RegExport:
         raise _input_error(path, None, "truncated UTF-16 character") from error
     header = _HEADER.match(text)
     if header is None:
-        raise _input_error(path, 1, "missing .reg file header")
+        head = text[:_HEADER_BYTES]
+        causes = (f"a .reg file with {name}" for name, damage, _ in _DAMAGE if damage.search(head))
+        raise _input_error(path, 1, next(causes, "missing .reg file header"))
     parser = _RegParser(header[1] == VERSION_4, None if raw.startswith(_UTF_16) else _INVALID_UTF_8)
     for line in _LINE.finditer(text, header.end()):
         parser.feed(line)

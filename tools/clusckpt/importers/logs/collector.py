@@ -28,6 +28,13 @@ _MAX_REASONS: Final = 1_000
 _MAX_TEXT: Final = 1_000
 
 
+@dataclass(frozen=True, slots=True)
+class AmbiguouslyDated(Sighting):
+    """A sighting whose `date`, such as 4/5/2005, can be shown as written but not compared."""
+
+    date: str = ""
+
+
 @dataclass(slots=True)
 class _UnreadGroup:
     """The first of the lines that were unreadable for the same reason, and their count."""
@@ -167,6 +174,7 @@ def _identity(sighting: Sighting) -> tuple[object, ...]:
         sighting.id,
         sighting.status,
         sighting.event,
+        sighting.date if isinstance(sighting, AmbiguouslyDated) else "",
     )
 
 
@@ -226,6 +234,16 @@ def first_time_in(line: str) -> datetime | None:
         return parse_log_time(stamp[1])
     match = _LOCAL_TIME.search(line[:_MAX_TEXT])
     return parse_export_time(match[0]) if match else None
+
+
+def written_date(text: str) -> str:
+    """Return the date of the first local time in a text, as it is written.
+
+    >>> written_date("Error  4/5/2005 9:54:13 PM  1024")
+    '4/5/2005'
+    """
+    match = _LOCAL_TIME.search(text[:_MAX_TEXT])
+    return text[match.start() : match.end(4)] if match else ""
 
 
 def _parse_local_time(written: re.Match[str]) -> datetime | None:

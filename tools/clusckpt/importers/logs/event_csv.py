@@ -14,7 +14,7 @@ from typing import BinaryIO, Final, TextIO
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.logs.collector import LogCollector, parse_export_time
+from clusckpt.importers.logs.collector import LogCollector, parse_export_time, written_date
 from clusckpt.importers.logs.decoding import REPLACEMENT_CHARACTER, as_text, numbered_lines
 from clusckpt.importers.logs.events import LoggedEntry, collect_entry
 from clusckpt.importers.reader import FileContents, Reader
@@ -145,6 +145,7 @@ def _parse_row(columns: EventColumns, line: int, cells: list[str]) -> LoggedEntr
         parse_export_time(cell(columns.created)),
         cell(columns.computer),
         text=_mark_lost_characters(cell(columns.text)),
+        date=written_date(cell(columns.created)),
     )
 
 

@@ -10,7 +10,13 @@ import re
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from clusckpt.importers.logs.collector import LogCollector, first_time_in, parse_export_time
+from clusckpt.files.messages import cut
+from clusckpt.importers.logs.collector import (
+    LogCollector,
+    first_time_in,
+    parse_export_time,
+    written_date,
+)
 from clusckpt.importers.logs.events import (
     CHECKPOINT_EVENTS,
     SOURCES,
@@ -84,7 +90,9 @@ def event_in_row(line: str, source: str = "") -> LoggedEntry | None:
     if row is None or not opens_message(int(row[1]), row[2]):
         of_cluster = not SOURCES.isdisjoint([source.lower(), *line.lower().split()])
         row = _DATED_ROW.match(line) if of_cluster else None
-    return row and LoggedEntry(0, int(row[1]), "ClusSvc", first_time_in(line), text=row[2].strip())
+    return row and LoggedEntry(
+        0, int(row[1]), "ClusSvc", first_time_in(line), text=row[2].strip(), date=written_date(line)
+    )
 
 
 def collect_text(
@@ -103,7 +111,9 @@ def collect_text(
         start = message.lines.start
         entry = LoggedEntry(first + start, 0) if used or not labels.line else labels
         at = entry.at or first_time_in(lines[start])
-        collect_message(collector, replace(entry, at=at, text=lines[start].strip()), message)
+        date = entry.date or written_date(lines[start])
+        entry = replace(entry, at=at, date=date, text=lines[start].strip())
+        collect_message(collector, entry, message)
         used.update(first + offset for offset in message.lines)
     for number, line in enumerate(lines, first):
         if number not in used and (row := event_in_row(line, labels.source)):
@@ -161,14 +171,16 @@ class LabelledEventParser:
     def _entry(self) -> LoggedEntry:
         number = self._value("number")
         match = _BYTES.search("\n".join(self._fields.get("data", {}).values()))
+        time = f"{self._value('date')} {self._value('time')}"
         return LoggedEntry(
             self._first if number or "text" in self._fields else 0,
             int(number) if re.fullmatch("[0-9]{1,5}", number) else 0,
             self._value("source"),
-            parse_export_time(f"{self._value('date')} {self._value('time')}"),
+            parse_export_time(time),
             self._value("computer"),
             text="\n".join(self._paragraph("text").values()),
             data=bytes.fromhex("".join(match[1].split())) if match else b"",
+            date=written_date(time) or cut(self._value("date")),
         )
 
     def _value(self, name: str) -> str:

@@ -8,13 +8,13 @@ KB310327.
 """
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 from typing import Final
 
 from clusckpt.files.key_checks import spelling_fault
 from clusckpt.importers.facts import Sighting, SightingKind
-from clusckpt.importers.logs.collector import LogCollector
+from clusckpt.importers.logs.collector import AmbiguouslyDated, LogCollector
 from clusckpt.importers.logs.decoding import REPLACEMENT_CHARACTER
 from clusckpt.importers.logs.messages import (
     Message,
@@ -55,6 +55,8 @@ class LoggedEntry:
     strings: tuple[str, ...] = ()
     text: str = ""
     data: bytes = b""
+    date: str = ""
+    """The date as it is written, in case `at` is unknown."""
 
 
 def collect_entry(collector: LogCollector, entry: LoggedEntry) -> bool:
@@ -128,7 +130,7 @@ def _sighting(
 ) -> Sighting:
     """Return the sighting for an entry, with the domain removed from the node name."""
     node = entry.computer.partition(".")[0]
-    return Sighting(
+    sighting = Sighting(
         kind,
         entry.line,
         entry.at,
@@ -138,3 +140,6 @@ def _sighting(
         status=status,
         event=entry.id,
     )
+    if entry.date and entry.at is None:
+        return AmbiguouslyDated(**asdict(sighting), date=entry.date)
+    return sighting
