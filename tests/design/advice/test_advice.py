@@ -29,6 +29,7 @@ EXAMPLES = {
     "machine-wide-key": {"missing-checkpoint"},  # the instances checkpoint nothing else
     "missing-checkpoint": set(),
     "mixed-versions": set(),
+    "node-identity-key": set(),
     "node-specific-key": set(),
     "non-exportable-key": set(),
     "owner-not-possible": set(),
@@ -266,3 +267,25 @@ def test_advice_location_has_resource_key_and_view() -> None:
         ],
         "non-exportable-key": [r"Service: 1\Acme Hardware Cryptographic Provider\Service"],
     }
+
+
+@pytest.mark.parametrize(
+    ("key", "expected"),
+    [
+        (rf"{SERVICES}\Tcpip\Parameters\Interfaces", {"node-identity-key"}),
+        (r"SYSTEM\ControlSet001\Services\Tcpip6\Parameters", {"node-identity-key"}),
+        (rf"{SERVICES}\Netlogon\Parameters", {"node-identity-key"}),
+        (r"SYSTEM\CurrentControlSet\Control\ComputerName", {"node-identity-key"}),
+        (r"SYSTEM\CurrentControlSet\Control\Lsa\MSV1_0", {"node-identity-key"}),
+        (r"SYSTEM\CurrentControlSet\Control\SecurityProviders", {"node-identity-key"}),
+        (r"SYSTEM\CurrentControlSet\Control\SecurityProviders\SCHANNEL", {"node-identity-key"}),
+        (r"SOFTWARE\Microsoft\MSMQ\Parameters\MachineCache", {"node-identity-key"}),
+        (r"SOFTWARE\Microsoft\MSMQ\Clustered QMs\MSMQ$Orders\Parameters", set()),
+        (rf"{SERVICES}\TcpipProxy\Parameters", set()),
+        (rf"{SERVICES}\Tcpip", {"service-root-key"}),
+        (rf"{SERVICES}\Tcpip\Performance", {"node-specific-key"}),
+        (r"SYSTEM\CurrentControlSet\Control", {"shared-branch"}),
+    ],
+)
+def test_identity_of_a_node_gets_exactly_one_warning(key: str, expected: set[str]) -> None:
+    assert found(example_design(key)) == expected

@@ -158,6 +158,30 @@ MACHINE_WIDE_KEY = Advice(
 )
 
 
+# The root is at, above or below a node's identity or security settings. Higher roots, such as
+# Services\Tcpip and Control, have other warnings. MSMQ itself checkpoints its root.
+NODE_IDENTITY_KEY = Advice(
+    id="node-identity-key",
+    title="The key holds a node's own identity or security settings",
+    reason=(
+        "A restore replaces the whole key with that of another node. Two nodes can then have the "
+        "same name, addresses or message queue identifier, or a node can lose its own security "
+        "settings."
+    ),
+    advice=(
+        "Remove the checkpoint, and check the key on every node that has hosted the resource. Set "
+        "the values that the application needs on each node."
+    ),
+    source='MsCS "Checkpointing" (inferred from its rules, without a published case)',
+    example=example_design(r"SYSTEM\CurrentControlSet\Services\Tcpip\Parameters"),
+    roots=(
+        r"SYSTEM\\CURRENTCONTROLSET\\(?:SERVICES\\(?:TCPIP6?|NETLOGON)\\.*|"
+        r"CONTROL\\(?:SECURITYPROVIDERS|(?:COMPUTERNAME|LSA|SECURITYPROVIDERS\\SCHANNEL)(?:\\.*)?))|"
+        r"SOFTWARE\\(?:WOW6432NODE\\)?MICROSOFT\\MSMQ\\PARAMETERS(?:\\.*)?"
+    ),
+)
+
+
 # The root holds performance counter numbers, which are valid on one node only. They are in a
 # service's Performance subkey.
 NODE_SPECIFIC_KEY = Advice(
@@ -361,6 +385,7 @@ ALL_ADVICE: Final = (
     MACHINE_WIDE_KEY,
     coverage.MISSING_CHECKPOINT,
     coverage.MIXED_VERSIONS,
+    NODE_IDENTITY_KEY,
     NODE_SPECIFIC_KEY,
     NON_EXPORTABLE_KEY,
     mistakes.OWNER_NOT_POSSIBLE,

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable, Mapping
 
-from clusckpt.design.advice.catalog import ALL_ADVICE, UNCOVERED_KEY
+from clusckpt.design.advice.catalog import ALL_ADVICE, NODE_IDENTITY_KEY, UNCOVERED_KEY
 from clusckpt.design.advice.definitions import Advice, Place
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.roots import entries_of
@@ -37,6 +37,17 @@ def places_of_advice(
         if combined.fullmatch(root := comparison_key(entry, cluster.platform))
     ]
     places = {advice.id: tuple(_matches(advice, cluster, candidates)) for advice in applicable}
+    if identities := places.get(NODE_IDENTITY_KEY.id):
+        # One warning for a checkpoint is enough, and a baseline may have accepted the other.
+        warned = {
+            (place.resource.name, place.root)
+            for advice in applicable
+            if advice.level == "warning" and advice is not NODE_IDENTITY_KEY
+            for place in places[advice.id]
+        }
+        places[NODE_IDENTITY_KEY.id] = tuple(
+            place for place in identities if (place.resource.name, place.root) not in warned
+        )
     reported = {place.root for place in places.get(UNCOVERED_KEY.id, ())}
     gaps: dict[str, dict[tuple[str, str], Place]] = {}
     for gap, key in coverage_gaps(cluster):
