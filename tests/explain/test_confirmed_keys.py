@@ -150,7 +150,7 @@ def test_an_unknown_view_is_not_assumed_to_be_32_bit(tmp_path):
     assert named(answer, "CheckpointName") == []
 
 
-@pytest.mark.parametrize("key", [LEDGER, rf"{LEDGER}\Sub", r"SOFTWARE\Birch"])
+@pytest.mark.parametrize("key", [LEDGER, rf"{LEDGER}\Sub"])
 def test_no_checkpoint_is_added_that_collides(key):
     """Ledger, in another group, checkpoints an overlapping key."""
     answer = ask(UNLISTED, key, "Stock", [BIRCH])

@@ -46,7 +46,11 @@ def run(*arguments):
         ("--then nothing --now N1=new --now N2=old --running-on N1", "not yet there"),
         ("--then nothing --now N2=old --now N1=new --running-on N1", "not yet there"),
         ("--then nothing --now N1=new --now N2=old --running-on N1 --on-list no", "not listed"),
-        ("--then nothing --now N1=old --should-be new --running-on N1", "not a checkpoint"),
+        ("--then nothing --now N1=old --should-be new --running-on N1", "open"),
+        (
+            "--then nothing --now N1=old --should-be new --running-on N1 --on-owner yes",
+            "not a checkpoint",
+        ),
         ("--online no --then start", "changed while stopped"),
         ("--online no --then start --starts no", "changed while stopped"),
         ("--online no --then failover --on-list yes", "changed while stopped"),
@@ -188,6 +192,7 @@ def test_check_describes_the_accepted_run():
 def test_only_events_about_the_key_are_evidence(key, failed):
     """Logs are full of events about other things."""
     event = Sighting(SightingKind.NOT_RESTORED, node="N2", about="Software\\Shop")
-    facts, _ = read_evidence(Names(key=key), design_of({"log": FileFacts(sightings=(event,))}))
+    files = design_of({"log": FileFacts(sightings=(event,))})
+    facts = read_evidence(Facts(), Names(key=key), (), files).facts
 
     assert facts.restore_failed is failed

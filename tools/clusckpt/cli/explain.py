@@ -4,7 +4,7 @@ This module reads options and files and writes the report. The diagnosis is in `
 """
 
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from enum import StrEnum
 from pathlib import Path
@@ -27,10 +27,12 @@ from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.explain.answer import Verdict
 from clusckpt.explain.answer import explain as explain_incident
 from clusckpt.explain.diagnosis import Incident
-from clusckpt.explain.evidence import comparisons, log_messages, read_evidence, stored_copy_as_reg
-from clusckpt.explain.facts import QUESTIONS, Facts, Names, Then, from_nodes
+from clusckpt.explain.evidence import contradictions, read_evidence
+from clusckpt.explain.exports import comparisons, stored_copies, stored_copy_as_reg
+from clusckpt.explain.facts import QUESTIONS, Facts, Names, Then
+from clusckpt.explain.logs import log_messages
+from clusckpt.explain.nodes import known_as
 from clusckpt.explain.output import format_answer
-from clusckpt.explain.topology import locate
 from clusckpt.explain.traces import incident_in_trace
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
@@ -178,14 +180,17 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         started_outside=started_outside.fact,
         alternates=alternates.fact,
     )
-    values = dict(map(_node_value, now or ()))
+    values = list(map(_node_value, now or ()))
     traces = [path for path in files or () if path.is_file() and _is_trace(path)]
     others = [path for path in files or () if path not in traces]
     inputs = read_design(others) if others else None
     incident = read_incident(facts, names, values, inputs, traces)
     if at_terminal() and not incident.observed:
-        incident = read_incident(facts, ask_names(incident), values, inputs, traces)
-        incident = ask_placeholders(ask_facts(replace(incident, text=question or "")))
+        named = ask_names(incident)
+        answers = ask_facts(read_incident(facts, named, values, inputs, traces)).facts
+        # The answers decide what the files show, as which node owns the service now.
+        incident = read_incident(answers, named, values, inputs, traces)
+        incident = ask_placeholders(replace(incident, text=question or ""))
     else:
         incident = replace(incident, text=_description(incident, question))
     _warn_of_replaced_names(names, incident.names)
@@ -198,8 +203,8 @@ def _warn_of_replaced_names(given: Names, used: Names) -> None:
     """A trace that loses the setting has its own names and values."""
     pairs = {
         "--service": (given.service, used.service),
-        "--changed-on": (given.changed_on, used.changed_on),
-        "--running-on": (given.running_on, used.running_on),
+        "--changed-on": (known_as(given.changed_on, [used.changed_on]), used.changed_on),
+        "--running-on": (known_as(given.running_on, [used.running_on]), used.running_on),
         "--should-be": (given.should_be, used.should_be),
     }
     replaced = [
@@ -225,29 +230,35 @@ def parse_key_option(text: str) -> str:
 def read_incident(
     facts: Facts,
     names: Names,
-    values: Mapping[str, str],
+    values: Sequence[tuple[str, str]],
     inputs: ReviewInput | None,
     traces: Sequence[Path],
 ) -> Incident:
-    """Combine the options with the files; options take precedence.
+    """Combine the options with the files. A trace that loses the setting has its own facts.
 
     Raises:
         UnusableInput: a trace cannot be used.
     """
-    right = [node for node, value in values.items() if value == names.should_be]
-    moved = facts.then in {Then.FAILOVER, Then.FAILBACK}
-    if moved and len(right) == 1 and not (names.changed_on or names.running_on):
-        names = replace(names, changed_on=right[0])
-    evidence, topology = read_evidence(names, inputs) if inputs else (Facts(), locate(names))
-    owners = {group.name: group.owner for group in inputs.cluster.groups} if inputs else {}
-    facts = facts.over(from_nodes(facts, names, values, owners.get(topology.group) or ""))
+    incident = read_evidence(facts, names, values, inputs)
     for trace in map(trace_file, traces):
         traced = incident_in_trace(trace.header, WithImpliedFailures(trace.lines))
         if traced and _is_about(traced.names, names):
-            # If the options contradict the trace, its final observation does not apply.
-            observed = traced.observed if facts.agrees_with(traced.facts) else None
-            return replace(traced, facts=facts.over(traced.facts), observed=observed)
-    return Incident(facts.over(evidence), names, topology)
+            return _with_options(traced, read_evidence(facts, names, values, None), incident.notes)
+    return incident
+
+
+def _with_options(traced: Incident, options: Incident, notes: tuple[str, ...]) -> Incident:
+    """An option can replace what a trace only assumes, and can give the state since its end."""
+    facts = options.facts
+    assumed = traced.observed.assumed if traced.observed else ()
+    shown = replace(traced.facts, **dict.fromkeys((*assumed, "then", "starts")))
+    return replace(
+        traced,
+        facts=facts.over(traced.facts),
+        observed=traced.observed if facts.agrees_with(traced.facts) else None,
+        notes=notes,
+        doubts=(*options.doubts, *contradictions(facts, shown, "the trace")),
+    )
 
 
 def _is_about(lost: Names, asked: Names) -> bool:
@@ -298,7 +309,8 @@ def write_stored_copy(path: Path, incident: Incident, inputs: ReviewInput | None
         message = "requires a stored copy; pass --file with a file such as 00000001.CPT"
         raise typer.BadParameter(message, param_hint="--reg")
     with secondary_output("convert the stored copy", reraise=(UnusableInput,)):
-        content = stored_copy_as_reg(inputs, incident.topology)
+        stored = stored_copies(inputs, incident.topology, incident.names.setting)
+        content = stored_copy_as_reg(inputs, stored)
         with secondary_output("write the stored copy"):
             write_file(path, content, "--reg")
 
@@ -308,9 +320,11 @@ def write_answer(
 ) -> int:
     """Write the report and return the exit status: 3 if the cause is undecided, else 0."""
     answer = explain_incident(incident)
-    files = inputs.facts if inputs else ()
-    compared = comparisons(files)
-    logs = log_messages(files)
+    compared = []
+    if inputs:
+        stored = stored_copies(inputs, incident.topology, incident.names.setting)
+        compared = list(comparisons(inputs, stored))
+    logs = log_messages(inputs.facts if inputs else ())
     with open_report(output) as console:
         if form is Format.JSON:
             more = {"compared": msgspec.to_builtins(compared), "logs": list(logs)}

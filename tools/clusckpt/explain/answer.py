@@ -7,7 +7,7 @@ from typing import Final
 
 from clusckpt.design.plans import Placeholder, PlanStep, good_copies, literal, render
 from clusckpt.explain.causes import HOW_CHECKPOINTS_WORK, HYPOTHESES, Cause
-from clusckpt.explain.diagnosis import Diagnosis, Incident, diagnose, open_questions
+from clusckpt.explain.diagnosis import Diagnosis, Incident, Observed, diagnose, open_questions
 from clusckpt.explain.facts import QUESTIONS, Facts, Then, as_options
 from clusckpt.explain.free_text import read_report
 from clusckpt.explain.lookalikes import CLUSTER_DATABASE, OTHER_WRITER, Lookalike, find_lookalike
@@ -16,6 +16,7 @@ from clusckpt.explain.repair import NoRepair, export_step, find_plan
 from clusckpt.explain.scenarios import Setting
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt_model.state import ClusterState
+from clusckpt_spec.formats.events import CaptureDelayPasses, ClusterResourceControl
 from clusckpt_spec.register import RuleID
 
 
@@ -71,6 +72,8 @@ class Answer:
     steps: tuple[str, ...] = ()
 
 
+_MAX_NAMES: Final = 10
+_CAPTURING: Final = (CaptureDelayPasses, ClusterResourceControl)
 _WHICH_KEY: Final = "Which registry key holds the setting? (--key)"
 _SHOW_LISTS: Final = Instruction(
     "Check which resource lists the key, or a parent key. It may be another resource in the "
@@ -98,7 +101,7 @@ def explain(incident: Incident) -> Answer:
     """Explain an incident. Free text is read only if the confirmed facts do not decide."""
     diagnosis = diagnose(incident, incident.facts)
     lookalike = None
-    confirmed = diagnosis.is_decided or not incident.text.strip()
+    confirmed = diagnosis.is_decided or bool(diagnosis.doubts) or not incident.text.strip()
     if not confirmed:
         names = incident.names
         report = read_report(incident.text, (names.service, names.changed_on, names.running_on))
@@ -112,7 +115,7 @@ def explain(incident: Incident) -> Answer:
     if is_in_cluster_database(incident.topology.key) and not incident.facts.listed:
         # Only the checkpoint list can rule out that somebody checkpointed it all the same.
         lookalike = replace(CLUSTER_DATABASE, may_be_checkpoint=incident.facts.listed is None)
-    understood = tuple(_understood(incident, diagnosis.facts))
+    understood = (*_understood(incident, diagnosis.facts), *incident.notes)
     if lookalike is not None:
         return _outside_model(lookalike, understood, confirmed=confirmed)
     answer = _open(incident, diagnosis) if diagnosis.cause is None else None
@@ -157,21 +160,27 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
     causes = diagnosis.possible if facts.lost else ()
     if observed and observed.violated:
         first = f"The trace violates {observed.violated}, so it omits an event or shows a bug."
+    elif diagnosis.doubts:
+        first = " ".join(diagnosis.doubts)
     elif not facts.lost:
         first = (
             "No lost setting was recognized in the text. Use simple English, or pass the options."
         )
     elif facts.listed is False and not causes:
         first = _unlisted(incident)
+    elif risk := _risk(facts):
+        first = risk
     elif causes:
         first = "The facts do not establish a cause."
     else:
         first = "No modelled cause fits these facts. Check that they are correct."
     candidates = [f"Possible: {HYPOTHESES[cause].summary}" for cause in causes]
-    if facts.lost:
+    if facts.lost and not (diagnosis.doubts or _risk(facts)):
         candidates.append("Possible: It is not a checkpoint, but a file, a policy or the program.")
-    questions = open_questions(diagnosis)[:4] or [QUESTIONS["then"], QUESTIONS["online"]]
+    questions = open_questions(diagnosis)[:4]
     states = {state for scenario in diagnosis.scenarios for state in scenario.states}
+    # Without a cause, the model cannot show that the good value is gone.
+    may_survive = causes and any(any(good_copies(s, diagnosis.setting.goal)) for s in states)
     return Answer(
         Verdict.OPEN,
         False,  # noqa: FBT003 - set by the caller
@@ -179,7 +188,7 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
         (first, *candidates),
         HOW_CHECKPOINTS_WORK,
         None,
-        _good_value(diagnosis.setting, states) if causes else "Unknown.",
+        _good_value(incident, diagnosis.setting, states if may_survive else ()),
         (*_read_only(diagnosis.setting), _SHOW_EVENTS, _confirmation(incident, diagnosis)),
         "That depends on the cause.",
         question=" ".join(f"{question.text} ({question.option})" for question in questions),
@@ -188,11 +197,30 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
     )
 
 
+def _risk(facts: Facts) -> str:
+    """Describe what the files show to endanger the value, although it establishes no cause."""
+    if facts.save_failed:
+        return (
+            "A log shows that the cluster could not save a checkpoint. A change that was not saved "
+            "is lost at the next start or move. Check the date of that entry. Once saves work, set "
+            "the value again on the owner while the service is running."
+        )
+    if facts.owner_right and facts.stored_right is False:
+        return (
+            "The owner has the right value, but the stored copy does not, so the next start or "
+            "move can lose it. Check that the file of the stored copy is newer than the change."
+        )
+    if facts.owner_right and facts.shared:
+        return (
+            "The owner has the right value, but another group checkpoints the same key, and "
+            "overwrites it if it starts on that node. Check with clusckpt review whether it can."
+        )
+    return ""
+
+
 def _unlisted(incident: Incident) -> str:
     """Describe a loss that a missing checkpoint does not explain."""
     topology = incident.topology
-    if topology.listed:
-        return "The files show a checkpoint for this key, which contradicts --on-list no."
     if topology.guests:
         return (
             "No checkpoint of the service's group covers this key, but a start in another group "
@@ -209,22 +237,18 @@ def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> An
     assert cause is not None  # noqa: S101 - narrows the type
     hypothesis = HYPOTHESES[cause]
     setting = observed.setting if observed else diagnosis.setting
-    states: Collection[ClusterState] = {s for found in diagnosis.scenarios for s in found.states}
+    scenarios = diagnosis.scenarios
+    if cause is Cause.PASSIVE_NODE:
+        scenarios = [found for found in scenarios if found.cause is cause]
+    states: Collection[ClusterState] = {state for found in scenarios for state in found.states}
     if observed is not None:
         states = observed.states
-    happened = f"{hypothesis.summary} {hypothesis.effect}"
-    if observed and observed.pending:
-        happened = (
-            "The setting was changed while the resource was pending, between offline and online. "
-            "Such a change need not be captured, and a restore overwrote it."
-        )
-    if observed and ("online" in observed.assumed or diagnosis.facts.restore_failed):
-        happened = f"If the assumptions below hold: {happened}" if observed.assumed else happened
+    happened = _happened(cause, diagnosis.facts, observed)
     now = (_DO_NOTHING,) if cause is Cause.PASSIVE_NODE else _read_only(setting)
     if confirmed and cause is not Cause.PASSIVE_NODE:
         with secondary_output("compute a repair", requested=False):
-            now = _repair(cause, diagnosis.facts, setting, states)
-    good = _good_value(setting, states)
+            now = _repair(cause, incident, setting, states)
+    good = _good_value(incident, setting, states)
     if cause is Cause.MACHINE_BOUND:
         good = "In the backup file of the secret. Put a copy of it in a safe place first."
     questions = [] if observed else open_questions(diagnosis)
@@ -245,6 +269,24 @@ def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> An
     )
 
 
+def _happened(cause: Cause, facts: Facts, observed: Observed | None) -> str:
+    hypothesis = HYPOTHESES[cause]
+    happened = f"{hypothesis.summary} {hypothesis.effect}"
+    if facts.owner_right and cause in {Cause.OFFLINE_EDIT, Cause.STARTED_OUTSIDE, Cause.RECREATED}:
+        happened = (
+            f"{hypothesis.summary} The cluster has not captured the change, so the next start or "
+            "move overwrites it. It can still be saved."
+        )
+    if observed and observed.pending:
+        happened = (
+            "The setting was changed while the resource was pending, between offline and online. "
+            "Such a change need not be captured, and a restore overwrote it."
+        )
+    if observed and observed.assumed and ("online" in observed.assumed or facts.restore_failed):
+        return f"If the assumptions below hold: {happened}"
+    return happened
+
+
 def _instruction(step: PlanStep) -> Instruction:
     return Instruction(step.reason, tuple(filter(None, [render(step)])))
 
@@ -254,11 +296,11 @@ def _read_only(setting: Setting) -> tuple[Instruction, ...]:
 
 
 def _repair(
-    cause: Cause, facts: Facts, setting: Setting, states: Collection[ClusterState]
+    cause: Cause, incident: Incident, setting: Setting, states: Collection[ClusterState]
 ) -> tuple[Instruction, ...]:
     if not states:
         return (Instruction("Later lines may change this value again. Check what it is now."),)
-    plan = find_plan(cause, facts, setting, states)
+    plan = find_plan(cause, incident.facts, setting, states, others_differ=bool(incident.differing))
     if isinstance(plan, NoRepair):
         return (*_read_only(setting), Instruction(f"No repair is printed. {plan.reason}"))
     first, *rest = map(_instruction, plan)
@@ -271,7 +313,20 @@ def _repair(
             "that path as --key."
         )
         checks.append(Instruction(text, (f"Test-Path -LiteralPath {path}",)))
+    captures = any(isinstance(step.action, _CAPTURING) and not step.permanent for step in plan)
+    if captures and incident.differing:
+        text = (
+            f"The files also differ in {_abridged(incident.differing)}. This repair makes the "
+            "cluster capture the whole key. Decide which values are right, and correct them on the "
+            "owner together with the setting."
+        )
+        checks.append(Instruction(text))
     return (first, *checks, *rest)
+
+
+def _abridged(names: tuple[str, ...]) -> str:
+    more = len(names) - _MAX_NAMES
+    return ", ".join(names[:_MAX_NAMES]) + (f" and {more} more" if more > 0 else "")
 
 
 def _confirmation(incident: Incident, diagnosis: Diagnosis) -> Instruction:
@@ -300,17 +355,36 @@ def _node(name: str) -> str:
     return f"the {name.label.lower()}" if isinstance(name, Placeholder) else name
 
 
-def _good_value(setting: Setting, states: Collection[ClusterState]) -> str:
-    """Describe where the good value is in the model's possible states."""
+def _good_nodes(incident: Incident, possible: list[frozenset[str]]) -> dict[str, bool]:
+    """Map each node that may have the good value to whether that is certain."""
+    nodes = {node: all(node in other for other in possible) for found in possible for node in found}
+    seen = incident.nodes
+    if incident.names.should_be is not None:
+        good = seen.having(incident.names.should_be)
+        needs_no_placeholder = good or seen.has_all_values(incident.names)
+        for node in list(nodes):
+            if node in seen.values or (isinstance(node, Placeholder) and needs_no_placeholder):
+                del nodes[node]
+        nodes |= dict.fromkeys(good, True)
+    if incident.facts.owner_right and not nodes and not incident.doubts:
+        nodes[seen.owner or Placeholder("OWNER")] = True
+    return nodes
+
+
+def _good_value(incident: Incident, setting: Setting, states: Collection[ClusterState]) -> str:
+    """Describe where the good value is. What the input shows outranks the model's states."""
     found = [good_copies(state, setting.goal) for state in states]
+    nodes = _good_nodes(incident, [nodes for nodes, _ in found])
+    is_stored = [bool(stored) and incident.facts.stored_right is not False for _, stored in found]
     sentences = []
-    for node in sorted({node for nodes, _ in found for node in nodes}):
-        certain = all(node in nodes for nodes, _ in found)
+    for node, certain in sorted(nodes.items()):
         where = f"{'In' if certain else 'Possibly in'} the registry of {_node(node)}"
         sentences.append(f"{where}, until a start there overwrites it.")
-    if found and all(stored for _, stored in found):
+    if incident.facts.stored_right:
+        sentences.append("In the file of the stored copy, which --reg converts.")
+    elif found and all(is_stored):
         sentences.append("In the cluster's stored copy, until the next capture.")
-    elif any(stored for _, stored in found):
+    elif any(is_stored):
         sentences.append(
             "Possibly in the cluster's stored copy, but the next capture, stop or move saves the "
             "wrong value over it."
@@ -318,7 +392,8 @@ def _good_value(setting: Setting, states: Collection[ClusterState]) -> str:
     if not sentences:
         gone = "In the model, it is overwritten on every node, but check each node's export."
         sentences.append(gone if found else "Unknown.")
-    if not found or not all(map(any, found)):
+    is_safe = any(nodes.values()) or incident.facts.stored_right
+    if found and not is_safe and not all(map(any, found)):
         sentences.append("Look in your notes, or in a system state backup.")
     return " ".join(sentences)
 
@@ -348,6 +423,10 @@ def _steps(facts: Facts, cause: Cause, setting: Setting) -> Iterator[str]:
         yield "The other service starts on that node, and its stored copy replaces the key."
     elif facts.then is Then.REBOOT:
         yield f"After the reboot, the service starts with {found}."
+    elif facts.then is Then.FAILBACK:
+        yield f"The service starts on another node with the old value, and moves back to {first}."
+    elif facts.then is Then.FAILOVER and facts.on_owner is False and not facts.on_changed_node:
+        yield f"The service fails over, and starts with {found}."
     elif facts.then is not Then.NOTHING:
         yield f"The service starts on {first if facts.then is Then.START else second} with {found}."
 
@@ -358,13 +437,19 @@ def _assumed(cause: Cause, facts: Facts, setting: Setting) -> Iterator[str]:
         yield "The setting is in HKEY_LOCAL_MACHINE, on a Windows failover cluster."
     if cause is Cause.PASSIVE_NODE and facts.on_owner is None:
         yield "The service runs on the node that has the new value, and has not moved since."
+    if cause is Cause.PASSIVE_NODE and None in {facts.online, facts.recreated}:
+        yield "The change was made while the service was running, without recreating the key."
+    if cause is Cause.RECREATED and topology.root.lower() != topology.key.lower():
+        yield f"The recreated key is {topology.root}. A recreated subkey is captured as usual."
     if facts.listed and isinstance(topology.key, Placeholder) and topology.design:
         yield "The files are about the key that holds the setting."
     if facts.listed is None:
         yield "The key of the setting is on the checkpoint list."
-    for name, _ in topology.holders:
-        if cause is Cause.OFFLINE_EDIT and topology.listed and name != topology.service:
-            yield f"{name}, which holds the checkpoint, was offline too."
+    holders = [name for name, _ in topology.holders if topology.listed and name != topology.service]
+    if isinstance(topology.group, Placeholder):
+        yield from (f"{name} is in the same group as the service." for name in holders)
+    if cause is Cause.OFFLINE_EDIT:
+        yield from (f"{name}, which holds the checkpoint, was offline too." for name in holders)
     if topology.guests and cause is not Cause.SHARED_KEY:
         yield f"These groups share the key and run on other nodes: {', '.join(topology.guests)}."
 

@@ -48,8 +48,21 @@ _EDIT_ONLINE: Final = (
 
 HYPOTHESES: Final = {
     Cause.PASSIVE_NODE: Hypothesis(
-        Facts(online=True, on_owner=True, listed=True, owner_right=True, restore_failed=False),
-        lambda facts: facts.owner_right,
+        Facts(
+            online=True,
+            on_owner=True,
+            listed=True,
+            owner_right=True,
+            restore_failed=False,
+            recreated=False,
+            crashed=False,
+            started_outside=False,
+            shared=False,
+            stored_right=True,
+            save_failed=False,
+            all_right=False,
+        ),
+        lambda facts: facts.owner_right and (facts.online or not facts.stopped),
         RuleID.RESTORE_BEFORE_ONLINE,
         "A passive node still shows the old value, which is normal.",
         "Nothing is broken: that node is updated when the service fails over to it.",

@@ -1,13 +1,15 @@
 """Decide which cause the facts establish, and which question could establish one."""
 
-from collections.abc import Container
-from dataclasses import dataclass
+from collections.abc import Container, Iterator
+from dataclasses import dataclass, field
 from typing import Final
 
 from clusckpt.explain.causes import HYPOTHESES, Cause
 from clusckpt.explain.facts import QUESTIONS, Facts, Names, Question, Then
+from clusckpt.explain.nodes import Nodes
 from clusckpt.explain.scenarios import Scenario, Setting, scenarios, setting_of
 from clusckpt.explain.topology import Topology
+from clusckpt.files.messages import listed
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.register import RuleID
 
@@ -37,23 +39,39 @@ class Observed:
 
 @dataclass(frozen=True, slots=True)
 class Incident:
-    """Everything that the user gave. `facts` are confirmed; `text` is free text."""
+    """Everything that the user gave.
+
+    Attributes:
+        facts: the confirmed facts.
+        text: free text.
+        differing: the other values under the checkpoint's root on which the files disagree.
+        notes: what was taken from each file, and what could not be used.
+        doubts: the contradictions in the input, each with what to check.
+    """
 
     facts: Facts
     names: Names
     topology: Topology
     text: str = ""
     observed: Observed | None = None
+    nodes: Nodes = field(default_factory=Nodes)
+    differing: tuple[str, ...] = ()
+    notes: tuple[str, ...] = ()
+    doubts: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class Diagnosis:
-    """The scenarios that fit some facts, and the cause if the facts establish one."""
+    """The scenarios that fit some facts, and the cause if the facts establish one.
+
+    If there are `doubts` about the facts themselves, there is no scenario.
+    """
 
     facts: Facts
     setting: Setting
     scenarios: list[Scenario]
     cause: Cause | None
+    doubts: tuple[str, ...] = ()
 
     @property
     def possible(self) -> tuple[Cause, ...]:
@@ -65,7 +83,8 @@ class Diagnosis:
         """Whether the owner lost the value although nothing started, which no checkpoint does."""
         facts = self.facts
         unmoved = facts.then is Then.NOTHING and facts.owner_right is False
-        return unmoved and facts.on_owner is not False and not facts.kept and not facts.shared
+        had_value = facts.on_owner or (facts.on_owner is None and facts.kept is False)
+        return unmoved and had_value and not facts.shared and not self.doubts
 
     @property
     def is_decided(self) -> bool:
@@ -76,16 +95,42 @@ class Diagnosis:
 def diagnose(incident: Incident, facts: Facts) -> Diagnosis:
     """Name a cause only if it fits, has evidence, and no other cause with evidence fits."""
     setting = setting_of(incident.names, incident.topology, facts)
+    if doubts := (*incident.doubts, *_doubts(facts, incident.topology)):
+        return Diagnosis(facts, setting, [], None, doubts)
     found = scenarios(facts, setting)
     possible = {scenario.cause for scenario in found}
     supported = [cause for cause in possible if facts.lost and HYPOTHESES[cause].evidence(facts)]
     # A missing checkpoint is so common that it must be ruled out before a loss on the owner is
     # put down to another cause.
     rival = Cause.NOT_LISTED in possible and facts.listed is None
-    rival = rival and not facts.owner_right and facts.on_owner is not False
+    rival = rival and supported != [Cause.PASSIVE_NODE] and facts.on_owner is not False
+    # If nothing has started, a wrong value on the owner would be the work of another writer.
+    if facts.then is Then.NOTHING and facts.on_owner is not False:
+        rival = rival or facts.owner_right is None
     violated = incident.observed is not None and incident.observed.violated is not None
     decided = len(supported) == 1 and not rival and not violated
     return Diagnosis(facts, setting, found, supported[0] if decided else None)
+
+
+def _doubts(facts: Facts, topology: Topology) -> Iterator[str]:
+    """Yield the reasons why the checkpoint list does not fit the other facts."""
+    is_covered = facts.listed if topology.listed is None else topology.listed
+    if topology.below and not is_covered:
+        yield (
+            f"No checkpoint covers this key, but some lie below it: {listed(topology.below)}. A "
+            "start or a move overwrites those. Check which key holds the setting, and pass it as "
+            "--key. If it is this key itself, set the value on each node."
+        )
+    if facts.then is Then.OTHER_SERVICE and facts.shared is False:
+        yield (
+            "The files show that no other group shares this key on any node. Check --key, that "
+            "they are current, and whether the other service writes the key itself."
+        )
+    if facts.restore_failed and facts.listed is False:
+        yield (
+            "A restore of the key failed, but no checkpoint covers it. Check the date and the key "
+            "of the event, and whether the checkpoint has been removed since."
+        )
 
 
 def open_questions(diagnosis: Diagnosis) -> list[Question]:
@@ -95,12 +140,14 @@ def open_questions(diagnosis: Diagnosis) -> list[Question]:
     if not diagnosis.is_decided:
         for cause in diagnosis.possible:
             required = HYPOTHESES[cause].requires.known()
-            relevant |= {field for field, value in required.items() if value or field == "listed"}
+            relevant |= {name for name, value in required.items() if value or name == "listed"}
+        if facts.then is Then.NOTHING:
+            relevant.add("owner_right")
         if facts.then in {Then.FAILOVER, Then.FAILBACK, Then.REBOOT}:
             relevant.add("alternates")
     if diagnosis.cause is Cause.MACHINE_BOUND:
         relevant.add("listed")
-    return [QUESTIONS[field] for field in QUESTIONS if field in relevant - facts.known().keys()]
+    return [QUESTIONS[name] for name in QUESTIONS if name in relevant - facts.known().keys()]
 
 
 def next_question(incident: Incident, asked: Container[Question]) -> Question | None:

@@ -5,8 +5,6 @@ from dataclasses import dataclass, fields, replace
 from enum import StrEnum
 from typing import Final
 
-from clusckpt_model.names import fold
-
 
 class Then(StrEnum):
     """What happened between the change of a setting and the moment when it was wrong."""
@@ -30,6 +28,11 @@ class Facts:
         worked: the service ran with the new value for a time.
         shared: a resource of another group checkpoints the same key.
         copy_differs: a stored copy differs from what a node has.
+        stored_right: the stored copy in a file has the right value.
+        save_failed: a log shows a failed save that may be of this key.
+        on_changed_node: the service is now on the node where the change was made.
+        all_right: every node has the right value.
+        stopped: a file shows that the service, or the holder of its checkpoint, is not online now.
     """
 
     then: Then | None = None
@@ -48,6 +51,11 @@ class Facts:
     worked: bool | None = None
     shared: bool | None = None
     copy_differs: bool | None = None
+    stored_right: bool | None = None
+    save_failed: bool | None = None
+    on_changed_node: bool | None = None
+    all_right: bool | None = None
+    stopped: bool | None = None
 
     def known(self) -> dict[str, bool | Then]:
         """Return the facts that are known, by field name."""
@@ -117,7 +125,7 @@ QUESTIONS: Final = {
         ("starts", "--starts", "Does the service start now?"),
         ("owner_right", "--owner-right", "Is the setting right on the node that owns it now?"),
         ("listed", "--on-list", "Does Get-ClusterCheckpoint list the key, or a key above it?"),
-        ("restore_failed", "--restore-failed", "Was event 1024 or 1121 logged at that time?"),
+        ("restore_failed", "--restore-failed", "Was event 1024 logged for the key at that time?"),
         ("recreated", "--recreated", "Was the key deleted and recreated, as by New-Item -Force?"),
         ("crashed", "--crashed", "Did the node crash within seconds of the change?"),
         ("started_outside", "--started-outside", "Was it started outside the cluster (net start)?"),
@@ -143,7 +151,7 @@ STATEMENTS: Final = {
             ("starts", "The service {} now", "starts", "does not start"),
             ("owner_right", "The setting is {} on the node that owns it now", "right", "wrong"),
             ("listed", "The key is {} by a checkpoint", "covered", "not covered"),
-            ("restore_failed", "{} event 1024 or 1121 was logged at that time", "An", "No"),
+            ("restore_failed", "{} event 1024 was logged for the key at that time", "An", "No"),
             ("recreated", "The key {} deleted and recreated", "was", "was not"),
             ("crashed", "The node {} within seconds of the change", "crashed", "did not crash"),
             ("started_outside", "The service {} started outside the cluster", "was", "was not"),
@@ -164,34 +172,3 @@ def as_options(facts: Facts) -> Iterator[str]:
         if question := QUESTIONS.get(field):
             yield question.option
             yield next(typed for typed, meant in question.answers.items() if meant is value)
-
-
-def from_nodes(given: Facts, names: Names, now: Mapping[str, str], owner: str = "") -> Facts:
-    """Return what follows from the names of nodes and the values that they have now.
-
-    Without `should_be`, the changed node has the right value, unless all nodes agree. `owner` is
-    the current owner, if a file shows it.
-    """
-    changed = fold(names.changed_on)
-    earlier = fold(names.running_on)
-    on_owner = changed == earlier if changed and earlier else None
-    lost = given.then or given.alternates or given.owner_right or on_owner is False
-    facts = Facts(on_owner=on_owner, lost=True if lost else None)
-    values = {fold(node): value for node, value in now.items()}
-    if not values:
-        return facts
-    right = names.should_be
-    if right is None and len(set(values.values())) > 1:
-        right = values.get(changed or earlier or fold(owner))
-        if right is None or (given.online is False and given.then in {Then.START, Then.REBOOT}):
-            return replace(facts, lost=True)
-    is_right = {node: value == right for node, value in values.items()}
-    if all(is_right.values()):
-        return facts
-    facts = replace(facts, lost=True, kept=is_right.get(changed or earlier))
-    if given.then in {Then.FAILOVER, Then.FAILBACK, Then.REBOOT}:
-        return facts
-    ran_there = given.on_owner or (given.online and given.on_owner is None)
-    current = earlier or fold(owner) or (changed if ran_there else fold(""))
-    everywhere = len(values) > 1 and not any(is_right.values())
-    return replace(facts, owner_right=False if everywhere else is_right.get(current))

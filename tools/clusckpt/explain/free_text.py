@@ -203,7 +203,7 @@ def _facts(marked: list[tuple[Mark, str]], text: str, *, ordered: bool) -> Facts
     if not moves and not {Mark.START, Mark.RESTART} & {*marks} and _UNMOVED.search(text):
         if re.search(rf"\b(?:{_PASSIVE}|other|second|another)\b", text):
             return Facts(lost=True)  # it may be about another node, or another service
-        return Facts(then=Then.NOTHING, owner_right=False, lost=True)
+        return Facts(then=Then.NOTHING, owner_right=False, kept=False, lost=True)
     started = between.index(Mark.START) if Mark.START in between else len(between)
     return Facts(
         then=then,

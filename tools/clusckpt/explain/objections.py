@@ -9,16 +9,24 @@ from clusckpt.design.advice import ALL_ADVICE, Advice, Place, catalog, places_of
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.plans import key_path, physical_key
+from clusckpt.design.plans.required import required_by
 from clusckpt.explain.topology import Holder, Topology
 from clusckpt_model.names import fold, overlap
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 
 NEVER_CHECKPOINTED: Final = (
     catalog.INSTALLED_PROGRAMS,
+    catalog.NODE_IDENTITY_KEY,
     catalog.NODE_SPECIFIC_KEY,
     catalog.SHARED_BRANCH,
 )
 """The warnings whose remedy is to do without the checkpoint."""
+
+OWN_KEYS: Final = (
+    "a vendor's key under SOFTWARE (outside Microsoft, Policies and Classes), a subkey of the "
+    "service's own key under Services, or a key that the product requires on the checkpoint list"
+)
+"""What `is_own_key` accepts, for the report."""
 
 _WARNINGS: Final = {advice.id: advice for advice in ALL_ADVICE if advice.level == "warning"}
 
@@ -27,6 +35,19 @@ def is_in_cluster_database(key: str) -> bool:
     """Return whether a key is in the cluster database, or in its copy on the witness disk."""
     design = example_design(key.removeprefix("0."))
     return bool(places_of_advice(design, [catalog.CLUSTER_DATABASE_KEY]))
+
+
+def is_own_key(key: str, service: str) -> bool:
+    """Return whether a key is known to belong to the application, and not to the node."""
+    path = key_path(key)
+    if required_by(path):
+        return True
+    match [part for part in path if part != "WOW6432NODE"]:
+        case ["SOFTWARE", vendor, *_]:
+            return vendor not in {"MICROSOFT", "POLICIES", "CLASSES"}
+        case ["SYSTEM", "CURRENTCONTROLSET", "SERVICES", name, _, *_]:
+            return name == fold(service)
+    return False
 
 
 def describe(advice: Advice) -> str:

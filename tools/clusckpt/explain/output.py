@@ -11,7 +11,7 @@ from clusckpt.files.messages import escaped
 from clusckpt_spec.register import Grade, rule
 
 if TYPE_CHECKING:  # It imports the whole review, which `check` does not need.
-    from clusckpt.explain.evidence import Comparison
+    from clusckpt.explain.exports import Comparison
 
 WIDTH: Final = 88
 MAX_ROWS: Final = 20

@@ -10,6 +10,7 @@ from msgspec import structs
 from clusckpt.design.plans import Goal, Placeholder, after_captures, successors
 from clusckpt.explain.causes import HYPOTHESES, Cause
 from clusckpt.explain.facts import Facts, Names, Then
+from clusckpt.explain.moves import node_for_guest
 from clusckpt.explain.topology import Topology
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import fold
@@ -21,6 +22,7 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenKey, WrittenValue
 
 ADDED: Final = Placeholder("NAME OF THE ADDED VALUE")
+_THIRD: Final = Placeholder("THIRD NODE")
 _GUEST: Final = "\0other service"
 _BAD: Final = "\0wrong"
 _MOVES: Final = (Then.FAILOVER, Then.FAILBACK)
@@ -28,13 +30,17 @@ _MOVES: Final = (Then.FAILOVER, Then.FAILBACK)
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """The setting on the model. `first` owned the service at the change; `second` did not."""
+    """The setting on the model. `first` owned the service at the change; `second` did not.
+
+    If nothing shows who owned the service, `first` is `changed_on`, the node of the change.
+    """
 
     topology: Topology
     name: str
     value: WrittenValue | None
     first: str
     second: str
+    changed_on: str = ""
 
     @property
     def good(self) -> WrittenKey:
@@ -53,6 +59,8 @@ def setting_of(names: Names, topology: Topology, facts: Facts) -> Setting:
     passive = facts.on_owner is False
     first = names.running_on or ("" if passive else names.changed_on)
     second = names.changed_on if passive and fold(names.changed_on) != fold(first) else ""
+    if facts.then is Then.OTHER_SERVICE:
+        second = second or node_for_guest(topology, first)
     value = Placeholder("RIGHT VALUE") if names.should_be is None else names.should_be
     return Setting(
         topology,
@@ -60,6 +68,7 @@ def setting_of(names: Names, topology: Topology, facts: Facts) -> Setting:
         None if value == "" else value,
         first or Placeholder("ORIGINAL OWNER NODE"),
         second or Placeholder("OTHER NODE"),
+        names.changed_on,
     )
 
 
@@ -91,46 +100,71 @@ def _variants(cause: Cause, facts: Facts) -> Iterator[Facts]:
         Cause.PASSIVE_NODE: (Then.NOTHING, Then.START),
         Cause.PASSIVE_EDIT: (Then.START, *_MOVES, Then.NOTHING),
         Cause.NOT_LISTED: (*_MOVES, Then.START, Then.NOTHING),
-        Cause.OFFLINE_EDIT: (Then.START, *_MOVES),
-        Cause.STARTED_OUTSIDE: (Then.START, *_MOVES),
-        Cause.RECREATED: (Then.START, *_MOVES),
+        Cause.OFFLINE_EDIT: (Then.START, *_MOVES, Then.NOTHING),
+        Cause.STARTED_OUTSIDE: (Then.START, *_MOVES, Then.NOTHING),
+        Cause.RECREATED: (Then.START, *_MOVES, Then.NOTHING),
         Cause.SHARED_KEY: (Then.OTHER_SERVICE,),
     }.get(cause, _MOVES)
     then = facts.then
     if cause is Cause.SHARED_KEY and facts.copy_differs:
         then = None  # the start or move that was noticed may be that of the other service
     for variant, online in product(thens, (True, False)):
-        wanted = variant is then or (then is None and variant is not Then.FAILBACK)
+        wanted = then in {None, variant}
         wanted |= then is Then.REBOOT and variant in {Then.START, Then.FAILOVER}
         if wanted and facts.online in {None, online}:
-            yield replace(facts, then=variant, online=online)
+            # The user found the wrong value on the owner, unless it can have been on another node.
+            is_back = variant is Then.FAILBACK and facts.listed is False
+            elsewhere = variant is Then.NOTHING or is_back
+            owner_right = facts.owner_right if elsewhere else bool(facts.owner_right)
+            yield replace(facts, then=variant, online=online, owner_right=owner_right)
 
 
 def _end_states(cause: Cause, facts: Facts, setting: Setting) -> frozenset[ClusterState]:
     goal = setting.goal
+    if facts.on_owner is False and setting.first == setting.changed_on:
+        setting = replace(setting, first=setting.second, second=setting.first)
     changed = setting.second if facts.on_owner is False else setting.first
 
     def fits(state: ClusterState) -> bool:
         right = {name: goal.is_on(node) for name, node in state.nodes.items()}
-        owner_right = right[state.owner_of(fold(goal.resource))]
-        seen = owner_right == bool(facts.owner_right) and not all(right.values())
-        return seen and facts.kept in {None, right[fold(changed)]}
+        owner = state.owner_of(fold(goal.resource))
+        end = Facts(
+            owner_right=right[owner],
+            kept=right[fold(changed)],
+            on_changed_node=owner == fold(changed),
+        )
+        return facts.agrees_with(end) and not all(right.values())
+
+    def simulate(first: WrittenKey, others: WrittenKey) -> set[ClusterState]:
+        targets = _targets(cause, facts, setting)
+        runs = (_simulate(cause, facts, setting, target, first, others) for target in targets)
+        return {state for run in runs for state in run}
 
     bad: WrittenKey = {setting.name: _BAD}
-    states = set(filter(fits, _simulate(cause, facts, setting, bad, bad)))
+    states = set(filter(fits, simulate(bad, bad)))
     if states and facts.starts is False:
         if cause is Cause.OFFLINE_EDIT:
             # The usual history: a mistake was captured earlier, and another node never saw it.
-            states |= _simulate(cause, facts, setting, bad, setting.good)
+            states |= simulate(bad, setting.good)
         if goal.name is None:
-            states |= _simulate(cause, facts, setting, {**bad, ADDED: _BAD}, bad)
-    if facts.starts is not True:
+            states |= simulate({**bad, ADDED: _BAD}, bad)
+    if facts.starts is not True or facts.stopped:
         holders = [events.OfflineClusterResource(name) for name, _ in setting.topology.holders]
         stopped = _run(states, *holders, events.OfflineClusterResource(goal.resource))
         running = {state for state in states if state.resource_state(goal.resource) == "Online"}
         down = stopped | _run(running, events.FailClusterResource(goal.resource))
         states = down if facts.starts is False else states | down
     return frozenset(after_captures(states, goal.key))
+
+
+def _targets(cause: Cause, facts: Facts, setting: Setting) -> Iterator[str]:
+    """Yield where the service can have moved. A change on a passive node survives on a third."""
+    yield setting.second
+    design = setting.topology.design
+    may_have_third = design is None or "nodes" in design.not_known or design.nodes[2:]
+    matters = cause is Cause.PASSIVE_EDIT or facts.on_changed_node is False
+    if may_have_third and matters and facts.on_owner is False and facts.then in _MOVES:
+        yield _THIRD
 
 
 def _run(states: set[ClusterState], *history: events.AnyEvent) -> set[ClusterState]:
@@ -140,21 +174,23 @@ def _run(states: set[ClusterState], *history: events.AnyEvent) -> set[ClusterSta
 
 
 def _simulate(
-    cause: Cause, facts: Facts, setting: Setting, first: WrittenKey, second: WrittenKey
+    cause: Cause, facts: Facts, setting: Setting, target: str, first: WrittenKey, others: WrittenKey
 ) -> set[ClusterState]:
-    """Run the incident, from the given contents of the key on the two nodes."""
+    """Run the incident, from the given contents of the key on the first node and the others."""
     topology = setting.topology
     here = setting.first
     there = setting.second
     guest = cause is Cause.SHARED_KEY or bool(facts.shared and facts.copy_differs and facts.listed)
-    cluster = _cluster(topology, here, there, listed=facts.listed is not False, guest=guest)
-    registry = {here: {topology.key: first}, there: {topology.key: second}}
+    registry = {
+        node: {topology.key: first if node == here else others} for node in (here, there, target)
+    }
+    cluster = _cluster(topology, tuple(registry), listed=facts.listed is not False, guest=guest)
     start = [events.OnlineClusterResource(member.name) for member in topology.members]
     stop = [events.OfflineClusterResource(member.name) for member in topology.members]
     history: list[events.AnyEvent] = [*start]
     if guest:
         history.append(events.OnlineClusterResource(_GUEST))
-    if facts.restore_failed:
+    if cause is Cause.RESTORE_FAILED:
         history.append(events.RegSetKeySecurity(there, topology.root, writable=False))
     history += () if facts.online else stop
     node = there if facts.on_owner is False or cause is Cause.MACHINE_BOUND else here
@@ -168,19 +204,31 @@ def _simulate(
     elif not facts.recreated:
         history.append(events.RegDeleteValue(node, topology.key, setting.name))
     history += () if facts.crashed else (events.CaptureDelayPasses(),)
+    history += _sequel(facts, topology, here, target)
+    return _run({initial_state(Header(TRACE_FORMAT, cluster, registry=registry))}, *history)
+
+
+def _sequel(facts: Facts, topology: Topology, here: str, target: str) -> list[events.AnyEvent]:
+    """Return what happened after the change."""
+    start = [events.OnlineClusterResource(member.name) for member in topology.members]
+    stop = [events.OfflineClusterResource(member.name) for member in topology.members]
+    history: list[events.AnyEvent] = []
     if facts.then is Then.START:
         history += (*stop, *start)
     elif facts.then is Then.OTHER_SERVICE:
         history.append(events.MoveClusterGroup(topology.guest, here))
     elif facts.then in _MOVES and facts.crashed:
-        failover = events.FailoverClusterGroup(topology.group, there)
+        failover = events.FailoverClusterGroup(topology.group, target)
         history += (events.NodeCrash(here), failover, events.NodeJoin(here), *start)
     elif facts.then in _MOVES:
-        history += (events.MoveClusterGroup(topology.group, there), *start)
-    return _run({initial_state(Header(TRACE_FORMAT, cluster, registry=registry))}, *history)
+        history += (events.MoveClusterGroup(topology.group, target), *start)
+    if facts.then is Then.FAILBACK:
+        history += (events.CaptureDelayPasses(), events.MoveClusterGroup(topology.group, here))
+    return history
 
 
-def _cluster(topology: Topology, here: str, there: str, *, listed: bool, guest: bool) -> Cluster:
+def _cluster(topology: Topology, nodes: tuple[str, ...], *, listed: bool, guest: bool) -> Cluster:
+    here, there, *_ = nodes
     holders = topology.holders if listed else ()
     resources = [
         structs.replace(
@@ -193,5 +241,5 @@ def _cluster(topology: Topology, here: str, there: str, *, listed: bool, guest: 
         groups.append(Group(topology.guest, there))
         resources.append(Resource(_GUEST, topology.guest, registry_checkpoints=(holders[0][1],)))
     return Cluster(
-        CLUSTER_FORMAT, (here, there), tuple(groups), tuple(resources), platform=topology.platform
+        CLUSTER_FORMAT, nodes, tuple(groups), tuple(resources), platform=topology.platform
     )

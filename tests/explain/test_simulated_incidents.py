@@ -1,0 +1,54 @@
+"""The diagnosis and the repair are right for incidents that an independent simulator plays."""
+
+import pytest
+
+from tests.support.explain.campaign import check, draw, result
+from tests.support.explain.confirmed_keys import changes
+from tests.support.explain.simulator import SEQUELS, Incident
+from tests.support.explain.true_facts import true_facts
+
+NAMES = "--setting --key --service --should-be --then --online --on-owner --changed-on --starts"
+FAULTS = sorted(SEQUELS.keys() - {"not yet there", "failed save"})
+
+
+@pytest.mark.parametrize(
+    "seed", [*range(20), *(pytest.param(n, marks=pytest.mark.repeated) for n in range(20, 200))]
+)
+def test_advice_on_random_facts_is_right_or_open(seed):
+    assert check(*draw(seed))["now"]
+
+
+@pytest.mark.parametrize(("cause", "then"), [(c, then) for c in FAULTS for then in SEQUELS[c]])
+def test_all_facts_give_the_cause_and_a_repair(cause, then):
+    incident = Incident(cause, then, ("N2", "N3", "N1"), "below", "Net")
+    answer = check(incident, true_facts(incident))
+
+    assert result(answer) == cause
+    assert changes(answer)
+
+
+@pytest.mark.parametrize(
+    ("cause", "then", "position", "given", "expected"),
+    [
+        ("made anew", "nothing", "at", "--owner-right --recreated", "made anew"),
+        ("failed save", "nothing", "at", "--owner-right save.log", "open"),
+        ("not yet there", "nothing", "at", "--owner-right other-key.log", "not yet there"),
+        ("not put back", "failback", "at", "--restore-failed", "not put back"),
+        ("not yet there", "nothing", "at", "N1.reg N2.reg", "not yet there"),
+        ("not saved yet", "failover", "at", "--crashed N1.reg N2.reg", "not saved yet"),
+        ("changed while stopped", "failover", "above", "", "open"),
+    ],
+)
+def test_one_fact_decides_what_is_safe(cause, then, position, given, expected):
+    incident = Incident(cause, then, ("N1", "N2"), position, "App")
+    facts = {name: true_facts(incident)[name] for name in f"{NAMES} cluster.txt {given}".split()}
+    facts["--changed-on"] = "N1"
+
+    assert result(check(incident, facts)) == expected
+
+
+def test_a_stopped_service_in_the_files_rules_out_that_nothing_is_wrong():
+    incident = Incident("changed while stopped", "nothing", ("N1", "N2"), "at", "App")
+    given = ("--key", "--service", "--then", "--owner-right", "cluster.txt")
+
+    assert result(check(incident, {name: true_facts(incident)[name] for name in given})) == "open"
