@@ -203,7 +203,7 @@ MODES: Final = (
         unused="--jobs",
         refused=_NOT_FOR_FLEETS,
     ),
-    Mode("explain --then start", implied="--now", refused="--reg"),
+    Mode("explain --then start", refused="--reg"),
     Mode("explain --then start --changed-on N7 --should-be 1", refused="--reg"),
     Mode(
         "explain --file in/lost.jsonl",
