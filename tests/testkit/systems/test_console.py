@@ -19,6 +19,7 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resour
 from clusckpt_spec.formats.events import (
     AnyEvent,
     ClusterResourceControl,
+    CreateClusterResource,
     CryptSetProvParam,
     DllOnline,
     FailClusterResource,
@@ -492,3 +493,22 @@ def test_unseen_keeps_the_values_that_were_entered_before_it(answers, tree):
     wanted = ObserveParams(registry={"N1": {KEY: ("a", "b", "c")}})
 
     assert ask_observation(lambda *_: next(replies), wanted, ("N1",)).registry == {"N1": tree}
+
+
+def test_a_new_resource_gets_the_parameters_that_it_needs_to_start() -> None:
+    line = command_line(CreateClusterResource("R", "G"))
+
+    assert_facts(line, "Set-ClusterParameter", "CommandLine = ", "CurrentDirectory = ")
+
+
+def test_an_answer_to_the_instruction_without_parameters_still_resumes(tmp_path: Path) -> None:
+    question = (
+        "Step 1. CreateClusterResource: Add-ClusterResource -Name 'R' -Group 'G' -ResourceType "
+        "'Generic Application' -- Wait until nothing is pending, then enter the status: 0 for "
+        "success, an error number, a name such as ERROR_ALREADY_EXISTS, or none"
+    )
+    session = tmp_path / "session.jsonl"
+    session.write_text(json.dumps({"question": question, "answer": "5"}), encoding="utf-8")
+    system = ConsoleSystem(Dialogue(StringIO(), StringIO(), session))
+
+    assert system.call(CreateClusterResource("R", "G")) == Answer(5)

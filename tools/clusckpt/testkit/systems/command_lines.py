@@ -22,6 +22,12 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl, RegSetValueEx
 from clusckpt_spec.formats.values import RawValue, RegistryType
 
+SET_REQUIRED_PARAMETERS: Final = (
+    " | Set-ClusterParameter -Multiple "
+    "@{ CommandLine = 'ping.exe -t 127.0.0.1'; CurrentDirectory = $env:SystemRoot }"
+)
+"""A Generic Application cannot start without these two (MsCS/generic-application)."""
+
 _OPEN = (
     "[Microsoft.Win32.RegistryKey]::OpenBaseKey('LocalMachine', '{base}').OpenSubKey({key}, $true)"
 )
@@ -43,6 +49,7 @@ _INSTRUCTIONS: Final[dict[type[events.Event], str]] = {
     ),
     events.CreateClusterResource: (
         "Add-ClusterResource -Name {resource} -Group {group} -ResourceType 'Generic Application'"
+        "{required_parameters}"
     ),
     events.NodeCrash: "power off {node} without shutting it down",
     events.NodeJoin: "start {node} if it is off, then run Start-ClusterNode -Name {node}",
@@ -114,6 +121,7 @@ def _fields(event: AnyEvent) -> dict[str, str]:
         "base": "Default" if view == "native" else f"Registry{view}",
         "value_name": f"/v {texts['name']}" if given.get("name") else "/ve",
         "permit": "allow" if given.get("writable") else "forbid",
+        "required_parameters": SET_REQUIRED_PARAMETERS,
     }
 
 

@@ -17,6 +17,7 @@ import msgspec
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut, escaped, quoted
+from clusckpt.testkit.systems.command_lines import SET_REQUIRED_PARAMETERS
 from clusckpt.testkit.systems.reg_query import KEY_PREFIX
 
 MAX_ANSWER_LENGTH: Final = 64 * 1024
@@ -38,6 +39,7 @@ _REWORDED: Final = {
     "with a program of yours": "from your own program",
     "others could go as well": "the cmdlet could remove other checkpoints",
     "Where-Object Name -EQ ": "Where-Object Name -eq ",
+    "'Generic Application' -- ": f"'Generic Application'{SET_REQUIRED_PARAMETERS} -- ",
 }
 """Phrases in the questions of earlier versions, and their current wording.
 
