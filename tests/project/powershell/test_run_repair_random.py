@@ -1,7 +1,10 @@
-"""On a cluster that differs from the files, a script repairs everything or changes nothing."""
+"""On a cluster that differs from the files, a script repairs everything or changes nothing.
+
+The clusters have "or" dependencies, paused and down nodes, failed members and offline roles.
+"""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from random import Random
 
 import pytest
@@ -9,12 +12,13 @@ import pytest
 import clusckpt
 from clusckpt_spec.formats.review import Finding
 from tests.support.design.review.design_and_output import plans_in, script_of
-from tests.support.powershell.repairs import applied_on
+from tests.support.powershell.conditions import Conditions, drawn_conditions, run_under
 from tests.support.powershell.stale_clusters import (
+    AVAILABILITY_GROUP,
     CHANGES,
     HARMLESS,
+    NODES,
     Layout,
-    Member,
     changed,
     drawn_layout,
     overlap,
@@ -24,6 +28,7 @@ from tests.support.selection import sampled
 
 STALE = "the cluster differs from the reviewed design"
 RULE_3 = "would overwrite the data of"
+REASON = re.compile(r"(?:because|and) (.+?) (?:is paused|is down|has failed|is not a possible)")
 
 
 @dataclass
@@ -36,6 +41,7 @@ class Case:
     reviewed: Layout
     change: str
     real: Layout
+    conditions: Conditions
 
 
 def plain(name):
@@ -59,21 +65,33 @@ def drawn_case(random, folder, changes):
         is_step = any(owners[plain(new.resource)] == {*new.after} for new in lists)
         if repaired and not is_step:
             script = script_of(*files, "--repair", strategy)
-            return Case(script, repaired, repaired != findings, reviewed, change, real)
+            conditions = drawn_conditions(random, real)
+            return Case(script, repaired, repaired != findings, reviewed, change, real, conditions)
 
 
-def named_nodes(random, script):
+def named_nodes(random, case):
     """Return the nodes that a script names, in any order."""
-    nodes = sorted({*re.findall(r"\bNode = '(\w+)'", plans_in(script))})
+    nodes = sorted({*re.findall(r"\bNode = '(\w+)'", plans_in(case.script))})
     assert nodes, "the repairs are left out"
     random.shuffle(nodes)
-    return nodes
+    # Nobody can log on to a node that is down.
+    spare = min(case.real.nodes.values())
+    return [spare if case.conditions.nodes.get(node) == "Down" else node for node in nodes]
 
 
-def final_layout(result):
+def applied(case, nodes, setup="", option=""):
+    """Run the script on some nodes. In the last run, the operator starts nothing further."""
+    *first, last = (f"Enter-Node {node}" for node in nodes)
+    steps = [f"{log_on}; Invoke-Ignoring {option}" for log_on in first]
+    steps.append(f"{last}; $Consent = 'no'; & $repair -Apply {option}")
+    return run_under(case.conditions, case.real, case.script, setup, *steps)
+
+
+def final_layout(case, result):
     nodes = {name: group.owner for name, group in result.groups.items()}
     members = {
-        name: Member(r.group, r.owners, r.checkpoints) for name, r in result.resources.items()
+        name: replace(case.real.members[name], owners=r.owners, keys=r.checkpoints)
+        for name, r in result.resources.items()
     }
     return Layout(nodes, members)
 
@@ -90,8 +108,80 @@ def resources_of(collisions):
     return {frozenset(name for name, _ in collision) for collision in collisions}
 
 
-def assert_complete(case, result):
-    final = final_layout(result)
+def real_name(case, name):
+    return next(real for real in case.real.members if plain(real) == plain(name))
+
+
+def restart_obstacles(case):
+    """Yield the nodes and failed members that keep a renamed resource from starting again."""
+    real = case.real
+    failed = case.conditions.failed
+    for name in {real_name(case, new.resource) for f in case.repaired for new in f.repair.names}:
+        node = real.nodes[real.members[name].group]
+        if name in case.conditions.online(real) and node in case.conditions.nodes:
+            yield node
+        if not real.can_start(name, node, failed):
+            yield from failed & {name, *real.providers([name])}
+
+
+def narrowed_groups(case):
+    """Return the nodes that the review leaves to each group whose lists it changes."""
+    kept = {}
+    for new in (new for finding in case.repaired for new in finding.repair.owners):
+        group = case.reviewed.members[real_name(case, new.resource)].group
+        kept[group] = kept.get(group, case.reviewed.hosts(group)) & {*new.after}
+    return kept
+
+
+def move_obstacles(case):
+    """Yield the nodes and failed members that leave a group without a target."""
+    real = case.real
+    failed = case.conditions.failed
+    for group, kept in narrowed_groups(case).items():
+        online = case.conditions.online(real) & real.names_in(group)
+        topmost = online - {n for name in online for ns in real.members[name].needs for n in ns}
+        up = kept - case.conditions.nodes.keys()
+        usable = [node for node in up if all(real.can_start(n, node, failed) for n in topmost)]
+        if real.nodes[group] not in kept and not usable:
+            yield from kept
+            yield from failed & real.providers(online)
+
+
+def narrows_availability_group(case):
+    members = case.real.members.values()
+    return any(m.type == AVAILABILITY_GROUP and m.group in narrowed_groups(case) for m in members)
+
+
+def assert_rightly_refused(case, result):
+    assert (result.status, result.registry) == (1, case.real.registry())
+    assert "Next, on" not in result.output, "it advises a rerun that cannot help"
+    if STALE in result.errors:
+        assert case.change not in {*HARMLESS, "availability group"}, result.errors
+    elif "has the availability group" in result.errors:
+        assert narrows_availability_group(case)
+    elif RULE_3 not in result.errors:
+        named = {*REASON.findall(result.errors)}
+        assert named, result.errors
+        assert named <= {*restart_obstacles(case), *move_obstacles(case)}, result.errors
+
+
+def assert_states_kept(case, result, consent):
+    before = case.conditions.online(case.real)
+    after = {name for name, resource in result.resources.items() if resource.state == "Online"}
+    sets = [names for member in case.real.members.values() for names in member.needs]
+    covered = {name for names in sets if after.intersection(names) for name in names}
+    agreed = [text for text in result.asked if consent == "yes" or "Bring it online" not in text]
+
+    assert before <= after | covered, "it left something offline"
+    assert [name for name in after - before if name not in "".join(agreed)] == []
+    if consent == "no":
+        assert {case.real.members[n].type for n in after & case.conditions.stopped} <= {
+            "IP Address"
+        }
+
+
+def assert_complete(case, result, consent="no"):
+    final = final_layout(case, result)
     known = case.reviewed.collisions()
     planned = {pair for pair in known if any(is_part_of(f, pair) for f in case.repaired)}
     remaining = final.collisions() - (known - planned)
@@ -101,36 +191,67 @@ def assert_complete(case, result):
     assert not resources_of(planned) & resources_of(remaining), "a repaired pair still collides"
     assert "NOT FINISHED" not in result.output.rpartition("Running on")[2]
     assert result.status == (1 if case.has_refusal else 0), result.errors
-    assert {resource.state for resource in result.resources.values()} == {"Online"}
+    assert not narrows_availability_group(case)
+    assert_states_kept(case, result, consent)
     for group, node in final.nodes.items():
         assert node in final.hosts(group)
         assert len(final.hosts(group)) >= 2 or final.hosts(group) == case.real.hosts(group)
+    for group in narrowed_groups(case):
+        others = final.hosts(group) - {final.nodes[group]}
+        is_stuck = bool(others) and others <= case.conditions.nodes.keys()
+        assert (f"{group} has no node to fail over to" in result.output) == is_stuck
 
 
 @pytest.mark.parametrize("seed", sampled(range(300), 1, 2, 7, 11, 12, 15))
 def test_a_script_repairs_everything_or_changes_nothing(tmp_path, record_property, seed):
     random = Random(seed)  # noqa: S311 - repeatable
-    case = drawn_case(random, tmp_path, [*HARMLESS, *CHANGES])
-    nodes = named_nodes(random, case.script)
-    result = applied_on(nodes, case.script, case.real.cluster(), case.real.registry())
+    case = drawn_case(random, tmp_path, random.choice([HARMLESS, CHANGES]))
+    nodes = named_nodes(random, case)
+    consent = random.choice(["no", "no", "yes"])
+    if consent == "yes":
+        nodes.append(nodes[0])
+    result = applied(case, nodes, f"$Consent = '{consent}'")
     record_property("end", "repaired" if result.done else result.errors)
 
     if result.done:
-        assert_complete(case, result)
+        assert_complete(case, result, consent)
     else:
-        assert (result.status, result.registry) == (1, case.real.registry())
-        assert RULE_3 in result.errors or (STALE in result.errors and case.change not in HARMLESS)
+        assert_rightly_refused(case, result)
+
+
+def interrupted_runs(random, case):
+    """Return PowerShell that runs the script on each of its nodes, with one Ctrl-C."""
+    runs = "; ".join(f"Enter-Node {node}; Invoke-Ignoring" for node in named_nodes(random, case))
+    return f"""$global:Steps = {random.randint(1, 9)}
+        $global:StandIn.Hook = {{ if ($global:Steps-- -eq 0) {{ exit 130 }} }}
+        {runs}
+        $global:StandIn.Hook = $null"""
 
 
 @pytest.mark.parametrize("seed", sampled(range(20), 1, 2))
 def test_a_rerun_on_any_node_accepts_the_earlier_steps(tmp_path, seed):
     random = Random(seed)  # noqa: S311 - repeatable
     case = drawn_case(random, tmp_path, HARMLESS)
-    nodes = [*named_nodes(random, case.script), *named_nodes(random, case.script), "N5"]
-    interrupt = f"""$global:Steps = {random.randint(1, 7)}
-        $global:StandIn.Hook = {{ if ($global:Steps-- -eq 0) {{ exit 130 }} }}"""
-    result = applied_on(nodes, case.script, case.real.cluster(), case.real.registry(), interrupt)
+    nodes = [*named_nodes(random, case), max(case.real.nodes.values())]
+    result = applied(case, nodes, interrupted_runs(random, case))
 
     assert STALE not in result.output
-    if result.done or RULE_3 not in result.errors:
+    if result.done:
         assert_complete(case, result)
+    else:
+        assert_rightly_refused(case, result)
+
+
+@pytest.mark.parametrize("seed", sampled(range(20), 1))
+def test_the_undo_accepts_the_earlier_steps(tmp_path, seed):
+    """Only rule 3 can stop it, because it restores the collision."""
+    random = Random(seed)  # noqa: S311 - repeatable
+    case = drawn_case(random, tmp_path, HARMLESS)
+    nodes = [node for node in NODES if case.conditions.nodes.get(node) != "Down"]
+    result = applied(case, nodes, interrupted_runs(random, case), "-Back")
+
+    if RULE_3 not in result.output + result.errors:
+        assert result.status == 0, result.output
+        assert final_layout(case, result).collisions() == case.real.collisions()
+        assert_states_kept(case, result, "no")
+    assert not result.done or "could not start again" not in result.output

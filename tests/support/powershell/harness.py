@@ -218,6 +218,8 @@ def _resource(resource: Resource, cluster: Cluster) -> dict[str, Any]:
         "group": resource.group,
         "owners": cluster.nodes if resource.possible_owners is None else resource.possible_owners,
         "needs": resource.dependencies,
+        "alternatives": resource.dependency_sets or (),
+        "type": resource.type or "Generic Application",
         "checkpoints": checkpoints,
     }
 

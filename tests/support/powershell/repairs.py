@@ -73,7 +73,7 @@ function Enter-Node([string] $Node) {
     Write-Host "Running on $Node"
 }
 function Invoke-Ignoring {
-    try { & $repair -Apply } catch { Write-Host "$_" }
+    try { & $repair -Apply @args } catch { Write-Host "$_" }
     $global:LASTEXITCODE = 0
 }
 """

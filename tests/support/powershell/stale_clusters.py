@@ -24,16 +24,19 @@ IN_NAMES = (*IN_KEYS, "\u00a0", "\u202f")
 """A review reads a no-break space in a key as a plain one, so no script renames such a key."""
 
 HARMLESS = ("nothing", "role", "unlimited member")
-CHANGES = ("lost key", "further key", "group", "owners", "node", "member")
+CHANGES = ("lost key", "further key", "group", "owners", "node", "member", "availability group")
+AVAILABILITY_GROUP = "SQL Server Availability Group"
 
 
 @dataclass
 class Member:
-    """A resource, with its possible owners and its registry checkpoints."""
+    """A resource, with its possible owners and checkpoints. It `needs` one name of each list."""
 
     group: str
     owners: list[str]
     keys: list[str] = field(default_factory=list)
+    needs: list[list[str]] = field(default_factory=list)
+    type: str = "Generic Service"
 
 
 @dataclass
@@ -43,16 +46,36 @@ class Layout:
     nodes: dict[str, str]
     members: dict[str, Member]
 
+    def can_start(self, name, node, unusable=()):
+        """Evaluate the dependency expression of a member on a node."""
+        member = self.members[name]
+        is_allowed = node in member.owners or member.type == AVAILABILITY_GROUP
+        if name in unusable or not is_allowed:
+            return False
+        return all(any(self.can_start(n, node, unusable) for n in names) for names in member.needs)
+
+    def providers(self, names):
+        """Return all on which some members depend, directly or not."""
+        direct = {n for name in names for either in self.members[name].needs for n in either}
+        return direct and direct | self.providers(direct)
+
+    def names_in(self, group):
+        """Return the members of a group."""
+        return {name for name, member in self.members.items() if member.group == group}
+
     def hosts(self, group):
-        """Return the nodes that all members of a group allow."""
-        lists = [member.owners for member in self.members.values() if member.group == group]
-        return set(NODES).intersection(*lists)
+        """Return the nodes on which each member without a dependent can start."""
+        topmost = self.names_in(group) - self.providers(self.names_in(group))
+        return {node for node in NODES if all(self.can_start(name, node) for name in topmost)}
 
     def collisions(self):
         """Return each two (resource, key) that overlap, and whose groups can use one node."""
         found = set()
         for (a, first), (b, second) in combinations(self.members.items(), 2):
-            if self.hosts(first.group) & self.hosts(second.group):
+            if not (first.keys and second.keys):
+                continue
+            common = self.hosts(first.group) & self.hosts(second.group)
+            if any(self.can_start(a, node) and self.can_start(b, node) for node in common):
                 keys = product(first.keys, second.keys)
                 found |= {frozenset({(a, x), (b, y)}) for x, y in keys if overlap(x, y)}
         return found
@@ -64,6 +87,8 @@ class Layout:
             Resource(
                 name,
                 member.group,
+                type=member.type,
+                dependency_sets=tuple(map(tuple, member.needs)) or None,
                 possible_owners=tuple(member.owners),
                 registry_checkpoints=tuple(map(RegistryCheckpoint, member.keys)),
             )
@@ -111,10 +136,19 @@ def _any_layout(random):
         for kind in ["App", "Web"][: random.choice([1, 1, 1, 2])]:
             own_keys = [rf"Software\{kind}{letter}"] if random.random() < 0.4 else []
             services.append(Member(group, [*NODES], own_keys))
-            layout.members[name(kind, letter)] = services[-1]
+            service_name = name(kind, letter)
+            layout.members[service_name] = services[-1]
         if random.random() < 0.3:
             owners = some_nodes(random, layout.nodes[group])
-            layout.members[name("Disk", letter)] = Member(group, owners)
+            disk = name("Disk", letter)
+            layout.members[disk] = Member(group, owners)
+            if random.random() < 0.5:
+                services[-1].needs.append([disk])
+        if random.random() < 0.5:
+            services[-1].needs.append([_add_network_name(random, layout, group, letter)])
+        if random.random() < 0.4:
+            needs = random.choice([[], [[service_name]]])
+            layout.members[f"Agent {letter}"] = Member(group, [*NODES], needs=needs)
     for number in range(random.randint(1, 3)):
         # A key of Microsoft cannot be renamed, so one script can have both kinds of repair.
         vendor = random.choice(["Acme", "Acme", "Acme", "Microsoft"])
@@ -122,6 +156,31 @@ def _any_layout(random):
         for service in random.sample(services, min(len(services), random.choice([2, 2, 3]))):
             service.keys.append(key + random.choice(["", "", r"\Sub"]))
     return layout
+
+
+def _add_network_name(random, layout, group, letter):
+    """Add a name that needs one of the addresses of two or three sites, and return it."""
+    nodes = random.sample(NODES, len(NODES))
+    sites = random.choice(
+        [
+            [nodes[:2], nodes[2:]],
+            [nodes[:3], nodes[2:]],
+            [nodes[:2], nodes[2:4], nodes[4:]],
+            [some_nodes(random, layout.nodes[group]), nodes[:2]],
+        ]
+    )
+    addresses = {
+        f"IP {letter}{number}": Member(group, sorted(site), type="IP Address")
+        for number, site in enumerate(sites)
+    }
+    name = f"Name {letter}"
+    layout.members |= addresses
+    layout.members[name] = Member(group, [*NODES], needs=[[*addresses]], type="Network Name")
+    return name
+
+
+def _expression(member):
+    return " and ".join(f"([{'] or ['.join(names)}])" for names in member.needs)
 
 
 def listing(command, columns, rows):
@@ -142,13 +201,16 @@ def written_files(folder, layout, source):
     if source != "groups":
         rows = [(node, "Up", "Node") for node in NODES]
         output += listing("Get-ClusterNode", ["Name", "State", "Type"], rows)
-        rows = [(name, "Online", member.group, "Generic Service") for name, member in members]
+        rows = [(name, "Online", member.group, member.type) for name, member in members]
         output += listing(
             "Get-ClusterResource", ["Name", "State", "OwnerGroup", "ResourceType"], rows
         )
         rows = [(name, f"{{{', '.join(member.owners)}}}") for name, member in members]
         command = "Get-ClusterResource | Get-ClusterOwnerNode"
         output += listing(command, ["ClusterObject", "OwnerNodes"], rows)
+        rows = [(name, _expression(member)) for name, member in members]
+        command = "Get-ClusterResource | Get-ClusterResourceDependency"
+        output += listing(command, ["Resource", "DependencyExpression"], rows)
         rows = [(name, key) for name, member in members for key in member.keys]
         output += listing("Get-ClusterCheckpoint", ["Resource", "Name"], rows)
     design_file = folder / "design.json"
@@ -160,7 +222,7 @@ def written_files(folder, layout, source):
 
 
 def changed(random, original, change):
-    """Return a copy with at most one other fact. Every resource can still run where it is."""
+    """Return a copy with at most one other fact. Every group can still run where it is."""
     layout = deepcopy(original)
     name, key = random.choice(sorted(entry for pair in layout.collisions() for entry in pair))
     service = layout.members[name]
@@ -179,8 +241,10 @@ def changed(random, original, change):
             lacking = [key for key in [*keys, r"Software\Acme"] if key not in member.keys]
             member.keys.append(random.choice(lacking))
         case "group":
+            member = member if member.type == "Generic Service" else service
             groups = [g for g, at in layout.nodes.items() if at in member.owners]
             member.group = random.choice([g for g in groups if g != member.group] or groups)
+            _remove_dependencies_between_groups(layout)
         case "owners":
             member.owners = some_nodes(random, node)
         case "node":
@@ -189,4 +253,12 @@ def changed(random, original, change):
         case "member":
             shared = random.sample(keys, random.choice([0, 0, 1]))
             layout.members["New"] = Member(service.group, some_nodes(random, node), shared)
+        case "availability group":
+            layout.members["New"] = Member(service.group, [node], type=AVAILABILITY_GROUP)
     return layout
+
+
+def _remove_dependencies_between_groups(layout):
+    for member in layout.members.values():
+        own = layout.names_in(member.group)
+        member.needs = [names for names in member.needs if own.issuperset(names)]

@@ -1,8 +1,9 @@
 """Render the repairs of a review as a PowerShell script, to be read before it is run.
 
 By default the script changes nothing. `templates/repair.ps1` has the guards and one function for
-each kind of step, and `templates/check.ps1` has the check before the first change. This module
-appends their data. Text from input files goes in single quotes or, escaped, in a comment.
+each kind of step, `templates/placement.ps1` finds out whether a start or a move can succeed, and
+`templates/check.ps1` has the check before the first change. This module appends their data. Text
+from input files goes in single quotes or, escaped, in a comment.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -63,7 +64,7 @@ def repair_script(review: Review, document: ReviewDocument) -> str:
         elsewhere = [finding for finding in others if not finding.in_cluster]
         document = document_of(real)
     lines = (
-        _template("repair.ps1") + _template("check.ps1"),
+        _template("repair.ps1") + _template("placement.ps1") + _template("check.ps1"),
         f"# Design: {escaped(document.cluster)}",
         *preface,
         *_lines(real, document, node_names, elsewhere),

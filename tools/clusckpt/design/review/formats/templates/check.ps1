@@ -15,7 +15,10 @@ function Test-Begun {
 
 # The possible owners of a resource: before this script changed them, now, and after the plans.
 function Get-OwnerHistory([string] $Name) {
-    $now = @(Get-PossibleOwner $Name)
+    $resource = Get-Resource $Name
+    $now = @(Get-OwnerList $resource)
+    # SQL Server rewrites this list at a failover, so it excludes no node.
+    if (Test-AvailabilityGroup $resource) { $now = @(Get-ClusterNode | ForEach-Object { "$($_.Name)" }) }
     $history = @{ Before = $now; Now = $now; After = $now }
     foreach ($planned in $Plans | ForEach-Object { $_.Resources } | Where-Object { $_.Name -eq $Name -and $_.Keep }) {
         $history.After = $planned.Keep
@@ -24,19 +27,31 @@ function Get-OwnerHistory([string] $Name) {
     $history
 }
 
-function Get-Common($First, $Second) { $First | Where-Object { $Second -contains $_ } }
+# Those of some nodes on which some members can all start, by the owner histories of their group.
+function Select-Allowed([string[]] $Nodes, [string[]] $Names, $Sets, $Histories, [string] $Time) {
+    foreach ($node in $Nodes) {
+        $excluded = @(foreach ($member in $Histories.PSBase.Keys) { if ($Histories[$member][$Time] -notcontains $node) { $member } })
+        if (-not $excluded -or -not ($Names | Where-Object { Get-Blocker $Sets $_ $excluded })) { $node }
+    }
+}
 
 # The nodes on which the real members of its group let a resource run, at the same three times.
 function Get-Placement([string] $Name) {
-    $group = Get-Named (Get-ClusterGroup) "$((Get-Resource $Name).OwnerGroup)"
+    $resource = Get-Resource $Name
+    $group = Get-Named (Get-ClusterGroup) "$($resource.OwnerGroup)"
     $all = @(Get-ClusterNode | ForEach-Object { "$($_.Name)" })
-    $place = @{ Group = "$($group.Name)"; Owner = "$($group.OwnerNode)"; Before = $all; Now = $all; After = $all; Limits = @(); Targets = @() }
-    foreach ($member in Get-ClusterResource | Where-Object { "$($_.OwnerGroup)" -eq $place.Group }) {
-        $owners = Get-OwnerHistory $member.Name
-        if ($member.Name -eq $Name) { $place.OwnList = $owners }
-        foreach ($time in $owners.Keys) { $place[$time] = @(Get-Common $place[$time] $owners[$time]) }
-        if ($owners.Now.Count -lt $all.Count) { $place.Limits += "$($member.Name) allows only {$($owners.Now -join ', ')}" }
+    $place = @{ Group = "$($group.Name)"; Owner = "$($group.OwnerNode)"; Limits = @(); Targets = @() }
+    $sets = Get-Dependency $place.Group
+    $members = @($sets.PSBase.Keys | Sort-Object)
+    $histories = @{}
+    foreach ($member in $members) {
+        $owners = Get-OwnerHistory $member
+        $histories[$member] = $owners
+        if ($owners.Now.Count -lt $all.Count) { $place.Limits += "$member allows only {$($owners.Now -join ', ')}" }
     }
+    $place.OwnList = $histories["$($resource.Name)"]
+    $needed = @(Select-Topmost $sets $members) + "$($resource.Name)"
+    foreach ($time in 'Before', 'Now', 'After') { $place[$time] = @(Select-Allowed $all $needed $sets $histories $time) }
     $place.CanFailOver = $place.After.Count -ge 2
     # A resource can be online where its group is, even if another member excludes that node.
     $present = @{ Before = $place.Owner; Now = $place.Owner; After = $place.Owner }
@@ -47,7 +62,7 @@ function Get-Placement([string] $Name) {
         } elseif ($Run.HasBegun -and $Plan.Node) { $present.Before = $Plan.Node }
     }
     foreach ($time in $present.Keys) {
-        if ($place[$time] -notcontains $present[$time]) { $place[$time] += @(Get-Common $present[$time] $place.OwnList[$time]) }
+        if ($place[$time] -notcontains $present[$time]) { $place[$time] += @(Select-Allowed $present[$time] $resource.Name $sets $histories $time) }
     }
     $place
 }
@@ -76,7 +91,7 @@ function Get-WrongFact($Reviewed, $Place) {
         if ($expected -notcontains (Get-Owner $Reviewed.Group)) { "$($Reviewed.Group) is not on $($Reviewed.Node)" }
     }
     $owners = $Place.OwnList.Before
-    if ($Reviewed.OwnerList -eq 'partial') { $owners = @(Get-Common $owners $Reviewed.Owners) }
+    if ($Reviewed.OwnerList -eq 'partial' -or (Test-AvailabilityGroup (Get-Resource $name))) { $owners = @(Get-Common $owners $Reviewed.Owners) }
     Compare-List "the owner list of $name" $Reviewed.Owners $owners
     foreach ($root in $Reviewed.Shared) {
         if (-not (Get-Listed $name $root) -and -not (Test-Replaced $name $root)) { "$name does not checkpoint $root" }
@@ -141,31 +156,45 @@ function Get-Absent {
     $Colliding + $Plans | ForEach-Object { $_.Group } | Where-Object { $_ -and $groups -notcontains $_ }
 }
 
-function Get-Problem {
-    $places = @{}
+function Get-Problem($Places) {
     $keys = @{}
     foreach ($reviewed in $Colliding) {
-        $place = Get-Placement $reviewed.Name
+        $place = $Places[$reviewed.Name]
         Get-WrongFact $reviewed $place
         Get-MemberProblem $place
-        $places[$reviewed.Name] = $place
         $keys[$reviewed.Name] = Get-KeySummary $reviewed
     }
-    foreach ($collision in $Collisions) { Get-PairProblem $collision $places $keys }
+    foreach ($collision in $Collisions) { Get-PairProblem $collision $Places $keys }
     foreach ($Plan in $Plans) { Get-Difference }
+}
+
+# A node that is down or paused comes back, so it is no reason to stop.
+function Get-FailoverWarning($Place) {
+    if (-not (Get-PlanOf $Place.Group | Where-Object { $_.Nodes })) { return }
+    $staysOn = if ($Place.Targets) { '' } else { $Place.Owner }
+    $others = @($Place.After | Where-Object { $_ -ne $staysOn })
+    $reasons = @($others | ForEach-Object { Get-NodeObstacle $_ })
+    $needed = if ($staysOn) { 1 } else { 2 }
+    if ($others.Count - $reasons.Count -lt $needed) { Format-Obstacle "after the repair, $($Place.Group) has no node to fail over to" $reasons }
 }
 
 # Applies rule 3 to each start and move of a plan, and records their effects in $Forecast.
 function Add-Forecast {
     $Forecast.Renames += $Plan.Renames
-    $started = @(if (Get-Pending) { Get-Related @(Get-Renamed) } else { Get-Renamed | Where-Object { -not (Test-Online $_) } })
-    if ($started) { $started += @(Get-Related $started -Providers | Where-Object { -not (Test-Online $_) }) }
+    $owner = Get-Owner
+    $started = @(if ($Plan.Renames) { Get-Restarted })
+    $started += @(Get-AlsoStarted $started $owner)
     $Forecast.Online += $started
-    Assert-NoOverwrite $started (Get-Owner)
+    Assert-NoOverwrite $started $owner
+    # The operator may agree to further starts, which later steps must allow for.
+    foreach ($name in Get-Offline @(Get-Renamed)) {
+        $offered = @($name) + @(Get-AlsoStarted $name $owner)
+        if (-not (Get-Overwrite $offered $owner)) { $Forecast.Online += $offered }
+    }
     if (-not (Test-MustMove)) { return }
     $target = Get-Target $Plan.Nodes
-    if ("$((Get-Named (Get-ClusterNode) $target).State)" -eq 'Down') { throw "$($Plan.Group) cannot move to $target, which is down" }
-    Assert-NoOverwrite @(Get-Moved) $target
+    if (-not $target) { return }
+    Assert-NoOverwrite @(Get-Moved $target) $target
     $Forecast.Nodes["$((Get-Named (Get-ClusterGroup) $Plan.Group).Name)"] = $target
 }
 
@@ -180,16 +209,38 @@ function Assert-SafeOrder([string[]] $Nodes) {
     }
 }
 
+# A rerun must be able to end an outage, whatever keeps another group from its repair.
+function Assert-Feasible {
+    $interrupted = @(foreach ($Plan in $Plans) { if (Get-Stopped) { $Plan } })
+    $checked = if ($interrupted) { $interrupted } else { $Plans }
+    Assert-NoObstacle @(foreach ($Plan in $checked) { Get-Obstacle })
+}
+
 function Assert-Repairable {
     Assert-NoDifference @(Get-Absent | ForEach-Object { "$_ does not exist" })
     $Run.HasBegun = Test-Begun
-    Assert-NoDifference @(Get-Problem)
+    $places = @{}
+    foreach ($reviewed in $Colliding) { $places[$reviewed.Name] = Get-Placement $reviewed.Name }
+    Assert-NoDifference @(Get-Problem $places)
+    Assert-Feasible
+    $warnings = @($Colliding | ForEach-Object { Get-FailoverWarning $places[$_.Name] })
+    $warnings | Select-Object -Unique | ForEach-Object { Write-Host "WARNING: $_." }
     $nodes = @(foreach ($Plan in $Plans) { Get-Owner })
     Assert-SafeOrder (@($Here) + $nodes)
     # With a move, the order of the nodes can matter. The result must not depend on where the operator begins.
     $moves = @(foreach ($Plan in $Plans) { Test-MustMove }) -contains $true
     if ($moves -and -not $Run.HasBegun) {
         foreach ($first in @($nodes | Select-Object -Unique) -ne $Here) { Assert-SafeOrder (@($first) + $nodes) }
+    }
+}
+
+function Invoke-Check {
+    $Run.FailedBefore = @(foreach ($Plan in $Plans) { Get-UnrelatedFailure })
+    try {
+        if ($Back) { Assert-Feasible } else { Assert-Repairable }
+    } catch {
+        $Run.Refusal = "$_"
+        throw
     }
 }
 

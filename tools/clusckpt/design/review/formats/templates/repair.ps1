@@ -17,7 +17,8 @@ Without -Apply, the script changes nothing and prints the steps.
    lacked information, it names what is missing and exits with 3.
 
 Before its first change, it checks the repairs of all nodes against the cluster, and stops if one
-does not fit. It reads only this node's registry, so a later node can still stop for its own.
+does not fit, or needs a paused node or a failed resource. It asks before it starts what was offline.
+It reads only this node's registry, so a later node can still stop for its own.
 A group can still move between a check and the next command. Prevent moves while it runs.
 
 powershell.exe -NoProfile -ExecutionPolicy Bypass -File repair.ps1 -Apply
@@ -27,8 +28,7 @@ param([switch] $Apply, [switch] $Back)
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
-$Here = $env:COMPUTERNAME
-$Run = @{ HasBegun = $false; BackedUp = $false; Stopped = @(); LeftOffline = @(); Pending = @(); Moves = $false; Situation = ''; Copies = [hashtable]::new(); Status = 1 }
+$Run = @{ HasBegun = $false; BackedUp = $false; Refusal = ''; FailedBefore = @(); LeftOffline = @(); Pending = @(); Moves = $false; Situation = ''; Copies = [hashtable]::new(); Status = 1 }
 # What earlier plans will have renamed, started and moved. Only the check fills it, in a local copy.
 $Forecast = @{ Renames = @(); Online = @(); Nodes = @{} }
 
@@ -36,7 +36,7 @@ $Forecast = @{ Renames = @(); Online = @(); Nodes = @{} }
 # names are compared here. A container is written \Provider\Container: the cluster may not show its type.
 
 function Get-Named($All, [string] $Name) {
-    $found = @($All | Where-Object { "$($_.Name)" -eq $Name })
+    $found = @(foreach ($candidate in $All) { if ("$($candidate.Name)" -eq $Name) { $candidate } })
     if ($found.Count -ne 1) { throw "expected one cluster object named $Name, found $($found.Count)" }
     $found[0]
 }
@@ -45,42 +45,46 @@ function Get-Resource([string] $Name) { Get-Named (Get-ClusterResource) $Name }
 
 function Get-Owner([string] $Group = $Plan.Group) { "$((Get-Named (Get-ClusterGroup) $Group).OwnerNode)" }
 
-function Get-GroupMember { Get-ClusterResource | Where-Object { "$($_.OwnerGroup)" -eq $Plan.Group } }
+function Get-GroupMember([string] $Group = $Plan.Group) {
+    foreach ($resource in Get-ClusterResource) { if ("$($resource.OwnerGroup)" -eq $Group) { $resource } }
+}
+
+function Get-MemberName { foreach ($member in Get-GroupMember) { "$($member.Name)" } }
+
+function Get-Failed { foreach ($member in Get-GroupMember) { if ("$($member.State)" -eq 'Failed') { "$($member.Name)" } } }
+
+function Get-NotOnline { foreach ($member in Get-GroupMember) { if ("$($member.State)" -ne 'Online') { "$($member.Name)" } } }
+
+# The cluster's name for this computer. COMPUTERNAME may have only the first 15 characters.
+function Get-LocalNode([string[]] $Nodes) {
+    $longer = @($Nodes | Where-Object { $_.Length -gt 15 -and $_.Substring(0, 15) -eq $env:COMPUTERNAME })
+    if ($longer.Count -eq 1 -and $Nodes -notcontains $env:COMPUTERNAME) { $longer[0] } else { $env:COMPUTERNAME }
+}
 
 function Test-Online([string] $Name) {
-    $late = (Get-Date).AddMinutes(10)
+    $late = $null
     while (($state = "$((Get-Resource $Name).State)") -match 'Pending') {
+        if (-not $late) { $late = (Get-Date).AddMinutes(10) }
         if ((Get-Date) -gt $late) { throw "$Name is still pending after ten minutes" }
         Start-Sleep -Seconds 1
     }
     $state -eq 'Online'
 }
 
-function Get-PossibleOwner([string] $Name) {
-    Get-Resource $Name | Get-ClusterOwnerNode | ForEach-Object { $_.OwnerNodes } | ForEach-Object { "$_" }
+function Get-OwnerList($Resource) {
+    foreach ($list in $Resource | Get-ClusterOwnerNode) {
+        foreach ($node in $list.OwnerNodes) { "$node" }
+    }
 }
 
-# Some resources and all that depend on them; with -Providers, all that they depend on.
-function Get-Related([string[]] $Names, [switch] $Providers) {
-    $needs = @{}
-    foreach ($member in Get-GroupMember) {
-        $needs["$($member.Name)"] = "$($member | Get-ClusterResourceDependency | ForEach-Object { $_.DependencyExpression })"
-    }
-    # A dependency has the cluster's spelling of a name, and the review may have read other spaces.
-    $found = @($Names | ForEach-Object { "$((Get-Resource $_).Name)" } | Select-Object -Unique)
-    for ($at = 0; $at -lt $found.Count; $at++) {
-        $found += @($needs.Keys | Sort-Object | Where-Object {
-            $dependent, $provider = if ($Providers) { $found[$at], $_ } else { $_, $found[$at] }
-            $found -notcontains $_ -and "$($needs[$dependent])".ToUpperInvariant().Contains("[$provider]".ToUpperInvariant())
-        })
-    }
-    $found
-}
+function Get-PossibleOwner([string] $Name) { Get-OwnerList (Get-Resource $Name) }
 
 function Get-Checkpoint($Resource) {
     $Resource | Get-ClusterCheckpoint -RegistryCheckpoint | ForEach-Object { "$($_.Name)" }
     $Resource | Get-ClusterCheckpoint -CryptoCheckpoint | ForEach-Object { "\$($_.Name)\$($_.Key)" }
 }
+
+function Get-Common($First, $Second) { foreach ($item in $First) { if ($Second -contains $item) { $item } } }
 
 function Get-Listed([string] $Name, [string[]] $Among) { Get-Checkpoint (Get-Resource $Name) | Where-Object { $Among -contains $_ } }
 
@@ -120,32 +124,39 @@ function Get-Rival([string[]] $Keys, [string[]] $Except, [string] $Node, [switch
 }
 
 # The old checkpoint of a key is removed last, so a rename is finished exactly when it is gone.
-function Get-Pending { $Plan.Renames | Where-Object { (Get-Listed $_.Resource $_.Old) -or -not (Get-Listed $_.Resource $_.New) } }
+function Get-Pending {
+    foreach ($rename in $Plan.Renames) {
+        $listed = @(Get-Checkpoint (Get-Resource $rename.Resource))
+        if ((Get-Common $listed $rename.Old) -or -not (Get-Common $listed $rename.New)) { $rename }
+    }
+}
 
-function Get-Offline([string[]] $Names) { if ($Names) { Get-Related $Names | Where-Object { $Run.LeftOffline -notcontains $_ -and -not (Test-Online $_) } } }
+# Those of some resources and their dependents that are not online, and are not known to stay so.
+function Get-Offline([string[]] $Names) {
+    if (-not $Names -or -not (Get-NotOnline)) { return }
+    Get-Related $Names | Where-Object { $Run.LeftOffline -notcontains $_ -and $Run.FailedBefore -notcontains $_ -and -not (Test-Serving $_) }
+}
 
-function Get-Renamed { $Plan.Renames | ForEach-Object { $_.Resource } }
+function Get-Renamed { foreach ($rename in $Plan.Renames) { $rename.Resource } }
 
 function Test-RenamedOnline { -not (Get-Renamed | Where-Object { -not (Test-Online $_) }) }
 
 function Test-MustMove { $Plan.Nodes -and $Plan.Nodes -notcontains (Get-Owner) }
 
-# The members that a move starts on its target.
-function Get-Moved { Get-GroupMember | Where-Object { "$($_.State)" -ne 'Offline' -or $Forecast.Online -contains $_.Name } | ForEach-Object { "$($_.Name)" } }
+function Get-Folder { [IO.Path]::Combine($PSScriptRoot, "repair-$($Plan.Id)-$Here") }
 
-# The first node on which no other resource shares a key with the group, or else the first of all.
-function Get-Target([string[]] $Targets) {
-    $keys = @(Get-GroupMember | ForEach-Object { Get-Key $_ })
-    $free = @($Targets | Where-Object { -not (Get-Rival $keys @(Get-Moved) $_) })
-    ($free + $Targets)[0]
+# This file exists from the outage of a group to its last step, and lists what was online before.
+# The folder also exists after an answer of no.
+function Get-Marker { [IO.Path]::Combine((Get-Folder), 'in-progress') }
+
+function Test-Interrupted { [IO.File]::Exists((Get-Marker)) }
+
+# The members that a run on this node has taken offline, and that are not back.
+function Get-Stopped {
+    if (-not (Test-Interrupted)) { return }
+    $members = @(Get-NotOnline)
+    [IO.File]::ReadAllLines((Get-Marker)) | Where-Object { $members -contains $_ -and -not (Test-Online $_) }
 }
-
-function Get-Folder { Join-Path $PSScriptRoot "repair-$($Plan.Id)-$Here" }
-
-# This file exists from the outage of a group to its last step. The folder also exists after an answer of no.
-function Get-Marker { Join-Path (Get-Folder) 'in-progress' }
-
-function Test-Interrupted { Test-Path -LiteralPath (Get-Marker) }
 
 # Closes the key immediately, because the cluster cannot restore an open key.
 function Test-Key([string] $Key) {
@@ -177,7 +188,7 @@ function Test-Administrator {
 
 function Get-Situation {
     $owner, $keys = (Get-Owner), @($Plan.Renames | ForEach-Object { $_.From; $_.To })
-    $rivals = Get-Rival $keys @(Get-GroupMember | ForEach-Object { $_.Name }) $owner | Where-Object { $_.Online }
+    $rivals = Get-Rival $keys @(Get-MemberName) $owner | Where-Object { $_.Online }
     (@("$($Plan.Group) is on $owner") + @($rivals | ForEach-Object { "$($_.Text) is online there" } | Sort-Object)) -join ', '
 }
 
@@ -188,12 +199,16 @@ function Assert-Situation {
 
 function Invoke-Change([scriptblock] $Change) { Assert-Situation; $null = & $Change; Assert-Situation }
 
-function Assert-NoOverwrite([string[]] $Names, [string] $Node, [switch] $Planned) {
+function Get-Overwrite([string[]] $Names, [string] $Node, [switch] $Planned) {
     foreach ($name in $Names) {
         foreach ($rival in Get-Rival @(Get-Key (Get-Resource $name) -Planned:$Planned) $name $Node -Planned:$Planned | Where-Object { $_.Online }) {
-            throw "starting $name on $Node would overwrite the data of $($rival.Text). Move that resource or take it offline first"
+            "starting $name on $Node would overwrite the data of $($rival.Text)"
         }
     }
+}
+
+function Assert-NoOverwrite([string[]] $Names, [string] $Node, [switch] $Planned) {
+    foreach ($overwrite in Get-Overwrite $Names $Node -Planned:$Planned) { throw "$overwrite. Move that resource or take it offline first" }
 }
 
 # A start restores the stored copies over the node's keys.
@@ -236,10 +251,14 @@ function Step([string] $What, [scriptblock] $Needed, [scriptblock] $Do) {
     if ($Apply) { $null = & $Do }
 }
 
-function Save-Marker {
+function Save-Marker([string[]] $Online = @()) {
     $null = [IO.Directory]::CreateDirectory((Get-Folder))
-    [IO.File]::WriteAllText((Get-Marker), '')
+    [IO.File]::WriteAllLines((Get-Marker), [string[]] (@(Get-Stopped) + $Online))
 }
+
+function Remove-Marker { if ((Test-Interrupted) -and -not (Get-Stopped)) { [IO.File]::Delete((Get-Marker)) } }
+
+function Format-AlsoStarted([string[]] $Names) { if ($Names) { " The cluster may then also start $($Names -join ', ')." } }
 
 function Confirm-Backup([string] $Why) {
     Step "MANUAL STEP: back up the cluster database and its checkpoints. $Why" { ($Run.Pending -or $Run.Moves) -and -not $Run.BackedUp } {
@@ -262,8 +281,8 @@ function Export-Everywhere([string] $Key) {
 function Stop-Member([string] $Name) {
     Step "take $Name and its dependents offline" { $Run.Pending -and (Test-Online $Name) } {
         $names = @(Get-Related $Name | Where-Object { Test-Online $_ })
-        Assert-Yes "Take them offline now? ($($names -join ', '))"
-        $Run.Stopped += $names
+        Assert-Yes "Take them offline now? ($($names -join ', '))$(Format-AlsoStarted @(Get-AlsoStarted $names $Here))"
+        Save-Marker $names
         Invoke-Change { Get-Resource $Name | Stop-ClusterResource }
         if (Test-Online $Name) { throw "$Name did not go offline" }
     }
@@ -335,39 +354,75 @@ function Remove-Listed([string] $Name, [string] $Root) {
     if (Get-Listed $Name $Root) { throw "$Root was not removed" }
 }
 
+function Start-Resource([string] $Name) {
+    if (Test-Online $Name) { return }
+    $owner = Get-Owner
+    Assert-NoObstacle @(Format-Obstacle "$Name cannot start" @(Get-NodeObstacle $owner))
+    Assert-SafeStart (@($Name) + @(Get-AlsoStarted $Name $owner)) $owner
+    Invoke-Change { Get-Resource $Name | Start-ClusterResource }
+    if (-not (Test-Online $Name)) { throw "$Name did not come online" }
+}
+
+# Returns whether the operator wants a member online that no run on this node has stopped.
+function Confirm-Start([string] $Name) {
+    $others = Format-AlsoStarted @(Get-AlsoStarted $Name (Get-Owner))
+    if (Read-Yes "$Name was not online when this run began. Bring it online?$others") { return $true }
+    $failed = @(Get-Failed)
+    $Run.LeftOffline += @(Get-Related $Name | Where-Object { $failed -notcontains $_ })
+    $false
+}
+
+# The repair does not need this start, so it is offered only if it can succeed.
+function Start-Optional([string] $Name) {
+    $owner = Get-Owner
+    $reasons = @(Get-MemberObstacle $Name $owner @(Get-Failed | Where-Object { $_ -ne $Name }))
+    $isBlocked = [bool] $reasons
+    $reasons += @(Get-NodeObstacle $owner)
+    $reasons += @(Get-Overwrite (@($Name) + @(Get-AlsoStarted $Name $owner)) $owner)
+    $reasons += @(Get-MoveObstacle $Name)
+    if (-not $reasons) {
+        if (Confirm-Start $Name) { Start-Resource $Name }
+        return
+    }
+    Write-Host "    $(Format-Obstacle "$Name stays offline" $reasons)"
+    # Away from the node of the repair, only the operator knows whether an interrupted run stopped it.
+    if ($isBlocked -or $Run.Pending -or $Plan.Node -eq $Here) { $Run.LeftOffline += $Name } else { $null = Confirm-Start $Name }
+}
+
 function Start-Member([string[]] $Names) {
-    Step "bring $($Names -join ', ') and all dependents online" { Get-Offline $Names } {
-        $offline = @(Get-Offline $Names)
-        foreach ($name in @($offline | Where-Object { $Run.Stopped -contains $_ }) + $offline) {
-            if ((Test-Online $name) -or $Run.LeftOffline -contains $name) { continue }
-            if ($Run.Stopped -notcontains $name -and -not (Read-Yes "$name was not online when this run began. Bring it online?")) {
-                $related = @(Get-Related $name)
-                if ($related | Where-Object { $Names -contains $_ }) { throw "the repair is not complete while $name is offline" }
-                $Run.LeftOffline += $related
-                continue
-            }
-            if ((Get-Owner) -ne $Here) { throw "$($Plan.Group) is on $(Get-Owner), not on this node" }
-            # The cluster starts the dependencies too.
-            Assert-SafeStart @(Get-Related $name -Providers | Where-Object { -not (Test-Online $_) }) $Here
-            Invoke-Change { Get-Resource $name | Start-ClusterResource }
-            if (-not (Test-Online $name)) { throw "$name did not come online" }
+    Step "bring $($Names -join ', ') and all dependents online" { (Get-Stopped) -or (Get-Offline $Names) } {
+        foreach ($name in Get-Stopped) { Start-Resource $name }
+        foreach ($name in Get-Offline $Names) {
+            if ($Run.LeftOffline -notcontains $name -and -not (Test-Online $name)) { Start-Optional $name }
         }
     }
 }
 
+# Starts what the move of an earlier run left offline.
+function Start-Stopped {
+    foreach ($name in Get-Stopped) { Step "bring $name online again" { $true } { Start-Resource $name } }
+}
+
 function Move-Group([string[]] $Targets) {
     Step "unless the group is on $($Targets -join ' or '), move it there; it is offline during the move" { $Run.Moves } {
-        $names = @(Get-Moved)
         $target = Get-Target $Targets
-        Assert-Yes "Move the group to $target now?"
-        Assert-SafeStart $names $target
-        Save-Marker
-        $null = Get-Named (Get-ClusterGroup) $Plan.Group | Move-ClusterGroup -Node $target
+        if (-not $target) { throw "$(Get-MoveObstacle)" }
+        Assert-Yes "Move the group to $target now?$(Format-AlsoStarted @(Get-Moved $target | Where-Object { -not (Test-Online $_) }))"
+        Assert-NoObstacle @(Format-Obstacle "$($Plan.Group) cannot move to $target" @(Get-TargetObstacle $target))
+        $running = @(Get-Running)
+        $hasFailedMember = [bool] (Get-Failed)
+        Assert-SafeStart @(Get-Moved $target) $target
+        Save-Marker $running
+        try { $null = Get-Named (Get-ClusterGroup) $Plan.Group | Move-ClusterGroup -Node $target } catch {
+            # The cmdlet may report a member that fails again, although the group has moved.
+            if (-not $hasFailedMember -or (Get-Owner) -ne $target) { throw }
+            Write-Host "    The group has moved, but the cluster reported: $_"
+        }
         if ((Get-Owner) -ne $target) { throw "$($Plan.Group) did not stay on $target" }
         $Run.Situation = Get-Situation
-        # The IP address of another subnet stays offline, while what depends on it is online.
-        foreach ($name in $names | Where-Object { -not (Get-Related $_ | Where-Object { Test-Online $_ }) }) { throw "$name did not come online" }
+        foreach ($name in $running | Where-Object { -not (Test-Online $_) }) { throw "$name did not come online" }
     }
+    if ($Apply) { Start-Stopped }
 }
 
 function Set-Owner([string] $Name, [string[]] $Owners) {
@@ -390,9 +445,10 @@ function Get-Difference {
     foreach ($resource in $Plan.Resources) {
         $name = $resource.Name
         $renamed = @($Plan.Renames | Where-Object { $_.Resource -eq $name } | ForEach-Object { $_.Old; $_.New })
-        if (@(Get-GroupMember | ForEach-Object { $_.Name }) -notcontains $name) { "$name is no longer in $($Plan.Group)"; continue }
+        if (@(Get-MemberName) -notcontains $name) { "$name is no longer in $($Plan.Group)"; continue }
         $owners = @(Get-PossibleOwner $name)
-        if ($resource.Owners -and (Compare-List '' $resource.Keep $owners)) { Compare-List "the owner list of $name" $resource.Owners $owners }
+        $isComparable = $resource.Owners -and -not (Test-AvailabilityGroup (Get-Resource $name))
+        if ($isComparable -and (Compare-List '' $resource.Keep $owners)) { Compare-List "the owner list of $name" $resource.Owners $owners }
         $listed = @(Get-Checkpoint (Get-Resource $name))
         Compare-List "the checkpoint list of $name" $resource.Checkpoints $listed | Where-Object { $line = $_; -not ($renamed | Where-Object { $line.EndsWith(" $_", 'OrdinalIgnoreCase') }) }
     }
@@ -423,14 +479,20 @@ function Assert-NoDifference([string[]] $Differences) {
     if ($Differences) { throw "the cluster differs from the reviewed design, so export and review it again: $(@($Differences | Select-Object -Unique) -join '; ')" }
 }
 
+# The failed members that keep the repair from being complete.
+function Get-NewFailure { Get-Failed | Where-Object { $Run.FailedBefore -notcontains $_ -and -not (Test-Serving $_) } }
+
+# The failed members that the script has neither changed nor stopped. It leaves them alone.
+function Get-UnrelatedFailure {
+    $related = @(Get-Renamed) + @(Get-Related @(Get-Stopped) -Providers)
+    Get-Failed | Where-Object { $related -notcontains $_ }
+}
+
 # What the cluster shows as unfinished. Works on any node.
 function Get-Remaining {
     Get-Pending | ForEach-Object { "$($_.Resource) does not checkpoint $($_.To) in place of $($_.Old)" }
-    # A member that only limits the owners may be offline on purpose.
-    $changed = @($Plan.Resources | Where-Object { $_.Keep -or @(Get-Renamed) -contains $_.Name })
-    $offline = @(Get-Offline @(Get-Renamed)) + @($changed | ForEach-Object { $_.Name } | Where-Object { -not (Test-Online $_) })
-    $offline | Select-Object -Unique | ForEach-Object { "$_ is not online" }
-    Get-GroupMember | Where-Object { "$($_.State)" -eq 'Failed' } | ForEach-Object { "$($_.Name) has failed" }
+    @(Get-Stopped) + @(Get-Offline @(Get-Renamed)) | Select-Object -Unique | ForEach-Object { "$_ is not online" }
+    Get-NewFailure | ForEach-Object { "$_ has failed" }
     foreach ($resource in $Plan.Resources | Where-Object { $_.Keep }) {
         Compare-List "the owner list of $($resource.Name)" $resource.Keep @(Get-PossibleOwner $resource.Name)
         if ($resource.Keep -notcontains (Get-Owner)) { "$($resource.Name) is still on $(Get-Owner)" }
@@ -439,7 +501,11 @@ function Get-Remaining {
 
 # The node whose registry has the group's data; nothing if the remaining steps can run on any node.
 function Get-RepairNode {
-    if (-not (Get-Pending) -and (Test-RenamedOnline)) { return }
+    if (-not (Get-Pending)) {
+        $waiting = Get-Renamed | Where-Object { $Run.LeftOffline -notcontains $_ -and -not (Test-Serving $_) }
+        $hasMovedAsPlanned = $Plan.Node -and $Plan.Nodes -notcontains $Plan.Node -and $Plan.Nodes -contains (Get-Owner)
+        if (-not $waiting -or $hasMovedAsPlanned) { return }
+    }
     if ($Plan.Node -and -not $Back -and (Get-Pending)) { return $Plan.Node }
     if (Test-RenamedOnline) { return Get-Owner }
     if (Test-Path -LiteralPath (Get-Folder)) { $Here } elseif ($Plan.Node) { $Plan.Node } else { 'the node where it last ran' }
@@ -455,11 +521,14 @@ function Test-Ready([string] $Node) {
 function Initialize-Plan {
     $Run.Situation, $Run.Pending = (Get-Situation), @(Get-Pending)
     $Run.Moves = Test-MustMove
-    # The check does not cover the undo, and the cluster may have changed during an earlier plan.
+    # The check covers only part of the undo, and the cluster may have changed during an earlier plan.
     if ($Back -or ($Apply -and $Plan -ne $Plans[0])) {
         if (-not $Back) { Assert-NoDifference @(Get-Difference) }
-        if ($Run.Pending) { Assert-NoOverwrite @(Get-Related @(Get-Renamed)) $Here -Planned }
+        # The undo writes the old key even if its resource stays offline.
+        $writers = @(if ($Back) { Get-Renamed }) + @(Get-Restarted)
+        if ($Run.Pending) { Assert-NoOverwrite $writers $Here -Planned }
     }
+    if ($Apply -and $Plans.Count -gt 1) { Assert-NoObstacle @(Get-Obstacle) }
     foreach ($rename in $Run.Pending) {
         $doubts = @(Get-Rival $rename.From $rename.Resource $Here | ForEach-Object { "$($_.Text) is on this node" })
         if (-not (Test-Online $rename.Resource)) { $doubts += "$($rename.Resource) is not online" }
@@ -492,7 +561,8 @@ function Get-Rerun { "powershell.exe -NoProfile -ExecutionPolicy Bypass -File $(
 function Show-Recovery([string] $Lost, [string[]] $Up) {
     $members = @(Get-GroupMember)
     $names, $keys = @($members | ForEach-Object { "$($_.Name)" }), @($members | ForEach-Object { Get-Key $_ })
-    $free = @($Up | Where-Object { -not (Get-Rival $keys $names $_ | Where-Object { $_.Online }) })
+    $usable = @($Up | Where-Object { -not (Get-TargetObstacle $_ @(Get-Renamed)) })
+    $free = @($usable | Where-Object { -not (Get-Rival $keys $names $_ | Where-Object { $_.Online }) })
     Write-Host "  Next: start $Lost, and run this script there. If you cannot, run the service from its stored copies:"
     Write-Host "  1. Have the group on a node where no online resource shares its keys (now: $(if ($free) { $free -join ', ' } else { 'none' }))."
     Write-Host '  2. On that node, export the keys listed above, and configure the application to use a listed key.'
@@ -511,38 +581,84 @@ function Show-State {
         $up = @(Get-ClusterNode | Where-Object { "$($_.State)" -ne 'Down' } | ForEach-Object { "$($_.Name)" })
         if ($up -notcontains $node -and $up.Count -lt @(Get-ClusterNode).Count) { return Show-Recovery $node $up }
         Write-Host "  Its data is on $node. Do not start its resources on $owner."
-        Write-Host "  Next: Get-ClusterGroup | Where-Object Name -eq $(Format-Literal $Plan.Group) | Move-ClusterGroup -Node $(Format-Literal $node)"
+        if ($up -contains $node) { Get-NodeObstacle $node | ForEach-Object { Write-Host "  First resolve this: $_." } }
+        if (Get-AvailabilityGroup) {
+            Write-Host "  Next: use SQL Server to fail the availability group over to $node."
+        } else {
+            Write-Host "  Next: Get-ClusterGroup | Where-Object Name -eq $(Format-Literal $Plan.Group) | Move-ClusterGroup -Node $(Format-Literal $node)"
+        }
     }
-    Write-Host "  Next, on $(if ($node) { $node } else { $owner }): $(Get-Rerun)"
+    $causes = @(if ($Run.Refusal) { $Run.Refusal } else { Get-Obstacle })
+    if (-not $causes -and -not (Get-Pending) -and ((Get-Stopped) -or (Get-Offline @(Get-Renamed)))) { $causes = @(Get-NodeObstacle $owner) }
+    if ($causes) { return Write-Host "  Next: resolve this, or another run will stop too: $($causes -join '; ')" }
+    Get-NewFailure | ForEach-Object { Write-Host "  First find out why $_ has failed, and remove the cause." }
+    Write-Host "  Next, on $(if ($node) { $node } elseif (Get-Stopped) { $Here } else { $owner }): $(Get-Rerun)"
     if (-not $Back) { Write-Host '  To undo instead, add -Back.' }
 }
 
 # Without -Apply, a reason to stop is only printed, so that the steps can still be read.
 function Invoke-Guard([scriptblock] $Guard) { try { & $Guard } catch { if ($Apply) { throw } else { Write-Host "  -Apply would stop: $_" } } }
 
+# Does what is possible for a group whose data is on another node.
+function Invoke-Elsewhere {
+    if (-not (Get-Pending) -and -not (Get-Stopped)) {
+        # Only the operator knows whether it is offline on purpose, or a run there was interrupted.
+        foreach ($name in Get-Offline @(Get-Renamed)) {
+            if ($Run.LeftOffline -notcontains $name -and (Confirm-Start $name)) { return }
+        }
+    } elseif ($Back -and (Get-RepairNode) -ne (Get-Owner)) {
+        # The group needs its old possible owners in order to return to its data.
+        Assert-NoObstacle @(Get-Obstacle)
+        $Run.Situation = Get-Situation
+        foreach ($resource in $Plan.Resources | Where-Object { $_.Keep }) { Set-Owner $resource.Name $resource.Keep }
+    }
+}
+
+function Show-Offline {
+    $changed = @(Get-Renamed) + @($Plan.Resources | Where-Object { $_.Keep } | ForEach-Object { $_.Name })
+    foreach ($name in Get-NotOnline) {
+        $isRelevant = ($changed + $Run.FailedBefore + $Run.LeftOffline) -contains $name
+        if ($isRelevant) { Write-Host "WARNING: $name is left in the state $((Get-Resource $name).State)." }
+    }
+}
+
 function Invoke-Repair($Plans, $Unrepaired, $Missing) {
     $Missing | ForEach-Object { Write-Host "NOT KNOWN: $_" }
     $nodes = @(try { Get-ClusterNode } catch { Write-Host 'No cluster was found, so the steps are not compared with it.' })
-    $problem = if (@($nodes | ForEach-Object { "$($_.Name)" }) -notcontains $Here) { 'run this script on a cluster node' }
+    $nodeNames = @($nodes | ForEach-Object { "$($_.Name)" })
+    $Here = Get-LocalNode $nodeNames
+    $problem = if ($nodeNames -notcontains $Here) { 'run this script on a cluster node' }
     elseif ($nodes[0].PSObject.TypeNames -like 'Deserialized.*') { "this PowerShell cannot pipe cluster objects. Run: $(Get-Rerun)" }
     if ($Apply -and -not $problem -and -not (Test-Administrator)) { $problem = 'run this script as an administrator' }
     if ($problem -and $Apply) { throw $problem } elseif ($problem) { Write-Host "Before -Apply: $problem" }
     $open = @()
     try {
-        if (-not $problem -and -not $Back) { Invoke-Guard { Assert-Repairable } }
+        if (-not $problem) { Invoke-Guard { Invoke-Check } }
         foreach ($Plan in $Plans) {
             Write-Host "`n$($Plan.Group), on $($Plan.Node): $($Plan.Findings)"
             $ready = -not $problem -and (Test-Ready $Here)
+            if ($Apply -and -not $ready) {
+                Invoke-Elsewhere
+                $ready = Test-Ready $Here
+            }
             if ($Apply -and -not $ready) { Write-Host "  skipped: the script and the group must both be on $(Get-RepairNode)"; continue }
             if ($ready) { Invoke-Guard { Initialize-Plan } }
             Step "save the keys and checkpoint lists in $(Get-Folder); write way-back.ps1" { $Run.Pending -or (-not $Back -and (Get-Remaining)) } { Save-State }
             & $Plan.Steps
-            if ($Apply -and (Test-Interrupted)) { [IO.File]::Delete((Get-Marker)) }
+            if ($Apply) { Remove-Marker }
+        }
+        # This comes last, so that a member that keeps failing does not hold up the undo of another group.
+        foreach ($Plan in $Plans) {
+            if ($Apply -and $Back -and (Get-Stopped) -and (Test-Ready $Here)) {
+                $Run.Situation = Get-Situation
+                Start-Stopped
+                Remove-Marker
+            }
         }
     } finally {
         # Also runs after an error or Ctrl-C, and only reads.
         foreach ($Plan in $Plans | Where-Object { $Apply }) {
-            try { if (Get-Remaining) { $open += $Plan.Group; Show-State } } catch {
+            try { if (Get-Remaining) { $open += $Plan.Group; Show-State } else { Show-Offline } } catch {
                 $open += $Plan.Group
                 Write-Host "`nThe state of $($Plan.Group) could not be read: $_`n  Next: $(Get-Rerun)"
             }
