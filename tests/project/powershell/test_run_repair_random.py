@@ -13,6 +13,7 @@ import clusckpt
 from clusckpt_spec.formats.review import Finding
 from tests.support.design.review.design_and_output import plans_in, script_of
 from tests.support.powershell.conditions import Conditions, drawn_conditions, run_under
+from tests.support.powershell.repairs import for_mock
 from tests.support.powershell.stale_clusters import (
     AVAILABILITY_GROUP,
     CHANGES,
@@ -64,7 +65,7 @@ def drawn_case(random, folder, changes):
         owners = {plain(name): {*member.owners} for name, member in real.members.items()}
         is_step = any(owners[plain(new.resource)] == {*new.after} for new in lists)
         if repaired and not is_step:
-            script = script_of(*files, "--repair", strategy)
+            script = for_mock(script_of(*files, "--repair", strategy))
             conditions = drawn_conditions(random, real)
             return Case(script, repaired, repaired != findings, reviewed, change, real, conditions)
 

@@ -70,11 +70,19 @@ def test_a_step_that_cannot_succeed_stops_the_script_before_any_change(layout, s
     assert "Next, on" not in result.output
 
 
-def test_the_undo_stops_nothing_on_a_paused_node():
-    result = run(RENAMED, APPLY, "(Get-ClusterNode N1).State = 'Paused'", f"{APPLY} -Back")
+@pytest.mark.parametrize(
+    ("change", "reason"),
+    [
+        ("(Get-ClusterNode N1).State = 'Paused'", "N1 is paused"),
+        ("(Get-Mocked B).OwnerGroup = Get-ClusterGroup GA", "B is no longer in GB"),
+    ],
+    ids=["paused", "other group"],
+)
+def test_the_undo_stops_nothing_that_it_cannot_start(change, reason):
+    result = run(RENAMED, APPLY, change, f"{APPLY} -Back")
 
     assert (online(result), result.resources["B"].checkpoints) == ({"A", "B", "Web"}, [OWN])
-    assert "N1 is paused" in result.errors
+    assert reason in result.errors
 
 
 def test_a_move_avoids_a_paused_node_and_leaves_a_failed_member_alone():

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from clusckpt.pages.powershell import literal
-from tests.support.powershell.repairs import PRELUDE, for_mock
+from tests.support.powershell.repairs import PRELUDE
 from tests.support.powershell.runspaces import run_in_runspace
 from tests.support.powershell.stale_clusters import NODES
 
@@ -58,7 +58,7 @@ def run_under(conditions, layout, script, *steps):
         layout.cluster(),
         layout.registry(),
         online=sorted(Conditions().online(layout)),
-        arguments={"Script": for_mock(script)},
+        arguments={"Script": script},
     )
 
 

@@ -234,10 +234,18 @@ function Assert-Repairable {
     }
 }
 
+function Assert-Undoable {
+    foreach ($Plan in $Plans) {
+        $members = @(Get-MemberName)
+        Assert-NoDifference @(Get-Renamed | Where-Object { $members -notcontains $_ } | ForEach-Object { "$_ is no longer in $($Plan.Group)" })
+    }
+    Assert-Feasible
+}
+
 function Invoke-Check {
     $Run.FailedBefore = @(foreach ($Plan in $Plans) { Get-UnrelatedFailure })
     try {
-        if ($Back) { Assert-Feasible } else { Assert-Repairable }
+        if ($Back) { Assert-Undoable } else { Assert-Repairable }
     } catch {
         $Run.Refusal = "$_"
         throw
