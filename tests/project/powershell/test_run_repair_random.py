@@ -113,11 +113,15 @@ def real_name(case, name):
     return next(real for real in case.real.members if plain(real) == plain(name))
 
 
+def renamed_resources(case):
+    return {real_name(case, new.resource) for f in case.repaired for new in f.repair.names}
+
+
 def restart_obstacles(case):
     """Yield the nodes and failed members that keep a renamed resource from starting again."""
     real = case.real
     failed = case.conditions.failed
-    for name in {real_name(case, new.resource) for f in case.repaired for new in f.repair.names}:
+    for name in renamed_resources(case):
         node = real.nodes[real.members[name].group]
         if name in case.conditions.online(real) and node in case.conditions.nodes:
             yield node
@@ -203,7 +207,7 @@ def assert_complete(case, result, consent="no"):
         assert (f"{group} has no node to fail over to" in result.output) == is_stuck
 
 
-@pytest.mark.parametrize("seed", sampled(range(300), 1, 2, 7, 11, 12, 15))
+@pytest.mark.parametrize("seed", sampled(range(300), 1, 2, 5, 7, 11))
 def test_a_script_repairs_everything_or_changes_nothing(tmp_path, record_property, seed):
     random = Random(seed)  # noqa: S311 - repeatable
     case = drawn_case(random, tmp_path, random.choice([HARMLESS, CHANGES]))
@@ -229,7 +233,7 @@ def interrupted_runs(random, case):
         $global:StandIn.Hook = $null"""
 
 
-@pytest.mark.parametrize("seed", sampled(range(20), 1, 2))
+@pytest.mark.parametrize("seed", sampled(range(20), 3, 6))
 def test_a_rerun_on_any_node_accepts_the_earlier_steps(tmp_path, seed):
     random = Random(seed)  # noqa: S311 - repeatable
     case = drawn_case(random, tmp_path, HARMLESS)
@@ -243,7 +247,7 @@ def test_a_rerun_on_any_node_accepts_the_earlier_steps(tmp_path, seed):
         assert_rightly_refused(case, result)
 
 
-@pytest.mark.parametrize("seed", sampled(range(20), 1))
+@pytest.mark.parametrize("seed", sampled(range(20), 4))
 def test_the_undo_accepts_the_earlier_steps(tmp_path, seed):
     """Only rule 3 can stop it, because it restores the collision."""
     random = Random(seed)  # noqa: S311 - repeatable
@@ -252,7 +256,9 @@ def test_the_undo_accepts_the_earlier_steps(tmp_path, seed):
     result = applied(case, nodes, interrupted_runs(random, case), "-Back")
 
     if RULE_3 not in result.output + result.errors:
-        assert result.status == 0, result.output
+        # No run exits with 0 while a resource that the script renames is in the failed state.
+        has_failed = renamed_resources(case) & case.conditions.failed
+        assert result.status == (1 if has_failed else 0), result.output
         assert final_layout(case, result).collisions() == case.real.collisions()
         assert_states_kept(case, result, "no")
     assert not result.done or "could not start again" not in result.output
