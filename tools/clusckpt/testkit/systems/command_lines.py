@@ -26,7 +26,7 @@ SET_REQUIRED_PARAMETERS: Final = (
     " | Set-ClusterParameter -Multiple "
     "@{ CommandLine = 'ping.exe -t 127.0.0.1'; CurrentDirectory = $env:SystemRoot }"
 )
-"""A Generic Application cannot start without these two (MsCS/generic-application)."""
+"""A Generic Application cannot start without these two private properties."""
 
 _OPEN = (
     "[Microsoft.Win32.RegistryKey]::OpenBaseKey('LocalMachine', '{base}').OpenSubKey({key}, $true)"
