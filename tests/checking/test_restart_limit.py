@@ -147,3 +147,15 @@ def test_the_report_names_the_limit_if_the_verdict_rests_on_it(port, has_advice,
 
     assert report.startswith("violates")
     assert ('add "done" to the restore' in report) == has_advice
+
+
+@pytest.mark.parametrize(
+    ("first", "expected"), [("read N1 5", "conforms"), ("NodeJoin N2", "violates")]
+)
+def test_a_restore_without_done_may_outlast_reads_of_the_registry(first, expected):
+    later = f"260 {first}", "700 read N1 5", "1000 poll A Online", "1010 read N1 1"
+    trace = tiny_log(*RESTORED, *later)
+    lines = [replace(line, done=None) if line.at == 200 else line for line in trace.lines]
+
+    assert strict_verdict(without_done(trace)) == expected
+    assert strict_verdict(replace(trace, lines=tuple(lines))) == expected

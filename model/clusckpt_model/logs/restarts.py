@@ -12,8 +12,8 @@ shows the resource as not online. For example, with a restore that returns at se
 | 100 poll A Online, 800 offline A, 900 poll A Offline | 210 |
 
 The limit holds in every log with times. A restore can take many minutes, so one without `done`
-counts as lasting until the next line's `at`. A trace that a test saved has the limit only if it is
-timed.
+counts as lasting until the next line's `at`. It can outlast lines that only read a node's data,
+because they need no Cluster service. A trace that a test saved has the limit only if it is timed.
 
 The restore sets `Resource.held` to `MAY_RESTART`, and a later part of its line changes that to
 `STAYS_OFFLINE`. A request, a move or a crash of the owner clears both, because it explains a start.
@@ -24,6 +24,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import takewhile
 from math import inf
+
+from msgspec import structs
 
 from clusckpt_model.logs.actions import Action
 from clusckpt_model.logs.cluster import (
@@ -51,6 +53,7 @@ from clusckpt_model.logs.moments import (
 )
 from clusckpt_model.logs.requests import settled_by
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Observation, TraceLine
 
 
 def deadlines(
@@ -105,14 +108,26 @@ def _last_sign_of_waiting(log: Log, restore: Moment, resource: Resource) -> Mome
     return max(signs, key=by_end)
 
 
+def is_local_read(line: TraceLine) -> bool:
+    """Return whether a line only reads registries or key containers."""
+    seen = line.observed
+    if seen is None or not isinstance(line.event, events.Observe):
+        return False
+    rest = structs.replace(seen, registry={}, containers={}, exact=False, whole_tree=False)
+    return rest == Observation()
+
+
 def _end_of(log: Log, restore: Moment) -> Moment:
-    """Return a moment that ends when a restore does: at its `done`, or at the next line's `at`."""
+    """Return a moment that ends when a restore does: at its `done`, or at a later line's `at`."""
+    end = restore
     if restore.line.done is None:
         for later in _following(log, restore):
             if later.line.at is not None:
                 late = later.first[0], later.begin + log.skew + FLOAT_TOLERANCE, inf
-                return replace(later, end=later.begin, last=later.first, late=late)
-    return restore
+                end = replace(later, end=later.begin, last=later.first, late=late)
+                if not is_local_read(later.line):
+                    break
+    return end
 
 
 def _following(log: Log, moment: Moment) -> Iterator[Moment]:

@@ -50,9 +50,11 @@ def without_done(trace):
 
 
 def with_longest_restores(trace):
-    """Return the timed log in which each restore is done at the next line's `at`."""
+    """Return the timed log in which each restore is done at the next line that is not a read."""
     lines = [*trace.lines]
     for index, line in enumerate(lines[:-1]):
         if isinstance(line.event, RestoreClusterDatabase):
-            lines[index] = replace(line, done=lines[index + 1].at)
+            later = lines[index + 1 :]
+            others = (other for other in later if not (other.observed and other.observed.registry))
+            lines[index] = replace(line, done=next(others, later[-1]).at)
     return replace(trace, lines=tuple(lines))

@@ -13,6 +13,7 @@ from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.following.factored.outline import Outline
 from clusckpt.oracle.following.factored.restarts import NO_RESTARTS, Restarts
 from clusckpt_model.logs.cluster import ONLINE, PENDING_SECONDS, STARTING, STOPPING
+from clusckpt_model.logs.restarts import is_local_read
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -31,6 +32,7 @@ class RestartDeadlines:
             self._members[fold(resource.group)].add(fold(resource.name))
         self._node = Folded("")  # where the database was last restored
         self._restore_line = 0  # the number of that line
+        self._is_restoring = False  # whether that call may still be in progress
         # A new deadline is infinite until a line gives the time from which it counts.
         self._deadlines = dict[Folded, float]()
         self._now = -inf  # the time of the last line that has one
@@ -47,9 +49,11 @@ class RestartDeadlines:
                 self._extend(name)
             if label in {STARTING, ONLINE}:
                 self._take_providers_along(name)
-        time = source_of(line).at
-        if time is not None and line.number != self._restore_line:
-            self._set_time(time)
+        source = source_of(line)
+        if source.at is not None and line.number != self._restore_line:
+            self._is_restoring = self._is_restoring and is_local_read(source)
+            if not self._is_restoring:
+                self._set_time(source.at)
         is_in_time = {name: self._now <= limit for name, limit in self._deadlines.items()}
         for name, label in shown.items():
             if label == ONLINE:
@@ -63,6 +67,7 @@ class RestartDeadlines:
             case events.RestoreClusterDatabase(node=node):
                 self._node = fold(node)
                 self._restore_line = line.number
+                self._is_restoring = True
                 names = set[Folded]().union(*self._members.values())
                 self._deadlines = {} if line.at is None else dict.fromkeys(names, inf)
             case events.CreateClusterResource(group=group):
