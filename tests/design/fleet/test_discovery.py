@@ -10,6 +10,7 @@ from clusckpt.design.fleet.discovery import clusters_in, read_cluster, relative_
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.review.options import FailOn
 from clusckpt.files.errors import UnusableInput
+from tests.support.commands import run
 from tests.support.messages import assert_facts
 
 ALLOWED = "allowed: regular files, at most 268435456 bytes (256 MiB) per cluster"
@@ -191,3 +192,25 @@ def test_undecodable_file_name_is_escaped(folder: Path) -> None:
     places = [relative_name(folder, path) for path in clusters_in(folder, "*.json")]
 
     assert places == ["a.json", "b.json", r"\udcff.json"]
+
+
+@pytest.mark.parametrize(
+    ("form", "encoding"),
+    [("json", "utf-8-sig"), ("text", "utf-8"), ("text", "utf-16"), ("html", "utf-8")],
+)
+def test_a_report_may_be_saved_among_the_results(tmp_path: Path, form: str, encoding: str) -> None:
+    design = tmp_path / "prod.json"
+    design.write_text(
+        '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}'
+    )
+    results = tmp_path / "results"
+    results.mkdir()
+    (results / "report").touch()
+    done = run("review", "--fleet", tmp_path, "--output", results, "--format", form)
+    (results / "report").write_text(done.stdout, encoding=encoding)
+
+    assert "prod.json" in (results / "clusters.jsonl").read_text()
+    assert clusters_in(tmp_path, results=results) == clusters_in(tmp_path) == (design,)
+    (results / "report").write_text(design.read_text(), encoding=encoding)
+    with pytest.raises(UnusableInput, match="output folder with a cluster"):
+        clusters_in(tmp_path, results=results)

@@ -10,6 +10,7 @@ that is skipped is reported with a reason.
 
 import re
 import stat
+from codecs import BOM_UTF8, BOM_UTF16
 from collections.abc import Iterator
 from dataclasses import dataclass
 from hashlib import sha256
@@ -40,6 +41,17 @@ _RESULT_NAME = re.compile(
     re.VERBOSE,
 )
 """Matches the names of the files in a results folder."""
+
+_REPORT_START = re.compile(
+    rb"""^\W*"format":\s*"clusckpt-fleet/1"
+      | ^\W*Fleet\s.*:\s+[\d,]+\s+clusters?:
+      | <title>clusckpt\ review\ --fleet:
+    """,
+    re.VERBOSE | re.MULTILINE | re.DOTALL,
+)
+"""Finds the beginning of a fleet's summary as JSON, text or HTML."""
+
+_REPORT_START_BYTES = 4096
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +107,7 @@ def _is_output(entry: Path, results: Path | None) -> bool:
     if results is None or not target.is_relative_to(realpath(results)):
         return all(map(_is_result, _files(entry))) and any(_files(entry))
     for file in _files(target):
-        if not _RESULT_NAME.fullmatch(file.name):
+        if not _looks_like_result(file):
             came = f"an output folder with a cluster of the fleet (the file {quoted(file.name)})"
             allowed = "a new folder, or one that has only the results of a fleet review"
             raise UnusableInput(str(results), None, came, allowed, "choose another --output")
@@ -103,7 +115,23 @@ def _is_output(entry: Path, results: Path | None) -> bool:
 
 
 def _is_result(file: Path) -> bool:
-    return bool(_RESULT_NAME.fullmatch(file.name)) and lexists(file.with_name(DATABASE_NAME))
+    return lexists(file.with_name(DATABASE_NAME)) and _looks_like_result(file)
+
+
+def _looks_like_result(file: Path) -> bool:
+    """Return whether a review writes a file, or its output was redirected to it."""
+    if _RESULT_NAME.fullmatch(file.name):
+        return True
+    try:
+        if not stat.S_ISREG(file.lstat().st_mode):
+            return False
+        with file.open("rb") as stream:
+            start = stream.read(_REPORT_START_BYTES)
+    except OSError:
+        return False
+    # A shell creates the file, empty, before the review starts. Windows PowerShell writes UTF-16.
+    text = start.replace(b"\0", b"").lstrip(BOM_UTF8 + BOM_UTF16)
+    return not text or bool(_REPORT_START.search(text))
 
 
 def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
