@@ -160,3 +160,20 @@ def test_since_option_is_rejected_with_pseudonyms() -> None:
 
     assert done.exit_code == 2
     assert "--since cannot be used with --stand-ins" in done.stderr
+
+
+@pytest.mark.parametrize(
+    "key",
+    [
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\NARWHAL",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\NARWHAL\Cluster",
+        r"SOFTWARE\Wow6432Node\Microsoft\Microsoft SQL Server\NARWHAL\Setup",
+        r"SOFTWARE\Microsoft\Windows NT\CurrentVersion\Perflib\MSSQLFDLauncher$NARWHAL",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\150\Tools",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\Instance Names\SQL",
+    ],
+)
+def test_only_the_instance_is_hidden_in_a_key_of_sql_server(key: str) -> None:
+    names = Pseudonyms()
+
+    assert names.consistently(lambda: names.key(key)) == key.replace("NARWHAL", "INSTANCE1")
