@@ -261,6 +261,7 @@ class PlantedRun:
             "lacks the change of": lambda: self._lacks_change(earlier, root, seen),
             "data of another checkpoint": lambda: self._is_of_other(line, seen),
             "was right, but": lambda: self._is_only_on_passive_node(line, node, root),
+            "which . has left": lambda: self.record[line][1].get(sentence.split()[-3]) != node,
             "earlier lines rule out": lambda: True,  # It says no more than the verdict.
             "last written there": lambda: call["call"] == "RegSetValueEx",
             "arrived|appeared|did not arrive": lambda: seen != self.record[line - 1][0],

@@ -132,3 +132,15 @@ def test_a_later_write_does_not_hide_that_the_header_lacks_a_value(at, has_advic
 
     assert done.returncode == 1
     assert ('the header has no value "v"' in unwrapped(done.stdout)) is has_advice
+
+
+@pytest.mark.parametrize(
+    "arrival", [move("N2"), move("N2") | {"observed": {"registry": {"N2": {KEY: {}}}}}]
+)
+def test_the_former_owner_is_the_first_cause_if_no_restored_value_was_read(arrival, tmp_path):
+    path = trace_file(tmp_path, online(), write(2), arrival, shows(READ, N1=None))
+
+    seen, causes = CauseText.of(violation_in(path).cause)
+
+    assert "was right" not in seen
+    assert_facts(causes[0], "N1 did not keep its data", RuleID.LOCAL_REGISTRY)

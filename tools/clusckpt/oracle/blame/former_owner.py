@@ -18,6 +18,7 @@ from clusckpt.oracle.blame.seen_trees import (
 from clusckpt.oracle.verdict import Violation
 from clusckpt_model.names import Folded
 from clusckpt_model.state import ClusterState
+from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.trace import Observation
 
 
@@ -27,9 +28,9 @@ def right_restore_elsewhere(
     seen: Observation,
     violations: Sequence[Violation],
 ) -> Fields:
-    """Name the resource that has left the wrong node, and the node at which it arrived intact.
+    """Name the resource that has left the wrong node, if no other data is wrong.
 
-    The result is empty unless the trace shows both.
+    The restore on its new node is called right only if a value was read there.
 
     Args:
         trees: the run up to the rejected line.
@@ -47,11 +48,16 @@ def right_restore_elsewhere(
     for history in covering:
         resource = nearest.resources[history.resource]
         target = history.restored_on
+        if resource.state is ResourceState.ONLINE:  # `trees` applies a start only once it is read.
+            target = nearest.owner_of(history.resource)
         if target is None or target in doubted or resource.group not in trees.departures[node]:
             continue
-        is_read = under_root(history, node_slots(seen, target)) or trees.was_restore_read(history)
-        if is_read and _is_all_else_right(trees, nearest, seen, node):
-            return {"departed": resource.name, "target": nearest.nodes[target].name}
+        if _is_all_else_right(trees, nearest, seen, node):
+            slots = under_root(history, node_slots(seen, target))
+            is_read = any(name is not None for _, name in slots)
+            is_read |= target == history.restored_on and trees.was_restore_read(history)
+            claim = f"the restore on {nearest.nodes[target].name} was right, but "
+            return {"departed": resource.name, "right restore": claim if is_read else ""}
     return {}
 
 
