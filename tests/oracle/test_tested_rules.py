@@ -143,7 +143,11 @@ BOX = sandbox.PLAIN_CONTAINERS[0]
             full_replicator.RecreatedNameInheritsCopies,
             [DELETE, CREATE, event_of("set_value", "N1", KEY, "New", 1), ONLINE],
         ),
-        (RuleID.IN_BACKUP, full_replicator.BackupOmitsCopies, [BACKUP, write(), RESTORE, ONLINE]),
+        (
+            RuleID.IN_BACKUP,
+            full_replicator.BackupOmitsCopies,
+            [ONLINE, BACKUP, write(), OFFLINE, RESTORE, ONLINE],
+        ),
         (
             RuleID.CRYPTO_CONTAINERS,
             full_replicator.ExistingContainerIsKept,

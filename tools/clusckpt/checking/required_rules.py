@@ -36,16 +36,16 @@ _WHAT_TO_LOG: Final = {
         "after it is created again"
     ),
     RuleID.IN_BACKUP: (
-        "BackupClusterDatabase, a write of a new value, RestoreClusterDatabase, the next start, "
-        f"and {_READ}"
+        "BackupClusterDatabase, a write of a new value while the resource is online, a stop or a "
+        f"wait longer than the capture delay, RestoreClusterDatabase, the next start, and {_READ}"
     ),
     RuleID.INSTANCES: (
         "two online resources that share a key and have different values, a move of one to the "
         f"node of the other, and there {_READ}"
     ),
     RuleID.NOT_PASSED_TO_DLL: (
-        "a checkpoint control code for an online resource, with its status and the state of the "
-        "resource, in a line without a time"
+        "a checkpoint control code for an online resource, with its status, and then the state "
+        "of the resource, in lines without a time"
     ),
     RuleID.CRYPTO_CONTAINERS: (
         "a start on a node that lacks a checkpointed key container, and then that node's containers"

@@ -65,6 +65,11 @@ class Arrivals:
             if has_run or origin != node or node in self._written:
                 unread.add(root)
 
+    def note_overwrite(self, resource: Folded, other: Folded, node: Folded) -> None:
+        """Record a start that restores another resource's key, which hides that one's arrival."""
+        if not self.has_arrived(resource, node):
+            self._arrived[node].discard(other)
+
     def has_arrived(self, resource: Folded, node: Folded) -> bool:
         """Return whether the latest start of a resource on a node followed one on another node."""
         return resource in self._arrived.get(node, ())

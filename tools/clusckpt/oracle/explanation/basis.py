@@ -75,7 +75,7 @@ def verdict_basis(
         create: creates the follower that accepted them.
         required: until these rules are tested, only the work budget limits the cost.
     """
-    watcher = _BasisWatcher(header, rules, required)
+    watcher = _BasisWatcher(RuleCoverage(header, lines), rules, required)
     report = report_of(
         follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
     )
@@ -95,11 +95,13 @@ def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> Verd
 class _BasisWatcher:
     """Collects the basis of a verdict from the first lines of a trace."""
 
-    def __init__(self, header: Header, rules: Rulebook, required: frozenset[RuleID]) -> None:
+    def __init__(
+        self, coverage: RuleCoverage, rules: Rulebook, required: frozenset[RuleID]
+    ) -> None:
         """Start with no rule tested."""
         self.is_done = self._is_whole = False
         self._states = self._lines = 0
-        self._coverage = RuleCoverage(header)
+        self._coverage = coverage
         self._rules = rules
         self._required = required
         self._unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
@@ -135,13 +137,14 @@ class _BasisWatcher:
         for name in state.resources:
             owner = state.owner_of(name)
             if self._owners.get(name, owner) != owner:
-                self._coverage.note_new_owner(name, owner)
+                self._coverage.cluster.note_new_owner(name, owner)
             self._owners[name] = owner
 
     def _note_restores(self, before: ClusterState, after: ClusterState, line: int) -> None:
         for (node, root), tree in _changed_trees(before, after, line):
             self._unread[node, root] = tree
-            self._coverage.values.note_restore(node, root, find(after.nodes[node].registry, root))
+            restored = find(after.nodes[node].registry, root)
+            self._coverage.cluster.values.note_restore(node, root, restored)
 
     def finish(self, follower: ProductFollower) -> None:
         """Note that every line was examined."""

@@ -4,9 +4,11 @@ from collections import defaultdict
 from collections.abc import Iterator
 from itertools import chain
 
-from clusckpt.oracle.explanation.wrong_copies import Slot
+from clusckpt.oracle.explanation.wrong_copies import Possible, Slot
+from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 from clusckpt_model.registry import RegistryKey, Value, key_path, value_of, walk
+from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Header, Observation, ObservedTree
 from clusckpt_spec.formats.values import WrittenValue
@@ -33,9 +35,20 @@ class KnownValues:
         """By node, what restores have left in the slots since they were last read or written."""
         self._discounted = defaultdict[Folded, Values](dict)
         """Those of the unread values that say nothing about the latest start."""
+        self._doubted: dict[Slot, dict[Folded, set[object]]] = {}
+        """By slot and node, the data before and after each uncertain write since a certain one."""
+        self._unknown: dict[Slot, set[object]] = {}
+        """The data of the writes with an unknown result, until a line confirms it."""
+        self._open: dict[tuple[Slot, object], set[Folded]] = {}
+        """The nodes of the writes that never returned, and can take effect at any later time."""
+        self._platform = start.cluster.platform
+        for node, containers in start.containers.items():
+            for name, keys in containers.items():
+                self.write(fold(node), container_slot(name), keys)
         for node, tree in start.registry.items():
             for key, named in tree.items():
-                self.create(fold(node), key_path(key))
+                for path in upwards(key_path(key)):
+                    self.write(fold(node), (path, None), value=True)
                 for name, value in named.items():
                     self.write(fold(node), (key_path(key), fold(name)), data_of(value))
 
@@ -49,35 +62,118 @@ class KnownValues:
             self.existed.add(slot)
         return old
 
-    def write(self, node: Folded, slot: Slot, value: object) -> object:
+    def written_by(self, event: events.AnyEvent) -> Values:
+        """Return the data that a successful call leaves on its node, except for existing keys."""
+        if isinstance(event, events.CryptGenKey):
+            return {container_slot(event.container): event.keys}
+        if not isinstance(event, events.RegistryWrite):
+            return {}
+        path = key_path(event.key, event.view, self._platform)
+        if isinstance(event, events.RegDeleteTree):
+            return dict.fromkeys(self.slots_anywhere(path))
+        if isinstance(event, events.RegDeleteValue):
+            return {(path, fold(event.name)): None}
+        node = fold(event.node)
+        written: Values = {}
+        for key in upwards(path):
+            if self._known(node, (key, None)) and self.possible(node, (key, None)) == {True}:
+                break
+            written[key, None] = True
+        if isinstance(event, events.RegSetValueEx):
+            written[path, fold(event.name)] = data_of(event.value)
+        return written
+
+    def write(self, node: Folded, slot: Slot, value: object, *, is_certain: bool = True) -> object:
         """Record a written value, and return the one that it replaces."""
+        if not is_certain:
+            self.doubt(node, slot, value)
+        elif slot in self._doubted:
+            self._doubted[slot].pop(node, None)
+            self._unknown.get(slot, set()).discard(value)
         known = self._set(node, slot, value)
         self._discounted[node].pop(slot, None)
         return self._unread[node].pop(slot, known)
 
-    def create(self, node: Folded, path: FoldedPath) -> None:
-        """Record that a key and its ancestors exist."""
-        for key in upwards(path):
-            self.write(node, (key, None), value=True)
+    def doubt(self, node: Folded, slot: Slot, value: object) -> None:
+        """Record a write that may have had no effect, or have come earlier or later."""
+        known = self._known(node, slot)
+        doubted = self._doubted.setdefault(slot, {}).setdefault(node, set())
+        doubted.update((value, known, self._unread[node].get(slot, known)))
+        doubted.add(self._discounted[node].get(slot, known))
+
+    def note_unknown_result(self, node: Folded, slot: Slot, data: object, *, is_open: bool) -> None:
+        """Record the data of a write without a result. If it `is_open`, it never returned."""
+        if self.possible(node, slot) != {data}:  # Otherwise the result makes no difference.
+            self._unknown.setdefault(slot, set()).add(data)
+        self.doubt(node, slot, data)
+        if is_open:
+            self._open.setdefault((slot, data), set()).add(node)
+
+    @property
+    def has_unknown_results(self) -> bool:
+        """Whether a write with an unknown result may have changed something."""
+        return bool(self._unknown)
+
+    def confirm(self, node: Folded, values: Values) -> None:
+        """Record that a node had some data, so that another node can only get it by a restore."""
+        for slot in self._unknown.keys() & values.keys():
+            if values[slot] in self._doubted[slot].get(node, ()):
+                self._unknown[slot].discard(values[slot])
+
+    def doubted(self, slot: Slot) -> Possible:
+        """Return what uncertain writes may have left in a slot, on any node."""
+        return frozenset(chain(*self._doubted.get(slot, {}).values()))
+
+    def is_doubted(self, node: Folded | None, slot: Slot, data: object) -> bool:
+        """Return whether an uncertain write on a node, or on any node, can explain some data."""
+        writers = {name for name, own in self._doubted.get(slot, {}).items() if data in own}
+        writers.update(self._open.get((slot, data), ()))
+        is_written = bool(writers) if node is None else node in writers
+        return is_written or data in self._unknown.get(slot, ())
+
+    def _known(self, node: Folded, slot: Slot) -> object:
+        return self.by_node[node].get(slot[0], {}).get(slot[1])
+
+    def possible(self, node: Folded, slot: Slot) -> Possible:
+        """Return what a node may have in a slot now."""
+        likely = self._unread[node].get(slot, self._known(node, slot))
+        return frozenset({likely, *self._doubted.get(slot, {}).get(node, ())})
+
+    def without_restores(self, node: Folded, slot: Slot) -> Possible:
+        """Return what a node may have in a slot if only the discounted restores have happened."""
+        earlier = self._discounted[node].get(slot, self._known(node, slot))
+        return frozenset({earlier, *self._doubted.get(slot, {}).get(node, ())})
 
     def read(self, node: Folded, values: Values) -> Values:
         """Record observed values, and return those that show a change."""
+        changed = {slot: data for slot, data in values.items() if self.is_change(node, slot, data)}
         unread = self._unread[node]
-        discounted = self._discounted[node]
-        changed = {}
         for slot, data in values.items():
-            known = self._set(node, slot, data)
-            earlier = known
+            self._set(node, slot, data)
             if unread:
                 unread.pop(slot, None)
-                earlier = discounted.pop(slot, known)
-            if data not in (known, earlier):
-                changed[slot] = data
+                self._discounted[node].pop(slot, None)
         return changed
+
+    def is_change(self, node: Folded, slot: Slot, data: object) -> bool:
+        """Return whether neither a write nor a discounted restore can have left data on a node."""
+        known = self._known(node, slot)
+        if data == known or data == self._discounted[node].get(slot, known):
+            return False
+        return not self.is_doubted(node, slot, data)
+
+    def is_missing(self, node: Folded, slot: Slot) -> bool:
+        """Return whether any data in a slot would be a change."""
+        return self._known(node, slot) is None and self.without_restores(node, slot) == {None}
 
     def slots_under(self, node: Folded, root: FoldedPath) -> list[Slot]:
         """Return the known slots of a key and its subkeys."""
         keys = self.by_node[node]
+        return [(key, name) for key in keys if lies_under(root, key) for name in keys[key]]
+
+    def slots_anywhere(self, root: FoldedPath) -> list[Slot]:
+        """Return the slots of a key and its subkeys that are known on any node."""
+        keys = self._names
         return [(key, name) for key in keys if lies_under(root, key) for name in keys[key]]
 
     def had_values_under(self, node: Folded, root: FoldedPath) -> bool:
@@ -118,6 +214,11 @@ class KnownValues:
             if listed := next((above for above in upwards(path) if above in shown), None):
                 shown[listed] |= {(path, name): None for name in self._names[path]}
         return shown
+
+
+def container_slot(name: str) -> Slot:
+    """Return the slot for the keys of a container. No registry path has an empty component."""
+    return (Folded(""),), Folded(container_id(name))
 
 
 def data_of(value: WrittenValue | None) -> object:

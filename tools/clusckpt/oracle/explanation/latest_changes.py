@@ -10,7 +10,12 @@ from clusckpt_model.rules import Part
 from clusckpt_model.rules.clause import Where
 from clusckpt_spec.register import RuleID
 
-_BY_VALUE: Final = {RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.RESTORE_BEFORE_ONLINE}
+_BY_VALUE: Final = {
+    RuleID.CAPTURE_ONLINE,
+    RuleID.KB_SAVE_AT_OFFLINE,
+    RuleID.RESTORE_BEFORE_ONLINE,
+    RuleID.DELETED_WITH_RESOURCE,
+}
 """The rules that are not tested merely because they were the last to change a stored copy."""
 
 
@@ -38,8 +43,8 @@ class LatestChanges:
         return 0, None
 
     def stored_by(self, resource: Folded, checkpoint: Where) -> list[RuleID]:
-        """Return the rules that a stored copy tests. A database restore also tests its backup."""
+        """Return the rule that a stored copy tests whatever its values are, if there is one."""
         _, rule = self.last(Part.COPY, resource, checkpoint)
         if rule is None or rule in _BY_VALUE:
             return []
-        return [rule, RuleID.IN_BACKUP] if rule is RuleID.RESTORE_DATABASE else [rule]
+        return [rule]

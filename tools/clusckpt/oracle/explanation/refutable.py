@@ -4,7 +4,6 @@ from collections.abc import Mapping
 from itertools import chain
 from typing import Final
 
-from clusckpt_model.names import fold
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
@@ -54,21 +53,14 @@ STATE_RULES: Final[dict[type, RuleID]] = {
 
 
 def could_reach_dll(line: TraceLine) -> bool:
-    """Return whether a Cluster service handled a control code for a resource whose DLL is running.
+    """Return whether a later state of Online shows that a line's control code missed the DLL.
 
     A DLL that gets the code hangs, and its resource fails. A system that returns no status, such
     as a Python class, does not dispatch control codes. A timed log may show a failure that
     it does not log, so it would pass with that bug.
     """
-    if line.at is not None:
-        return False
-    if not isinstance(line.event, events.ClusterResourceControl) or line.returned is None:
-        return False
-    states = (line.observed or Observation()).states
-    return any(
-        fold(name) == fold(line.event.resource) and state == "Online"
-        for name, state in states.items()
-    )
+    is_code = isinstance(line.event, events.ClusterResourceControl)
+    return is_code and line.returned is not None and line.at is None
 
 
 def has_service_status(line: TraceLine) -> bool:
