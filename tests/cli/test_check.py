@@ -86,7 +86,7 @@ def test_violation_notes_that_ms_cmrp_would_allow_it() -> None:
     """A lost change that only the protocol document allows is still a violation."""
     result = _run(LOST)
 
-    assert "  note     ms-cmrp would allow it, but observed Windows behaviour differs\n" in (
+    assert "  note     ms-cmrp would allow it, but the default reading does not\n" in (
         result.stdout
     )
     assert _run(LOST, "--reading", "all").stdout.startswith(

@@ -69,15 +69,19 @@ def cluster_schema() -> Schema:
     """
     description = "A cluster with the checkpoints of its resources, as JSON or YAML."
     schema = _document(Cluster, "cluster-1", CLUSTER_FORMAT, description)
-    # Only a design file has these short forms. The cluster in any other format does not.
+    _allow_short_forms(schema["$defs"])
+    return schema
+
+
+def _allow_short_forms(definitions: Schema) -> None:
+    """Allow a string for a group or a key, as only a design file and a trace's header do."""
     for structure, field in (
         ("Cluster", "groups"),
         ("Resource", "registry_checkpoints"),
         ("Resource", "required_keys"),
     ):
-        entries = schema["$defs"][structure]["properties"][field]
+        entries = definitions[structure]["properties"][field]
         entries["items"] = {"anyOf": [entries["items"], {"type": "string"}]}
-    return schema
 
 
 def trace_schema() -> Schema:
@@ -91,6 +95,7 @@ def trace_schema() -> Schema:
     beside = _beside_event() | definitions.pop("Moment")["properties"]
     pairing = definitions.pop("Pairing")["properties"]
     _allow_value_notations(definitions)
+    _allow_short_forms(definitions)
     for event in lines:
         is_call = not issubclass(event, TraceOnly | RunEvent)
         node = {"node": {"type": ["string", "null"]}} if issubclass(event, TraceOnly) else {}

@@ -69,6 +69,11 @@ OwnChoice = Literal[
 ]
 """An ambiguity and a choice that no document rules out."""
 
+BuiltInReading = Literal[
+    "mscs-page", "kb174070", "ms-cmrp", "windows-observed", "vcs-regrep", "live-pair"
+]
+"""The name of a built-in reading."""
+
 
 class ConformSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """How `clusckpt conform` checked a trace: it allowed whatever no document forbids.
@@ -104,6 +109,8 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     `capture_delay` is the longest time, in seconds, that the capture of a change can take.
     `pending_timeout` is the longest time, in seconds, that a start, a stop or the detection of a
     crash can take, unless lines show a longer one.
+    `reading` is the reading that the source follows. `clusckpt check` tries it if the default
+    reading does not pass the trace, except for `ms-cmrp`, which allows data loss.
     """
 
     format: Literal["clusckpt-trace/1"]
@@ -119,6 +126,7 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     conform: ConformSettings | None = None
     capture_delay: Seconds | None = None
     pending_timeout: Annotated[float, msgspec.Meta(gt=0)] | None = None
+    reading: BuiltInReading | None = None
 
 
 class LoggedEvent(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -65,7 +65,7 @@ def with_other_readings(checked: CheckedTrace) -> CheckedTrace:
         is_long = next(islice(checked.lines, MAX_SMALL_TRACE, None), None) is not None
         if allowing and (is_long or count_checkpoints(checked.header) > MAX_SMALL_TRACE):
             names = ", ".join(allowing)
-            note = f"{names} would allow these lines, but observed Windows behaviour differs"
+            note = f"{names} would allow these lines, but the default reading does not"
             return replace(checked, advice=(note, *checked.advice))
     reports = judge_prepared(_prepared(checked), others).reports
     return replace(checked, judgement=replace(judgement, reports={**reports, **judgement.reports}))

@@ -87,7 +87,7 @@ def other_readings_note(trace: TraceReport) -> str:
     others = [name for name in trace.consistent_with or () if name in names]
     if not others or trace.verdict != "violates":
         return ""
-    return f"{', '.join(others)} would allow it, but observed Windows behaviour differs"
+    return f"{', '.join(others)} would allow it, but the default reading does not"
 
 
 def qualification(trace: TraceReport) -> str:

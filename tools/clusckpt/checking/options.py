@@ -53,6 +53,7 @@ class CheckOptions:
         required: the rules that some trace must test.
         status_only: whether to leave out the advice, the slice and the other readings, on which
             the exit status does not depend.
+        default: the reading that decides if the user selected none.
     """
 
     reading: Reading | None = None
@@ -66,13 +67,14 @@ class CheckOptions:
     budget: float = 1
     required: frozenset[RuleID] = frozenset()
     status_only: bool = False
+    default: Reading = WINDOWS_OBSERVED
 
     @property
     def deciding(self) -> tuple[Reading, ...]:
         """The readings that determine the verdict."""
         if self.reading is not None:
             return (self.reading,)
-        return WINDOWS_READINGS if self.by_all else (WINDOWS_OBSERVED,)
+        return WINDOWS_READINGS if self.by_all else (self.default,)
 
     @property
     def readings(self) -> tuple[Reading, ...]:
@@ -85,7 +87,7 @@ class CheckOptions:
         policy = Policy.for_trace(
             header,
             self.deciding,
-            is_named=self.reading is not None,
+            is_named=self.reading is not None or self.default is not WINDOWS_OBSERVED,
             reported=self.readings,
             strict=self.strict,
             assume_failures=self.assume_failures,

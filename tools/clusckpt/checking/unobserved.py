@@ -1,4 +1,4 @@
-"""Find what a conforming trace left untested: subkeys that it did not read, and failed writes.
+"""Find what a conforming trace left untested: unread subkeys and values, and failed writes.
 
 This is advice, from one scan of the lines without the model. Any event that can start a resource
 counts as a restore, and the nodes are not distinguished.
@@ -7,8 +7,9 @@ counts as a restore, and the nodes are not distinguished.
 from bisect import bisect
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
+from clusckpt.files.messages import counted, quoted
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, is_refused_write
 from clusckpt.oracle.explanation import added_root
 from clusckpt_model.logs.moments import orders_by_time
@@ -16,7 +17,7 @@ from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, fold, parse_path
 from clusckpt_model.registry import canonical, key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
-from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
+from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, ObservedKey, TraceLine
 
 MAX_NAMED_SUBKEYS: Final = 5
 
@@ -74,6 +75,18 @@ def _latest(indexes: dict[FoldedPath, int], path: FoldedPath) -> int:
     return max(indexes.get(path[:length], 0) for length in range(len(path) + 1))
 
 
+class _Omission(NamedTuple):
+    """A write that a read left out, with its index and that of the first restore after it."""
+
+    written: int
+    restored: int
+    event: events.RegSetValueEx
+
+
+_Writes = dict[Folded, tuple[int, events.RegSetValueEx]]
+"""By the name of a value, its first write since a restore of its key was read, and the index."""
+
+
 class _Scan:
     """The indexes of the lines at which each key was created, deleted, restored and observed."""
 
@@ -86,7 +99,9 @@ class _Scan:
             for root in resource.registry_checkpoints:
                 self._roots[key_path(root.key, root.view, self._platform)].add(fold(resource.name))
         self._created: dict[FoldedPath, tuple[int, str]] = {}
-        self._recent: set[tuple[str, View]] = set()  # written since the last deletion
+        self._recent: dict[tuple[str, View], _Writes] = {}  # written since the last deletion
+        self._writes: dict[FoldedPath, _Writes] = {}
+        self._omitted: dict[FoldedPath, dict[Folded, _Omission]] = defaultdict(dict)
         self._deleted: dict[FoldedPath, int] = {}
         self._seen_keys: dict[FoldedPath, int] = {}
         self._seen_trees: dict[FoldedPath, int] = {}
@@ -101,8 +116,10 @@ class _Scan:
             self._failures += 1
             self._first_failure = self._first_failure or line.number
         elif isinstance(event, (events.RegSetValueEx, events.RegCreateKeyEx)):
-            if (event.key, event.view) not in self._recent:
-                self._create(index, event.key, event.view)
+            self._write(index, event)
+        elif isinstance(event, events.RegDeleteValue):
+            path = key_path(event.key, event.view, self._platform)
+            self._writes.get(path, {}).pop(fold(event.name), None)
         elif event.traits.starts != "none":
             resource = fold(getattr(event, "resource", ""))
             group = getattr(event, "group", "")
@@ -119,32 +136,68 @@ class _Scan:
         if line.observed:
             self._observe(index, line.observed)
 
-    def _create(self, index: int, key: str, view: View) -> None:
-        self._recent.add((key, view))
+    def _write(self, index: int, event: events.RegSetValueEx | events.RegCreateKeyEx) -> None:
+        writes = self._recent.get((event.key, event.view))
+        if writes is None:
+            writes = self._create(index, event.key, event.view)
+        if isinstance(event, events.RegSetValueEx):
+            writes.setdefault(fold(event.name), (index, event))
+
+    def _create(self, index: int, key: str, view: View) -> _Writes:
         path = key_path(key, view, self._platform)
         if path not in self._created or self._created[path][0] < _latest(self._deleted, path):
             native = canonical(parse_path(key), view, platform=self._platform)
             self._created[path] = index, SEPARATOR.join(native)
+            self._writes[path] = {}
+        self._recent[key, view] = self._writes[path]
+        return self._writes[path]
 
     def _observe(self, index: int, seen: Observation) -> None:
         self.has_stored_copies |= bool(seen.stored)
         for tree in seen.registry.values():
             for key, values in tree.items():
                 is_whole = seen.whole_tree or values is None
-                (self._seen_trees if is_whole else self._seen_keys)[key_path(key)] = index
+                path = key_path(key)
+                (self._seen_trees if is_whole else self._seen_keys)[path] = index
+                if path in self._writes:
+                    self._read_values(path, values, is_exact=is_whole or seen.exact)
 
-    def _restores_to_observe(self, path: FoldedPath, created: int) -> Iterator[int]:
-        """Yield a subkey's first restore, and the last `Started`, which should have read it too."""
-        for length in range(len(path)):
+    def _read_values(self, path: FoldedPath, values: ObservedKey, *, is_exact: bool) -> None:
+        """Record which of the values that were written before a restore a read leaves out."""
+        writes = self._writes[path]
+        omitted = self._omitted[path]
+        restored = []
+        for name, (written, event) in writes.items():
+            restores = [index for _, index in self._next_restores(path, written)]
+            if not restores:  # The other writes are later still.
+                break
+            restored.append(name)
+            if not is_exact and written > _latest(self._deleted, path):
+                omitted[name] = _Omission(written, min(restores), event)
+        for name in restored:
+            del writes[name]
+        if is_exact:
+            omitted.clear()
+        for spelled in values if values and omitted else ():
+            omitted.pop(fold(spelled), None)
+
+    def _next_restores(self, path: FoldedPath, after: int) -> Iterator[tuple[Folded, int]]:
+        """Yield each resource that checkpoints a key, with its first restore after an index."""
+        for length in range(len(path) + 1):
             for name in self._roots.get(path[:length], ()):
                 subjects = (name, ""), ("", self._groups.get(name, "")), ("", "")
                 later = [
-                    indexes[bisect(indexes, created)]
+                    indexes[bisect(indexes, after)]
                     for subject in subjects
-                    if (indexes := self._restores[subject]) and indexes[-1] > created
+                    if (indexes := self._restores[subject]) and indexes[-1] > after
                 ]
                 if later:
-                    yield max(min(later), self._started.get(name, 0))
+                    yield name, min(later)
+
+    def _restores_to_observe(self, path: FoldedPath, created: int) -> Iterator[int]:
+        """Yield a subkey's first restore, and the last `Started`, which should have read it too."""
+        for name, index in self._next_restores(path[:-1], created):
+            yield max(index, self._started.get(name, 0))
 
     def advice(self) -> Iterator[str]:
         if self._failures:
@@ -164,4 +217,18 @@ class _Scan:
                 "subkeys that were written but not observed after a restore: "
                 f"{', '.join(keys[:MAX_NAMED_SUBKEYS])}{more}; to detect their loss, read the key "
                 'with all its subkeys and add "whole_tree": true to the observation'
+            )
+        omissions = [
+            omission
+            for path, by_name in self._omitted.items()
+            for omission in by_name.values()
+            if _latest(self._seen_trees, path) < omission.restored
+        ]
+        if omissions:
+            first = min(omissions).event
+            yield (
+                f"the reads after a start or move never mention "
+                f"{counted(len(omissions), 'written value')} (the first is {quoted(first.name)} in "
+                f"{first.key}); to detect such a loss, read all values and subkeys and add "
+                '"whole_tree": true to the observation'
             )

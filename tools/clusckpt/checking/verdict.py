@@ -5,8 +5,11 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Final
 
+from msgspec import structs
+
 from clusckpt.checking import additions
 from clusckpt.checking.decision import decision_for, with_missed_choices
+from clusckpt.checking.header_reading import other_reading, rejection_note, suggestion
 from clusckpt.checking.lagging_copies import lag_advice
 from clusckpt.checking.log_advice import state_advice, undecided_advice
 from clusckpt.checking.log_defects import has_failure, log_defects
@@ -26,6 +29,7 @@ from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_afte
 from clusckpt.oracle.explanation import header_hint, verdict_basis
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
+from clusckpt_spec.readings import MS_CMRP
 
 ADDITION_SHARE: Final = 0.25
 """The budget of each part of the report other than the verdict, relative to the full search."""
@@ -54,9 +58,29 @@ def check_trace(
     Raises:
         UnusableInput: A line of the trace is invalid.
     """
-    alternatives = Alternatives(trace.header)
+    named = other_reading(trace.header, options)
+    # A slice must not name that reading, which might pass it.
+    alternatives = Alternatives(structs.replace(trace.header, reading=None))
     trace = replace(trace, header=alternatives.header, lines=alternatives.lines(trace.lines))
+    notes = []
     with failed_outputs() as errors:
+        check = _Check(trace, options, searching)
+        if named is MS_CMRP and not check.done.has_passed:
+            notes.append(suggestion(named))
+        elif named and not check.done.has_passed:
+            second = _Check(trace, replace(options, default=named), searching)
+            if second.done.has_passed:
+                notes.append(rejection_note(named, check.done))
+                check = second
+        checked = check.added(progress)
+        advice = (*notes, *checked.advice, *check.untested_writes())
+    return replace(checked, advice=advice, errors=tuple(errors))
+
+
+class _Check:
+    """Decides a trace, and on request adds the parts of a report that follow the verdict."""
+
+    def __init__(self, trace: TraceFile, options: CheckOptions, searching: Progress | None) -> None:
         done = None
         if trace.cuts:
             from clusckpt.checking.cut_lines import decide_with_cuts  # noqa: PLC0415 - rarely needed
@@ -68,29 +92,19 @@ def check_trace(
         done = done or decision_for(trace.header, lines, options)
         if (header := with_missed_choices(trace.header, lines, done, options)) != trace.header:
             trace, done = replace(trace, header=header), decision_for(header, lines, options)
-        checked = _Additions(trace, lines, done, options, coverage).added(progress)
-        if done.has_passed and not is_from_system(trace.header):
-            with secondary_output(f"list the untested writes of {trace.path}", requested=False):
-                checked = replace(checked, advice=(*checked.advice, *coverage.advice()))
-    return replace(checked, errors=tuple(errors))
-
-
-class _Additions:
-    """Adds the parts of a report that follow the verdict."""
-
-    def __init__(
-        self,
-        trace: TraceFile,
-        lines: BudgetedLines,
-        done: Decision,
-        options: CheckOptions,
-        coverage: WriteCoverage,
-    ) -> None:
+        self.done: Decision = done
         self._trace = trace
         self._lines = lines
-        self._done = done
         self._options = options
         self._coverage = coverage
+
+    def untested_writes(self) -> list[str]:
+        trace = self._trace
+        advice = []
+        if self.done.has_passed and not is_from_system(trace.header):
+            with secondary_output(f"list the untested writes of {trace.path}", requested=False):
+                advice = self._coverage.advice()
+        return advice
 
     @contextmanager
     def _part(
@@ -108,7 +122,7 @@ class _Additions:
 
     def added(self, progress: Callable[[int, int], None] | None) -> CheckedTrace:
         trace = self._trace
-        done = self._done
+        done = self.done
         options = self._options
         checked = CheckedTrace(
             trace.path,
@@ -152,14 +166,14 @@ class _Additions:
         advice = []
         if report.violation:
             with self._part("say what the log cannot show"):
-                advice += unseen_event_advice(self._done.deciding.trace, report.violations)
+                advice += unseen_event_advice(self.done.deciding.trace, report.violations)
         with self._part("try a resource failure"):
             if line := self._rejected_failure():
                 advice.append(
                     f"line {line} is allowed if the resource failed for a reason of its own; log "
                     "FailClusterResource, or use --assume-failures"
                 )
-        if self._done.has_passed and not is_from_system(trace.header):
+        if self.done.has_passed and not is_from_system(trace.header):
             advice += self._allowed_losses(checked)
         advice += tolerance_notes(trace.header, report.reading)
         with self._part("look for a recreated key"):
@@ -171,12 +185,12 @@ class _Additions:
             advice += time_out_advice(trace, report.violation)
             advice += state_advice(trace, report.violation)
             with self._part("try a crash after the last stop"):
-                advice += crash_after_stop(self._done.deciding.search, report)
+                advice += crash_after_stop(self.done.deciding.search, report)
             with self._part("try a longer time-out"):
-                advice += longer_time(self._done.deciding)
+                advice += longer_time(self.done.deciding)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
-        if (found := self._done.deciding).is_strict and found.ordinary.violation:
+        if (found := self.done.deciding).is_strict and found.ordinary.violation:
             with self._part("look for a cause"):
                 advice += filter(None, [causes.suggestion(found)])
         return advice
@@ -184,13 +198,18 @@ class _Additions:
     def _allowed_losses(self, checked: CheckedTrace) -> list[str]:
         """Describe what a passing trace shows, and a reader may expect to be a violation."""
         trace = self._trace
-        found = self._done.deciding
+        found = self.done.deciding
         advice = []
         with self._part("look for overwritten instances"):
             advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
         if found.report.inferred or has_failure(trace):
             with self._part("look for lost writes"):
-                advice += loss_advice(trace, found.lines, found.report.inferred)
+                advice += loss_advice(
+                    trace,
+                    found.lines,
+                    found.report.inferred,
+                    has_assumptions=bool(checked.assumptions),
+                )
         with self._part("look for a lagging stored copy"):
             if self._coverage.has_stored_copies():
                 advice += lag_advice(trace, found.lines, checked.rules, found.follower)
@@ -199,7 +218,7 @@ class _Additions:
     def _rejected_failure(self) -> int | None:
         """Return the violating line, if an assumed resource failure would explain it."""
         header = self._trace.header
-        judgement = self._done.judgement
+        judgement = self.done.judgement
         violation = judgement.deciding_report.violation
         if judgement.kind not in additions.SLICEABLE or violation is None:
             return None
@@ -208,4 +227,4 @@ class _Additions:
             return None
         options = replace(self._options, assume_failures=True, other_readings=False, evidence=False)
         lenient = decision_for(header, self._lines, options)
-        return violation.line if lenient.progress > self._done.progress else None
+        return violation.line if lenient.progress > self.done.progress else None

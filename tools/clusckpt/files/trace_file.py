@@ -18,6 +18,7 @@ from clusckpt.files.call_pairs import HalfLine, joined_calls
 from clusckpt.files.cluster_file import check_format
 from clusckpt.files.conversion import to_struct
 from clusckpt.files.cut_json import CutObject
+from clusckpt.files.design_shorthand import expanded
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import (
     header_without_hives,
@@ -31,6 +32,7 @@ from clusckpt.files.trace_checks import (
 )
 from clusckpt.files.trace_line import JSON_ARRAY, CachingLineParser, parse_object
 from clusckpt_spec.formats.check import LogFile, LogWarning
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import (
     TRACE_FORMAT,
@@ -284,6 +286,14 @@ def parse_header(text: str, path: str, number: int) -> Header:
     return header_of(content, source)
 
 
+def _without_short_forms(cluster: object, source: FileLine) -> object:
+    """Expand what a design may abbreviate, such as a key that is a plain string."""
+    with suppress(msgspec.ValidationError):  # Most headers have nothing to expand.
+        msgspec.convert(cluster, Cluster)
+        return cluster
+    return expanded(cluster, FileLine(source.path, source.line, (*source.prefix, "cluster")))
+
+
 def header_of(content: object, source: FileLine) -> Header:
     """Convert parsed JSON to a validated header, with hive prefixes removed.
 
@@ -291,6 +301,8 @@ def header_of(content: object, source: FileLine) -> Header:
         UnusableInput: The data is not a valid header.
     """
     content = with_plain_values(content, HEADER_VALUES, source)
+    if isinstance(content, dict) and "cluster" in content:
+        content = content | {"cluster": _without_short_forms(content["cluster"], source)}
     header = header_without_hives(to_struct(content, Header, source))
     if located := next(header_faults(header), None):
         raise source.refusal(*located)
