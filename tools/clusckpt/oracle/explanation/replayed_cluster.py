@@ -17,7 +17,7 @@ from clusckpt.oracle.explanation.overlaps import Overlaps, Write
 from clusckpt.oracle.explanation.refutable import STATE_RULES
 from clusckpt.oracle.explanation.wrong_copies import Host, Slot, WrongCopies
 from clusckpt_model.backups import backup_id
-from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import PENDING, ClusterState
@@ -47,7 +47,8 @@ class ReplayedCluster:
         _pending: the resources that are still starting or stopping in every run.
         _unfinished: the resources and nodes of the starts that may not have restored their keys.
         _just_started: the resources that the latest line has started, in an unknown order.
-        _hindered: the nodes on which an open or protected key may have blocked a restore.
+        _hindrances: the node and path of each open or protected key, and whether it is open.
+        _blocked: the resources and nodes of the starts whose restore such a key may have blocked.
     """
 
     def __init__(self, start: ResetParams | Header, overlaps: Overlaps) -> None:
@@ -74,7 +75,8 @@ class ReplayedCluster:
         self._pending: set[Folded] = set()
         self._unfinished: set[tuple[Folded, Folded]] = set()
         self._just_started: set[Folded] = set()
-        self._hindered: set[Folded] = set()
+        self._hindrances: set[tuple[Folded, FoldedPath, bool]] = set()
+        self._blocked: set[tuple[Folded, Folded]] = set()
         for name, roots in self.roots.by_resource.items():
             self._note_copies(name, *roots)
 
@@ -95,8 +97,8 @@ class ReplayedCluster:
 
     def has_restored(self, node: Folded, path: FoldedPath) -> bool:
         """Return whether the latest starts on a node have restored a key in every run."""
-        starts = ((name, node) for name in self.covering(path))
-        return node not in self._hindered and self._unfinished.isdisjoint(starts)
+        starts = [(name, node) for name in self.covering(path)]
+        return self._blocked.isdisjoint(starts) and self._unfinished.isdisjoint(starts)
 
     def overlapping_data(self, line: TraceLine, node: Folded | None) -> set[tuple[Slot, object]]:
         """Return what is written during a line on a node, or on any node."""
@@ -159,10 +161,21 @@ class ReplayedCluster:
                     if host == Host(fold(event.node), is_running=True):
                         self.may_restart.add(name)
                         self._stop(name, is_orderly=False)
-            case _ if isinstance(event, events.Hindrance):
-                self._hindered.add(fold(event.node))
+            case events.RegOpenKeyEx() | events.RegCloseKey() | events.RegSetKeySecurity():
+                self._hinder(event)
             case _:
                 self._change_database(event)
+
+    def _hinder(
+        self, event: events.RegOpenKeyEx | events.RegCloseKey | events.RegSetKeySecurity
+    ) -> None:
+        path = key_path(event.key, event.view, self._platform)
+        entry = fold(event.node), path, not isinstance(event, events.RegSetKeySecurity)
+        match event:
+            case events.RegOpenKeyEx() | events.RegSetKeySecurity(writable=False):
+                self._hindrances.add(entry)
+            case _:
+                self._hindrances.discard(entry)
 
     def _wait(self) -> None:
         self.has_waited = True
@@ -293,9 +306,14 @@ class ReplayedCluster:
     def _start(self, resource: Folded, node: Folded) -> None:
         self.hosts[resource] = Host(node, is_running=True)
         self._unfinished.add((resource, node))
+        self._blocked.discard((resource, node))
+        roots = self.roots.by_resource[resource]
+        for place, path, _ in self._hindrances:
+            if place == node and any(overlap(root, path) for root in roots):
+                self._blocked.add((resource, node))
         self.arrivals.start(resource, node, self._residents(resource))
         for wrong in self._wrong.values():
-            wrong.replace_keys(node, self.roots.by_resource[resource])
+            wrong.replace_keys(node, roots)
             wrong.start(resource, node, partial(self.values.without_restores, node))
         for other, host in self.hosts.items():
             if other != resource and host.node == node:
