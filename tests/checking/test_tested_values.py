@@ -16,7 +16,7 @@ DATA = Path(__file__).parents[1] / "data" / "tested-values"
 KEY = "Software\\Acme"
 
 
-@pytest.mark.parametrize("seeds", [range(60), repeated(range(60, 1000))], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(100), repeated(range(100, 1000))], ids=["few", "many"])
 def test_only_a_correct_cluster_gets_credit_for_a_rule(seeds, tmp_path):
     found = defaultdict(dict)
     for scenario, result in outcomes(seeds, tmp_path):
@@ -42,6 +42,8 @@ def test_only_a_correct_cluster_gets_credit_for_a_rule(seeds, tmp_path):
         ("unknown-write", RuleID.RESTORE_BEFORE_ONLINE, 3),
         ("limit-started-overlap", RuleID.RESTORE_BEFORE_ONLINE, 3),
         ("limit-started-unknown", RuleID.RESTORE_BEFORE_ONLINE, 3),
+        ("../edits-and-restores/restart-after-restore.ok", RuleID.IN_BACKUP, 0),
+        ("../incidents/07-lab-key-recreated", RuleID.KB_SAVE_AT_OFFLINE, 3),
         ("keys-already-there", RuleID.CRYPTO_CONTAINERS, 3),
         ("keys-arrive", RuleID.CRYPTO_CONTAINERS, 0),
     ],

@@ -43,7 +43,7 @@ class ReplayedCluster:
         may_restart: the resources that may have restarted unseen.
         has_waited: whether the capture delay has passed since the last write.
         _wrong: by reading name, the values in which a wrong stored copy can differ.
-        _crashing: the resources that run until the next crash, although the replay ends them first.
+        _crashing: the resources that run until a crash or restore, although the replay ends them.
         _pending: the resources that are still starting or stopping in every run.
         _unfinished: the resources and nodes of the starts that may not have restored their keys.
         _just_started: the resources that the latest line has started, in an unknown order.
@@ -121,14 +121,18 @@ class ReplayedCluster:
     # Calls
 
     def postpones_death(self, step: TraceLine) -> bool:
-        """Postpone a death that a logged crash implies, and return whether the step is one."""
-        crash = source_of(step).event
-        if isinstance(step.event, events.Died) and isinstance(crash, events.NodeCrash):
-            name = fold(step.event.resource)
-            if self.hosts.get(name) == Host(fold(crash.node), is_running=True):
-                self._crashing.add(name)
-                return True
-        return False
+        """Postpone a death that a crash or a restore implies, and return whether a step is one."""
+        if not isinstance(step.event, events.Died):
+            return False
+        name = fold(step.event.resource)
+        host = self.hosts.get(name)
+        if not (host and host.is_running):
+            return False
+        cause = source_of(step).event
+        is_crash = isinstance(cause, events.NodeCrash) and fold(cause.node) == host.node
+        if is_crash or isinstance(cause, events.RestoreClusterDatabase):
+            self._crashing.add(name)
+        return name in self._crashing
 
     def apply(self, line: TraceLine) -> None:
         """Record the call of a line. Then call `note_hosts` with the states after it."""
@@ -238,6 +242,7 @@ class ReplayedCluster:
             for wrong in self._wrong.values():
                 wrong.restore_database(name, returned)
             self.may_restart.add(name)
+        self._crashing.clear()
         self.roots = deepcopy(backup)
         self.deleted = DeletedCheckpoints()
         for node in self.values.by_node:

@@ -175,7 +175,8 @@ class WrongCopies:
                 del skipped[slot]
             copy[RuleID.INSTANCES].clear()
             for slot, write in self._store(resource).items():
-                copy[RuleID.KB_SAVE_AT_OFFLINE].setdefault(slot, WrongValue(write.old))
+                if not _is_under(self._untracked[resource], slot):
+                    copy[RuleID.KB_SAVE_AT_OFFLINE].setdefault(slot, WrongValue(write.old))
             self._untracked.pop(resource, None)
             self._unsaved.discard(resource)
         self._pending.pop(resource, None)
