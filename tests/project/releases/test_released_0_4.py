@@ -61,6 +61,8 @@ def test_check_keeps_its_verdicts_and_fields():
     (now,), (then,) = documents(Path("now.json")), documents(FILES / "check.json")
     # Corrected in 0.6.0: an order within the skew is ordinary. The field `order` still has it.
     assert [one["kind"] for one in then["traces"][0].pop("assumptions")] == ["order"]
+    # Corrected in 0.15.0: the write overlaps the stop, so its loss would have passed too.
+    then["traces"][0]["rests_on"]["rules"].remove("CKPT-KB-SAVE-AT-OFFLINE")
 
     assert (status, report.status) == (2, 2)
     assert has_all(without_prose(now), without_prose(then))

@@ -45,6 +45,11 @@ def test_logs_of_loggers_and_instances_keep_their_fields(stored, logs):
     now = as_json(clusckpt.check(*paths, reading="windows-observed", strict=True))
     (then,) = documents(FILES / stored)
     prose = PROSE | {"advice"}
+    if stored == "check-instances.json":
+        # Before 0.15.0, a write of another value during the start hid that the restore was tested.
+        basis = then["traces"][1]["rests_on"]
+        restore = "CKPT-KB-RESTORE-AT-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE"
+        basis["rules"] = sorted((*basis["rules"], *restore))
 
     assert has_all(without_prose(now, prose), without_prose(then, prose))
 

@@ -47,6 +47,9 @@ def test_calls_in_two_lines_and_warnings_keep_their_fields(stored, logs):
     if stored == "check.json":
         # The application dies on N1. Releases before 0.14.0 took that for an orderly stop.
         then["traces"][0]["rests_on"]["rules"].remove("CKPT-KB-SAVE-AT-OFFLINE")
+    if stored == "check-two-lines.json":
+        # Releases before 0.15.0 took a write with an unknown result for an undone offline change.
+        then["traces"][0]["rests_on"]["rules"].remove("CKPT-OFFLINE-OVERWRITTEN")
 
     assert has_all(without_prose(now, prose), without_prose(then, prose))
 

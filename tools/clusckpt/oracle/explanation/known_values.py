@@ -41,6 +41,8 @@ class KnownValues:
         """The data of the writes with an unknown result, until a line confirms it."""
         self._open: dict[tuple[Slot, object], set[Folded]] = {}
         """The nodes of the writes that never returned, and can take effect at any later time."""
+        self.rivals = defaultdict[Slot, dict[Folded, Possible]](dict)
+        """By slot and node, the data of the writes that overlap the last one, and may be later."""
         self._platform = start.cluster.platform
         for node, containers in start.containers.items():
             for name, keys in containers.items():
@@ -142,7 +144,8 @@ class KnownValues:
     def without_restores(self, node: Folded, slot: Slot) -> Possible:
         """Return what a node may have in a slot if only the discounted restores have happened."""
         earlier = self._discounted[node].get(slot, self._known(node, slot))
-        return frozenset({earlier, *self._doubted.get(slot, {}).get(node, ())})
+        doubted = self._doubted.get(slot, {}).get(node, ())
+        return frozenset({earlier, *doubted, *self.rivals[slot].get(node, ())})
 
     def read(self, node: Folded, values: Values) -> Values:
         """Record observed values, and return those that show a change."""
@@ -160,7 +163,7 @@ class KnownValues:
         known = self._known(node, slot)
         if data == known or data == self._discounted[node].get(slot, known):
             return False
-        return not self.is_doubted(node, slot, data)
+        return data not in self.rivals[slot].get(node, ()) and not self.is_doubted(node, slot, data)
 
     def is_missing(self, node: Folded, slot: Slot) -> bool:
         """Return whether any data in a slot would be a change."""

@@ -15,7 +15,7 @@ from clusckpt.oracle.explanation.known_values import KnownValues, Values, upward
 from clusckpt.oracle.explanation.named_roots import added_root, named_root
 from clusckpt.oracle.explanation.overlaps import Overlaps, Write
 from clusckpt.oracle.explanation.refutable import STATE_RULES
-from clusckpt.oracle.explanation.wrong_copies import Host, Slot, WrongCopies
+from clusckpt.oracle.explanation.wrong_copies import Host, Possible, Slot, WrongCopies
 from clusckpt_model.backups import backup_id
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
@@ -361,9 +361,11 @@ class ReplayedCluster:
     def _write(self, line: TraceLine, event: Write) -> None:
         node = fold(event.node)
         written = self.values.written_by(event)
-        uncertain = {*self._uncertain_slots(line, node, written)}
+        uncertain = {*self._uncertain_slots(line, written)}
+        overlapping = self.overlapping_data(line, node)
         for slot, new in written.items():
-            self._write_value(node, slot, new, is_certain=slot not in uncertain)
+            rivals = frozenset(data for other, data in overlapping if other == slot)
+            self._write_value(node, slot, new, rivals, is_certain=slot not in uncertain)
         if isinstance(event, events.CryptGenKey):
             return
         self.has_waited = False
@@ -374,7 +376,7 @@ class ReplayedCluster:
         else:
             self.deleted_roots.difference_update(upwards(path))
 
-    def _uncertain_slots(self, line: TraceLine, node: Folded, written: Values) -> Iterator[Slot]:
+    def _uncertain_slots(self, line: TraceLine, written: Values) -> Iterator[Slot]:
         """Yield the slots of a write that another run could leave with other data."""
         calls = [*self._overlaps.calls(line)]
         for slot in written:
@@ -386,25 +388,26 @@ class ReplayedCluster:
                 or any(not hosts or self._group_of(call) in groups for call in calls)
             ):
                 yield slot
-        for slot, data in self.overlapping_data(line, node):
-            if written.get(slot, data) != data:
-                yield slot
 
     def _group_of(self, call: events.AnyEvent) -> Folded | None:
         """Return the only group that a call concerns, or None."""
         resource = fold(getattr(call, "resource", ""))
         return fold(getattr(call, "group", "")) or self._groups.get(resource)
 
-    def _write_value(self, node: Folded, slot: Slot, new: object, *, is_certain: bool) -> None:
+    def _write_value(
+        self, node: Folded, slot: Slot, new: object, rivals: Possible, *, is_certain: bool
+    ) -> None:
         if slot not in self.values.existed:
             self.deleted.note_new_value(slot)
         doubted = self.values.doubted(slot) if is_certain else frozenset()
         old = self.values.write(node, slot, new, is_certain=is_certain)
+        before = doubted.union({old}, *self.values.rivals[slot].values())
+        self.values.rivals[slot][node] = rivals
         hosts = self.covering(slot[0])
         for wrong in self._wrong.values():
             if doubted:
                 wrong.widen(slot, doubted)
-            wrong.write(node, slot, doubted | {old}, new, hosts)
+            wrong.write(node, slot, before, rivals | {new}, hosts)
             # After `fail`, a write and `online`, the write may be undone. But it may also survive,
             # if the resource had restarted before it. So neither result tests a rule.
             for name in self.may_restart.intersection(hosts):

@@ -37,7 +37,7 @@ class _Uncaptured(NamedTuple):
     """A value before and after its uncaptured writes, and the instances that must not get it."""
 
     old: Possible
-    new: object
+    new: Possible
     others: Collection[Folded]
 
 
@@ -88,22 +88,22 @@ class WrongCopies:
                 )
 
     def write(
-        self, node: Folded, slot: Slot, old: Possible, new: object, hosts: Mapping[Folded, Host]
+        self, node: Folded, slot: Slot, old: Possible, new: Possible, hosts: Mapping[Folded, Host]
     ) -> None:
         """Record a written value. `hosts` has the resources that checkpoint it."""
         for values in self._registries[node].values():
             values.pop(slot, None)
         for resource, host in hosts.items():
             if host == Host(node, is_running=True):
-                others = [name for name in hosts if hosts[name] != host and old != {new}]
+                others = [name for name in hosts if hosts[name] != host and old != new]
                 self._write_online(resource, slot, _Uncaptured(old, new, others))
             elif host.node == node:
                 kept = self._copies[resource][RuleID.OFFLINE_OVERWRITTEN]
                 if self._last_node.get(resource) != node:  # The wrong copy takes this whole tree.
                     kept.clear()
                 self._last_node[resource] = node
-                if old != {new} or slot in kept:
-                    kept[slot] = WrongValue(frozenset({new}))
+                if old != new or slot in kept:
+                    kept[slot] = WrongValue(new)
         if not self._rules.delays_captures:
             self.wait()
 
@@ -111,23 +111,24 @@ class WrongCopies:
         copy = self._copies[resource]
         for rule in (RuleID.OFFLINE_OVERWRITTEN, RuleID.KB_SAVE_AT_OFFLINE, RuleID.IN_BACKUP):
             copy[rule].pop(slot, None)
-        if write.old != {write.new}:
+        if write.old != write.new:
             copy[RuleID.INSTANCES].clear()
         first = self._pending[resource].get(slot, write)
         self._pending[resource][slot] = write._replace(old=first.old)
         if slot in self._stored[resource]:
-            self._stored[resource][slot].add(write.new)
+            self._stored[resource][slot].update(write.new)
         if _is_under(self._untracked[resource], slot):
             return
         skipped = copy[RuleID.CAPTURE_ONLINE]
         oldest = skipped.setdefault(slot, WrongValue(write.old, is_forbidden=False))
         # After a write of the old value, a right copy may equal one that was never captured.
-        if write.new in oldest.possible:
+        if write.new & oldest.possible:
             skipped[slot] = oldest._replace(is_forbidden=False)
 
     def note_restored(self, resource: Folded, slot: Slot, data: object) -> None:
         """Record a value that a resource was seen to have, and that its next capture keeps."""
-        self._pending[resource].setdefault(slot, _Uncaptured(frozenset({data}), data, ()))
+        seen = frozenset({data})
+        self._pending[resource].setdefault(slot, _Uncaptured(seen, seen, ()))
 
     def widen(self, slot: Slot, more: Possible) -> None:
         """Record that any wrong copy may also have some data from an uncertain write."""
@@ -151,9 +152,9 @@ class WrongCopies:
         writes = self._pending.pop(resource, {})
         for slot, write in writes.items():
             if not _is_under(self._untracked[resource], slot):
-                self._stored[resource][slot] = {write.new}
+                self._stored[resource][slot] = {*write.new}
             for other in write.others:
-                self._copies[other][RuleID.INSTANCES][slot] = WrongValue(frozenset({write.new}))
+                self._copies[other][RuleID.INSTANCES][slot] = WrongValue(write.new)
         return writes
 
     def start(self, resource: Folded, node: Folded, local: Callable[[Slot], Possible]) -> None:
