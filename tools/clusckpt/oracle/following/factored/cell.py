@@ -422,10 +422,17 @@ def _match(tree: Tree, path: FoldedPath, key: ObservedKey) -> Mapping[Tree, Tree
     spend(len(key or ()) * (2 if isinstance(tree, RegistryKey) else len(tree.later)))
     if isinstance(tree, RegistryKey):
         return {} if observed_matches(find(tree, path), key) else None
-    indexes = tuple(
-        index for index, option in tree.options() if observed_matches(find(option, path), key)
-    )
-    return tree.narrowed(indexes) if indexes else None
+    indexes = []
+    previous = None
+    agrees = key is None
+    for index, option in tree.options():
+        # A write changes one key, so most versions share this one with their predecessor.
+        if (found := find(option, path)) is not previous:
+            previous = found
+            agrees = observed_matches(found, key)
+        if agrees:
+            indexes.append(index)
+    return tree.narrowed(tuple(indexes)) if indexes else None
 
 
 def valid_value(event: events.RegSetValueEx) -> Value | None:

@@ -43,6 +43,10 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 MAX_VERSIONS: Final = 64
 """A violation is described with this many of the latest versions of a tree."""
 
+_MIN_VERSIONS: Final = 2
+_MAX_COMPARISONS: Final = 8192
+"""Each version is compared with every observed value, so a large observation gets fewer."""
+
 _PARTS: Final = list(Part)
 
 
@@ -106,11 +110,13 @@ class Diagnosis:
         seen = self._checks[cell]
         cases = []
         places = [place for place, _ in observed_keys(seen)]
+        size = sum(len(key or ()) + 1 for _, key in observed_keys(seen))
+        limit = max(_MIN_VERSIONS, min(MAX_VERSIONS, _MAX_COMPARISONS // (size + 1)))
         # Rows that look the same, and got there by the same rules, are compared once.
         groups: dict[object, Rows] = defaultdict(dict)
         for row, history in states.rows.items():
-            versions = list(islice(states.expanded(row, places, MAX_VERSIONS), MAX_VERSIONS))
-            self._is_truncated |= len(versions) == MAX_VERSIONS
+            versions = list(islice(states.expanded(row, places, limit), MAX_VERSIONS))
+            self._is_truncated |= len(versions) >= limit
             for shape, trees in versions:
                 spots = (states.model.locate(shape, place) for place in places)
                 shown = [
