@@ -27,6 +27,8 @@ def conform(*args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - the fields of 
     Test against one reading for a minute and save the failures:
     clusckpt conform --reading mscs-page --budget 60s --artifacts found -- ./adapter --verbose
 
+    Test a Python class: clusckpt conform impl.py:MyCluster
+
     Test the reference model: clusckpt conform --model windows-observed --reading mscs-page
 
     Compare two reports: clusckpt conform --diff old.json new.json

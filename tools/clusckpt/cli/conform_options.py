@@ -1,15 +1,28 @@
 """The options of `clusckpt conform`, with their help."""
 
+import re
+import shutil
+from collections.abc import Sequence
 from dataclasses import KW_ONLY, dataclass
 from enum import StrEnum
 from functools import partial
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Final
 
 import typer
 
 from clusckpt.cli.options import OutputOption, ReportFormat
 from clusckpt_spec.readings import READINGS
+
+_DOTTED: Final = r"[^\W\d]\w*(?:\.\w+)*"
+_CLASS_NAME: Final = re.compile(rf"(?:.+\.py|{_DOTTED}):{_DOTTED}")
+
+
+def names_a_class(command: Sequence[str] | None) -> bool:
+    """Return whether a command names a class, and no existing program."""
+    if not command:
+        return False
+    return bool(_CLASS_NAME.fullmatch(command[0])) and not shutil.which(command[0])
 
 
 class Suite(StrEnum):
@@ -47,7 +60,8 @@ class ConformOptions:
         list[str] | None,
         typer.Argument(
             metavar="COMMAND...",
-            help="The adapter and its arguments, after --.",
+            help="The adapter and its arguments, after --; or a Python class, as FILE.py:CLASS or "
+            "MODULE:CLASS.",
             show_default=False,
         ),
     ] = None
@@ -190,7 +204,7 @@ class ConformOptions:
             min=0,
             metavar="N",
             help="Use at most this many resets to shrink a failure.",
-            show_default="100",
+            show_default="100; 1000 for a class",
         ),
     ] = None
     database: Annotated[

@@ -15,7 +15,8 @@ import typer
 from hypothesis.configuration import set_hypothesis_home_dir
 from rich.console import Console
 
-from clusckpt.cli.conform_options import ConformOptions, Suite
+from clusckpt.cli.conform_class import class_error, loaded_class
+from clusckpt.cli.conform_options import ConformOptions, Suite, names_a_class
 from clusckpt.cli.options import ReportFormat, resolve_reading
 from clusckpt.cli.output import (
     open_output,
@@ -29,6 +30,7 @@ from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.interrupts import interruptible
 from clusckpt.files.trace_line import CALLS
+from clusckpt.testkit import MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.api import plan_for
 from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.programs.sandbox import TEST_CONTAINERS
@@ -50,6 +52,7 @@ from clusckpt.testkit.conformance.suites.run import run
 from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.prompts import Dialogue
 from clusckpt.testkit.systems.system import SystemFault, SystemUnderTest
@@ -88,7 +91,10 @@ def run_conformance(options: ConformOptions) -> int:
     if options.artifacts is not None:
         make_folder(options.artifacts, "--artifacts")
     has_answers = _has_saved_answers(options.console)
-    result = _run_suite(_system(options), plan, quick)
+    if names_a_class(options.command):
+        result = _run_class(options, plan, quick)
+    else:
+        result = _run_suite(_system(options), plan, quick)
     result = replace(result, resumed=result.resumed or has_answers)
     saved: Sequence[Path] = ()
     if options.artifacts is not None:
@@ -230,6 +236,18 @@ def _budget(texts: Sequence[str]) -> Budget:
         raise typer.BadParameter(str(error), param_hint="--budget") from None
 
 
+def _run_class(options: ConformOptions, plan: Plan, quick: QuickOptions | None) -> Result:
+    if options.max_shrinks is None:
+        plan = replace(plan, max_shrinks=MAX_SHRINKS_OF_A_CLASS)
+    with loaded_class(options.command or ()) as (system, file):
+        if options.output and options.output.resolve() == Path(file).resolve():
+            message = "this is the file of the class under test"
+            raise typer.BadParameter(message, param_hint="--output")
+        if quick:  # A run is not resumed if a file of its command has changed.
+            quick = replace(quick, command=(*quick.command, file))
+        return _run_suite(system, plan, quick)
+
+
 def _run_suite(system: SystemUnderTest, plan: Plan, quick: QuickOptions | None) -> Result:
     """Run the tests, and close the implementation even if they fail."""
     log = stderr_console().print
@@ -268,6 +286,11 @@ def _initialize(system: SystemUnderTest) -> Capabilities:
         allowed = "a clusckpt-adapter/1 adapter that responds to initialize"
         place = "adapter"
         raise UnusableInput(place, None, problem, allowed, fault.advice) from error
+    except Exception as error:
+        if isinstance(error, UnusableInput) or not isinstance(system, ReportingSystem):
+            raise
+        place = "the class under test"
+        raise class_error(place, error) from error
 
 
 @contextmanager

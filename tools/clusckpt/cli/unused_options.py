@@ -5,6 +5,7 @@ from typing import Any, Final
 
 import typer
 
+from clusckpt.cli.conform_options import names_a_class
 from clusckpt.files.unused_warning import warn_of_unused
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -65,6 +66,8 @@ def _conform(given: Given) -> Unused:
     yield from _by_format(given, {"json": {"--coverage"}, "junit": {"--coverage"}})
     if "COMMAND" not in given:
         yield "without COMMAND", {"--timeout"}
+    elif names_a_class(given["COMMAND"]):
+        yield "with a Python class", {"--timeout"}
     if "--no-shrink" in given:
         yield "with --no-shrink", {"--max-shrinks"}
     if given.get("--suite") == "quick":
