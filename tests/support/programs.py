@@ -17,6 +17,7 @@ PACKAGES = {
     "cc": "gcc",
     "chromedriver": "chromium-driver",
     "dot": "graphviz",
+    "dotnet": "dotnet-sdk",
     "net": "samba-common-bin",
     "node": "nodejs",
     "pdftotext": "poppler-utils",

@@ -155,6 +155,7 @@ class Adapter:
 
 
 def serve(adapter):
+    sys.stdin.reconfigure(encoding="utf-8")
     for request in map(json.loads, sys.stdin):
         try:
             reply = {"result": adapter.handle(request["method"], request["params"])}

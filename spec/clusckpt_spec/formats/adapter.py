@@ -81,6 +81,7 @@ class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
     `calls` lists the calls that the adapter implements, and `observes` the observation fields that
     it can fill. The conformance kit requests no others. If `nodes` or `platform` is set, every test
     cluster has that number of nodes or that platform. `excluded_inputs` are never sent.
+    With `whole_trees`, `observe` returns every key and value below the requested keys.
     """
 
     protocol: Literal["clusckpt-adapter/1"]
@@ -90,6 +91,7 @@ class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
     nodes: Annotated[int, msgspec.Meta(ge=2, le=64)] | None = None
     platform: Platform | None = None
     excluded_inputs: tuple[InputKind, ...] = ()
+    whole_trees: bool = False
 
 
 class ResetParams(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -128,6 +130,9 @@ class ObserveParams(msgspec.Struct, frozen=True, omit_defaults=True):
     Return null for a requested key, value, container or stored copy that does not exist, and no
     files for a backup that does not exist. Omit a resource that does not exist and anything that is
     unavailable, for example because a node is down.
+
+    An adapter that declares `whole_trees` ignores the value names, and returns each requested key
+    with all its subkeys and values. What it leaves out of a node or a copy is absent.
     """
 
     states: tuple[str, ...] = ()

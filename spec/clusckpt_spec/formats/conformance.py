@@ -139,6 +139,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     `excluded_inputs` the kinds of input that were left out.
     `additions` are the methods or calls that would let a run test more, the most useful first.
     `without_subkeys` is true if extra subkeys were not checked, for lack of `list_subkeys`.
+    `without_extra_values` is true if only the value names of each program were read.
     `small_histories` counts those that ran, and `possible_histories` all that the system allows.
 
     `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
@@ -199,6 +200,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     selected_rules: tuple[str, ...] = ()
     unselected_violations: tuple[FindingRecord, ...] = ()
     shutdown_fault: str = ""
+    without_extra_values: bool = False
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 

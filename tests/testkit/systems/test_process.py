@@ -2,7 +2,6 @@
 
 import os
 import sys
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -102,9 +101,9 @@ PROTOCOL_ONLY = "write only protocol messages to standard output, and log to sta
             "answers in version 1",
             FaultKind.GARBAGE,
             "NodeCrash",
-            ["JSON-RPC", '{"id": 3, "result": {}}'],
+            ['{"id": 3, "result": {}}', "JSON-RPC", '"jsonrpc"'],
         ),
-        ("answers with a list", FaultKind.WRONG_ANSWER, "NodeCrash", ["object", "array"]),
+        ("answers with a list", FaultKind.WRONG_ANSWER, "NodeCrash", ["list", "object"]),
         (
             "answers with no status",
             FaultKind.WRONG_ANSWER,
@@ -175,12 +174,10 @@ def test_deeply_nested_response_is_a_flood_fault(system: Callable[..., ProcessSy
     assert fault.kind is FaultKind.FLOODS
 
 
-def test_log_without_a_first_response_fails_early(system: Callable[..., ProcessSystem]) -> None:
-    """The fault quotes the log line and does not wait for the full timeout."""
-    began = time.monotonic()
-    fault = fault_of(system("logs and waits", 10 * IMPATIENCE_S))
+def test_log_without_a_first_response_is_quoted(system: Callable[..., ProcessSystem]) -> None:
+    fault = fault_of(system("logs and waits", IMPATIENCE_S))
 
-    assert time.monotonic() - began < 5 * IMPATIENCE_S
+    assert "--timeout" in fault.advice
     assert (fault.kind, fault.method) == (FaultKind.GARBAGE, "initialize")
     assert fault.detail == (
         'no response; received a line that is not JSON-RPC: "listening on port 80\\u001b[2J"'
@@ -188,7 +185,7 @@ def test_log_without_a_first_response_fails_early(system: Callable[..., ProcessS
 
 
 def test_a_slow_call_may_log(system: Callable[..., ProcessSystem]) -> None:
-    """After its first response, an adapter gets the full timeout even if it logs."""
+    """An adapter gets the full timeout even if it logs."""
     one = system("logs and is slow", 3 * IMPATIENCE_S)
     driven(one)
 

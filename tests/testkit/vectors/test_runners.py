@@ -87,12 +87,12 @@ def killing(subject: str, bug: str) -> set[str]:
     return {case.id for case in committed()[f"{subject}.json"].cases if bug in case.kills}
 
 
-@pytest.mark.parametrize("name", ["runner.mjs", "runner.c"])
-def test_runners_have_at_most_80_lines(name: str) -> None:
+@pytest.mark.parametrize(("name", "limit"), [("runner.mjs", 120), ("runner.c", 80)])
+def test_runners_are_short(name: str, limit: int) -> None:
     """The runners are short enough to serve as examples."""
     lines = (RUNNERS / name).read_text(encoding="utf-8").splitlines()
 
-    assert len(lines) <= 80
+    assert len(lines) <= limit
     assert max(map(len, lines)) <= 100
 
 

@@ -18,16 +18,53 @@ if (!readings.has(reading) || !command) {
 const adapter = spawn(command, args, { stdio: ["pipe", "pipe", "inherit"] });
 const lines = createInterface({ input: adapter.stdout })[Symbol.asyncIterator]();
 
+const escape = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+const isObject = (one) => one?.constructor === Object;
+const upper = (unit) => (unit.toUpperCase().length === 1 ? unit.toUpperCase() : unit);
+const fold = (name) => name.replace(/./gs, upper); // as in the registry, a sharp s is not "SS"
+
 async function ask(method, params) {
-  adapter.stdin.write(`${JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })}\n`);
+  const request = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
+  adapter.stdin.write(`${request.replace(/[^\0-\x7f]/g, escape)}\n`); // the same in any code page
   const { value, done } = await lines.next();
   if (done) throw new Error(`the adapter exited during ${method}`);
-  return JSON.parse(value);
+  return JSON.parse(value.trim()); // `trim` also drops a byte order mark
+}
+function find(object, name) {
+  return Object.entries(object ?? {}).find(([other]) => fold(other) === fold(name))?.[1];
+}
+// Reduces a whole tree to the watched names, with null for what is missing.
+function reduceTree(tree, keys) {
+  const reduced = {};
+  for (const [key, names] of Object.entries(keys)) {
+    const isBelow = (other) => tree[other] && fold(`${other}\\`).startsWith(fold(`${key}\\`));
+    const values = names.map((name) => [name, find(find(tree, key), name) ?? null]);
+    reduced[key] = Object.keys(tree).some(isBelow) ? Object.fromEntries(values) : null;
+  }
+  return reduced;
+}
+// A node, a resource or a copy that is left out stays unobserved.
+function reduceEach(answers, watched, reduce = reduceTree) {
+  const reduced = {};
+  for (const [name, below] of Object.entries(watched ?? {})) {
+    const answer = find(answers, name);
+    if (answer !== undefined) reduced[name] = answer && reduce(answer, below);
+  }
+  return reduced;
+}
+async function observe(watch) {
+  const seen = (await ask("observe", watch)).result;
+  if (!isObject(seen)) return seen;
+  if (about.result.whole_trees) {
+    seen.registry = reduceEach(seen.registry, watch.registry);
+    seen.stored = reduceEach(seen.stored, watch.stored, reduceEach);
+  }
+  const isEmpty = (part) => part === null || same(part, {});
+  return Object.fromEntries(Object.entries(seen).filter(([, part]) => !isEmpty(part)));
 }
 // Compares only what the adapter reported; anything it omitted is ignored.
 function agrees(seen, allowed) {
-  const named = [seen, allowed].every((one) => one?.constructor === Object);
-  if (!named) return same(seen, allowed);
+  if (!isObject(seen) || !isObject(allowed)) return same(seen, allowed);
   return Object.keys(seen).every((name) => name in allowed && agrees(seen[name], allowed[name]));
 }
 function returnedAs(returned, allowed) {
@@ -53,7 +90,7 @@ async function run({ start, steps }) {
     const { result, error } = await ask(call, params);
     if (error) return afterError(error, `step ${number + 1}: ${call}`, declared.includes(call));
     const lists = allowed.some((one) => one.listed || one.sizes); // `checkpoints` may echo the list
-    const seen = (await ask("observe", lists ? { ...watch, checkpoints: [] } : watch)).result;
+    const seen = await observe(lists ? { ...watch, checkpoints: [] } : watch);
     const right = allowed.filter((one) => returnedAs(result.returned, one.returned)
       && listedAs(result.output, one.listed) && agrees(seen, file.observations[one.observed]));
     const got = `step ${number + 1}: ${call}: ${result.returned}, ${JSON.stringify(seen)}`;

@@ -12,7 +12,6 @@ from clusckpt.files.key_checks import bytes_fault
 from clusckpt.files.locations import LocatedFault, format_location
 from clusckpt.files.messages import (
     MAX_ADAPTER_CHARACTERS,
-    closest,
     cut,
     did_you_mean,
     format_value,
@@ -21,6 +20,7 @@ from clusckpt.files.messages import (
 from clusckpt.files.trace_checks import ClusterNames, observation_faults
 from clusckpt.testkit.systems.adapter_process import AdapterProcess, EndOfLines
 from clusckpt.testkit.systems.launch_errors import not_started
+from clusckpt.testkit.systems.responses import InvalidResult, decode_result, why_not_a_response
 from clusckpt.testkit.systems.rpc import (
     MAX_LINE_BYTES,
     ErrorCode,
@@ -51,46 +51,6 @@ from clusckpt_spec.formats.trace import LEAST_STATUS, MOST_STATUS, Observation
 from clusckpt_spec.formats.values import WrittenValue
 
 T = TypeVar("T")
-
-_field_names = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
-
-
-class InvalidResult(ValueError):
-    """The result in a response does not match the schema for its method."""
-
-
-def decode_result(response: Response, kind: type[T]) -> T:
-    """Decode the result of a response.
-
-    Raises:
-        InvalidResult: if the result does not have the expected type.
-
-    >>> from clusckpt.testkit.systems.rpc import decode_response
-    >>> response = decode_response(b'{"jsonrpc": "2.0", "id": 1, "result": {"returned": 5}}')
-    >>> decode_result(response, Answer)
-    Answer(returned=5, output=None, bytes_returned=None)
-    """
-    raw = response.result
-    if isinstance(raw, msgspec.UnsetType):
-        message = "the response has no result"
-        raise InvalidResult(message)
-    try:
-        result = msgspec.json.decode(raw, type=kind)
-        fields = _field_names(raw) if isinstance(result, msgspec.Struct) else {}
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        raise InvalidResult(cut(str(error))) from error
-    if isinstance(result, msgspec.Struct) and (wrong := _misspelled_field(fields, result)):
-        raise InvalidResult(wrong)
-    return result
-
-
-def _misspelled_field(fields: dict[str, msgspec.Raw], result: msgspec.Struct) -> str | None:
-    """Describe an unknown field that resembles a known one. Other unknown fields are ignored."""
-    known = result.__struct_fields__
-    for name in fields.keys() - set(known):
-        if meant := closest(name, known):
-            return f"unknown field {format_value(name)} (did you mean {quoted(meant)}?)"
-    return None
 
 
 def answer_error(answer: Answer) -> str | None:
@@ -138,7 +98,7 @@ MAX_NOISE_KEPT = 1000
 
 _SETTLE_S = 0.3
 _SILENCE = 0.1
-"""The share of the timeout that may pass in silence after non-protocol output at startup."""
+"""The share of the timeout that may pass in silence after an invalid first response."""
 
 _PROTOCOL_ONLY = "write only protocol messages to standard output, and log to standard error"
 
@@ -150,13 +110,17 @@ class RpcClient:
         process: the running adapter.
         noise: receives a fault for each ignored line that is not a response.
         timeout_s: how many seconds each response may take.
+        invalid: the faults for invalid responses in this run, to which it adds.
     """
 
-    def __init__(self, process: AdapterProcess, noise: list[Fault], timeout_s: float) -> None:
+    def __init__(
+        self, process: AdapterProcess, noise: list[Fault], timeout_s: float, invalid: list[Fault]
+    ) -> None:
         """Start with no request sent."""
         self.process = process
         self._noise = noise
         self._timeout_s = timeout_s
+        self._invalid = invalid
         self._number = 0
         self._taken_from_log = 0
 
@@ -167,39 +131,51 @@ class RpcClient:
         deadline = time.monotonic() + self._timeout_s
         ignored: list[str] = []
         size = 0
-        while isinstance(line := self.process.take(self._line_deadline(deadline, ignored)), bytes):
-            response = decode_response(line)
+        reason = ""
+        expects_null = method in {"reset", "shutdown"}
+        while isinstance(line := self.process.take(self._line_deadline(deadline, reason)), bytes):
+            response = decode_response(line, expects_null=expects_null)
             if response is not None and response.id == self._taken_from_log:
                 continue  # already extracted from a line of log output
             if response is not None:
                 return self._check_id(response, method)
-            text, response = self._split_noise(line)
+            text, response = self._split_noise(line, expects_null=expects_null)
             ignored.append(text)
             self._record_noise(method, text)
             if response is not None:
                 return response
+            if why := why_not_a_response(line, self._number):
+                reason = f"{quoted(text)} is not a JSON-RPC response: {why}"
             size += len(line)
             if len(ignored) > MAX_NOISE_LINES or size > MAX_NOISE_BYTES:
-                detail = (
-                    f"no response in {size} bytes of output; received {_describe_noise(ignored)}"
+                cause = reason or f"received {_describe_noise(ignored)}"
+                detail = f"no response in {size} bytes of output; {cause}"
+                return Fault(
+                    FaultKind.FLOODS, method, detail, _SCHEMA if reason else _PROTOCOL_ONLY
                 )
-                return Fault(FaultKind.FLOODS, method, detail, _PROTOCOL_ONLY)
-        return self._no_response(method, line, ignored)
+        fault = self._no_response(method, line, ignored)
+        if reason and fault.kind is FaultKind.GARBAGE:
+            advice = (
+                f"{_SCHEMA}; no valid one followed within {self._patience_s:g} s (see --timeout)"
+            )
+            fault = Fault(FaultKind.GARBAGE, method, reason, advice if line is None else _SCHEMA)
+            self._invalid.append(fault)
+        return fault
 
-    def _line_deadline(self, deadline: float, ignored: list[str]) -> float:
-        """Return the deadline for the next line of output.
+    def _line_deadline(self, deadline: float, reason: str) -> float:
+        """Return the deadline for the next line. `reason` is that of an invalid response so far."""
+        return min(deadline, time.monotonic() + self._patience_s) if reason else deadline
 
-        A process that prints text and then goes silent before its first response is probably not an
-        adapter, but a server or an interactive program, so it gets a shorter deadline. A larger
-        timeout allows a slower start. After the first response, every call gets the full timeout.
-        """
-        if self._number > 1 or not ignored:
-            return deadline
-        return min(deadline, time.monotonic() + self._timeout_s * _SILENCE)
+    @property
+    def _patience_s(self) -> float:
+        """How long to wait after an invalid response, which may have been a line of logging."""
+        if self._invalid:  # One such wait was in vain already.
+            return _SETTLE_S
+        return self._timeout_s * (_SILENCE if self._number == 1 else 1)
 
-    def _split_noise(self, line: bytes) -> tuple[str, Response | None]:
+    def _split_noise(self, line: bytes, *, expects_null: bool) -> tuple[str, Response | None]:
         """Split a non-protocol line into its text and the awaited response, if that follows it."""
-        parted = split_trailing_response(line)
+        parted = split_trailing_response(line, expects_null=expects_null)
         if parted is None or parted[1].id != self._number:
             return line[:_SHOWN_BYTES].decode(errors="replace"), None
         self._taken_from_log = self._number
@@ -221,7 +197,8 @@ class RpcClient:
         status = self.process.exit_status(_SETTLE_S) if came is EndOfLines.CLOSED else None
         if ignored and not status:
             detail = f"no response; received {_describe_noise(ignored)}"
-            return Fault(FaultKind.GARBAGE, method, detail, _PROTOCOL_ONLY)
+            slow = "; if the adapter is slow, increase --timeout" if came is None else ""
+            return Fault(FaultKind.GARBAGE, method, detail, _PROTOCOL_ONLY + slow)
         if came is None:
             detail = f"no response within {self._timeout_s:g} s"
             return Fault(
@@ -296,6 +273,7 @@ class ProcessSystem:
         self._last_observation = Observation()
         self._names = ClusterNames.of(_NO_CLUSTER)
         self.noise: list[Fault] = []
+        self._invalid_responses: list[Fault] = []
 
     def initialize(self) -> Capabilities:
         """Start the process if necessary, and return its capabilities."""
@@ -394,7 +372,7 @@ class ProcessSystem:
             process = AdapterProcess(self._command, self._grace_s)
         except (OSError, ValueError, IndexError) as error:
             raise SystemFault(not_started(self._command, error)) from error
-        self._running = RpcClient(process, self.noise, self._timeout_s)
+        self._running = RpcClient(process, self.noise, self._timeout_s, self._invalid_responses)
 
     def _end(self) -> None:
         running = self._running

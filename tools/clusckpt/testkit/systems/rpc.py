@@ -3,6 +3,8 @@
 The kit writes requests and reads responses; `serve` does the reverse. Request IDs start at 1.
 """
 
+import json
+import re
 from collections.abc import Callable
 from enum import IntEnum
 from typing import IO, Any, Final, Literal, TypeVar
@@ -24,6 +26,8 @@ from clusckpt_spec.formats.adapter import (
 
 MAX_LINE_BYTES: Final = 16 * 1024 * 1024
 """The maximum size of a request or response, in bytes."""
+
+_NOT_ASCII: Final = re.compile(r"[^\x00-\x7f]+")
 
 Parameters = msgspec.Struct | dict[str, Any]
 
@@ -71,24 +75,22 @@ class Response(msgspec.Struct, frozen=True, omit_defaults=True):
     error: RpcError | None = None
 
     @property
-    def is_complete(self) -> bool:
-        """Whether it has a result or an error, and not both."""
-        return (self.result is msgspec.UNSET) is (self.error is not None)
-
-    @property
     def is_error_without_id(self) -> bool:
         """Whether this is the error response to a request whose ID could not be read."""
         return self.id is None and self.error is not None
 
 
 def encode_request(number: int, method: str, parameters: Parameters) -> bytes:
-    r"""Encode a request as one line.
+    r"""Encode a request as one line of ASCII, which every code page decodes alike.
 
     >>> encode_request(1, "shutdown", {})
     b'{"jsonrpc":"2.0","id":1,"method":"shutdown","params":{}}\n'
     """
     request = {"jsonrpc": "2.0", "id": number, "method": method, "params": parameters}
-    return msgspec.json.encode(request) + b"\n"
+    line = msgspec.json.encode(request) + b"\n"
+    if line.isascii():
+        return line
+    return _NOT_ASCII.sub(lambda match: json.dumps(match[0])[1:-1], line.decode()).encode()
 
 
 def encode_result(number: int | str | None, result: object) -> bytes:
@@ -110,8 +112,10 @@ def encode_error(number: int | str | None, code: ErrorCode, message: str) -> byt
     return msgspec.json.encode(response) + b"\n"
 
 
-def decode_response(line: bytes) -> Response | None:
+def decode_response(line: bytes, *, expects_null: bool = False) -> Response | None:
     """Decode a line as a response, or return None if it is not one.
+
+    Serializers add or drop null members. With `expects_null`, the result may be left out.
 
     >>> decode_response(b'{"jsonrpc": "2.0", "id": 1, "result": null}').id
     1
@@ -122,13 +126,30 @@ def decode_response(line: bytes) -> Response | None:
         response = msgspec.json.decode(line, type=Response)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         return None
-    return response if response.is_complete else None
+    if response.error is not None:
+        return response if response.result in (msgspec.UNSET, _NULL) else None
+    if response.result is not msgspec.UNSET:
+        return response
+    # An echoed request and a line of logging have other members.
+    if expects_null and _has_only_an_id(line):
+        return msgspec.structs.replace(response, result=_NULL)
+    return None
+
+
+_NULL: Final = msgspec.Raw(b"null")
+
+
+def _has_only_an_id(line: bytes) -> bool:
+    members = msgspec.json.decode(line.decode(errors="replace"), type=dict[str, msgspec.Raw])
+    return members.keys() <= {"jsonrpc", "id", "error"}
 
 
 _MAX_BRACES: Final = 16
 
 
-def split_trailing_response(line: bytes) -> tuple[str, Response] | None:
+def split_trailing_response(
+    line: bytes, *, expects_null: bool = False
+) -> tuple[str, Response] | None:
     """Split a line into leading text and a trailing response, or return None if it has none.
 
     This occurs when an adapter logs to standard output without a final newline.
@@ -142,7 +163,7 @@ def split_trailing_response(line: bytes) -> tuple[str, Response] | None:
     for _ in range(_MAX_BRACES):
         if start < 0:
             break
-        if (response := decode_response(line[start:])) is not None:
+        if (response := decode_response(line[start:], expects_null=expects_null)) is not None:
             return line[:start].decode(errors="replace").strip(), response
         start = line.find(b"{", start + 1)
     return None

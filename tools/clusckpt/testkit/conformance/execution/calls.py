@@ -98,6 +98,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
         predicates=predicates,
         noted_calls=Counter() if noted_calls is None else noted_calls,
         is_class=isinstance(system, ObjectSystem),
+        may_omit=may_omit(system, capabilities) and not sparing,
     )
     excluded = (*capabilities.excluded_inputs, *predicates) if reset else ()
     program = Program(start_without(excluded, program.start), program.events)
@@ -132,6 +133,11 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     execution = run.execution(fault)
     is_rejected = any(report.violation for report in execution.judgement.reports.values())
     return dataclasses.replace(execution, errors=error_output(system) if is_rejected else ())
+
+
+def may_omit(system: SystemUnderTest, capabilities: Capabilities) -> bool:
+    """Return whether a name that an answer leaves out is unobserved, and not absent."""
+    return not (capabilities.whole_trees or isinstance(system, ObjectSystem))
 
 
 def _run_to_the_end(

@@ -11,6 +11,7 @@ from clusckpt.oracle.common import TooManyCandidates
 from clusckpt.oracle.following import apply_line
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.roots import added_roots, named_roots
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import (
@@ -26,19 +27,11 @@ from clusckpt_model.names import (
 from clusckpt_model.registry import canonical
 from clusckpt_model.state import ClusterState
 from clusckpt_model.steps.restore import TooManyOrders
-from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import NamedValues, Observable, ObserveParams
 from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import Reading
-
-ROOT_ADDS: dict[ControlCode, View] = {
-    ControlCode.ADD_REGISTRY_CHECKPOINT: "native",
-    ControlCode.ADD_REGISTRY_CHECKPOINT_64BIT: "64",
-    ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT: "32",
-}
-"""The codes that add a root, each with the view in which it names the root."""
 
 
 def observation_request(program: Program, observes: Iterable[Observable]) -> ObserveParams:
@@ -131,19 +124,10 @@ def _named_keys(program: Program) -> Iterator[tuple[str, View, tuple[str, ...]]]
     for event in program.events:
         if isinstance(event, events.RegistryWrite):
             yield event.key, event.view, (event.name,) if hasattr(event, "name") else ()
-    for _, given, view in _added_roots(program):
+    for _, given, view in added_roots(program):
         # An observation loses its hive, so the answer would count for the key without it.
         if not HIVE.match(given):
             yield given, view, ()
-
-
-def _added_roots(program: Program) -> Iterator[tuple[str, str, View]]:
-    """Yield the resource, input string and view of each control code that adds a root."""
-    for event in program.events:
-        if isinstance(event, events.ClusterResourceControl) and event.input is not None:
-            code = control_code(event.code)
-            if code in ROOT_ADDS:
-                yield event.resource, event.input, ROOT_ADDS[code]
 
 
 def _containers(program: Program) -> tuple[str, ...]:
@@ -178,15 +162,6 @@ def _stored_copies(program: Program, watched: WatchedKeys) -> dict[str, dict[str
     return asked
 
 
-def named_roots(program: Program) -> Iterator[tuple[str, str, View]]:
-    """Yield (resource, key, view) for each initial or added root of the initial resources."""
-    for resource in program.start.cluster.resources:
-        yield from ((resource.name, root.key, root.view) for root in resource.registry_checkpoints)
-    at_start = set(_resources(program))
-    added = (root for root in _added_roots(program) if root[0] in at_start)
-    yield from (root for root in added if _is_path(root[1]))
-
-
 def _keys_in_copy(given: str, view: View, watched: WatchedKeys) -> NamedValues:
     """Return the observed keys under a root, with paths that start with the root as given."""
     path = parse_path(given)
@@ -200,14 +175,6 @@ def _keys_in_copy(given: str, view: View, watched: WatchedKeys) -> NamedValues:
 
 def _by_path(watched: WatchedKeys) -> NamedValues:
     return {join_path(key): values for key, values in watched.values()}
-
-
-def _is_path(text: str) -> bool:
-    try:
-        parse_path(text)
-    except InvalidPath:
-        return False
-    return True
 
 
 JsonData = Any

@@ -6,9 +6,10 @@ from typing import Final, cast
 from msgspec.structs import replace
 
 from clusckpt.files.messages import quoted
-from clusckpt.testkit.conformance.execution.observations import named_roots
 from clusckpt.testkit.conformance.execution.subkey_cache import SubkeyCache
+from clusckpt.testkit.conformance.execution.whole_trees import observe
 from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.roots import root_paths
 from clusckpt.testkit.systems.system import (
     Fault,
     FaultKind,
@@ -36,13 +37,12 @@ def observe_trees(
     The fault is about a key that can be read and is not listed. Raise it only if the oracle accepts
     the observation, because a key that should not exist is a violation, which says more.
     """
-    seen = system.observe(asked)
+    seen = observe(system, capabilities, asked)
     unlisted = list[SystemFault]()
-    platform = program.start.cluster.platform
     registry = dict(seen.registry)
-    if LIST_SUBKEYS not in capabilities.calls or not registry:
+    if capabilities.whole_trees or LIST_SUBKEYS not in capabilities.calls or not registry:
         return seen, None
-    roots = {key_path(key, view, platform) for _, key, view in named_roots(program)}
+    roots = root_paths(program)
     lister = cache or cast("ListsSubkeys", system)
     for node, tree in seen.registry.items():
         if cache:

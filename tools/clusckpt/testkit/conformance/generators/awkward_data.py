@@ -13,6 +13,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from clusckpt.testkit.conformance.execution.whole_trees import observe
 from clusckpt.testkit.conformance.programs.alphabets import TOKENS, is_key_name, is_value_name
 from clusckpt.testkit.conformance.programs.contents import NAME_POOL, VALUE_POOL
 from clusckpt.testkit.conformance.programs.program import Program
@@ -264,6 +265,7 @@ def _is_kept(
     system.call(write)
     if "registry" not in capabilities.observes:
         return True
-    seen = system.observe(ObserveParams(registry={write.node: {write.key: (write.name,)}}))
-    found = (seen.registry[write.node][write.key] or {}).get(write.name)
+    asked = ObserveParams(registry={write.node: {write.key: (write.name,)}})
+    tree = observe(system, capabilities, asked).registry.get(write.node, {})
+    found = (tree.get(write.key) or {}).get(write.name)
     return found is not None and value_of("", found) == value_of("", write.value)

@@ -14,6 +14,7 @@ from clusckpt.pages.causes import CauseText
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped
 from clusckpt.pages.counterexample import fitted
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
+from clusckpt.testkit.conformance.execution.whole_trees import VALUES_NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.conformance.reports.scope_changes import scope_changes
 from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, NOT_REPRODUCIBLE, PASTE_TITLE
@@ -109,6 +110,8 @@ def _short_pass(document: ConformanceReport) -> Iterator[str]:
         yield from _wrapped_list("  excluded input", document.excluded_inputs)
     if document.without_subkeys:
         yield f"  {NOT_CHECKED}"
+    if document.without_extra_values:
+        yield f"  {VALUES_NOT_CHECKED}"
     if additions := document.additions[: 2 - document.without_subkeys]:
         yield f"  to test more, add {' and '.join(additions)}"
     yield f"  seed {document.seed}; --coverage lists what was tested of {_all_rules(document)}"
@@ -186,6 +189,8 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
         return
     if document.without_subkeys:
         yield NOT_CHECKED
+    if document.without_extra_values:
+        yield VALUES_NOT_CHECKED
     rules = [rule.rule for rule in document.rules if rule.verdict == "not exercised"]
     untried = [item for item in document.tried if not item.programs]
     untried.sort(key=lambda item: (item.kind not in _MAIN_FEATURES, item.group != "life cycles"))

@@ -17,6 +17,7 @@ class Ending(StrEnum):
     REFUSED = "a refusal of the reset or of every call"
     PARTLY_CHECKED = "too many possible states or choices"
     FAULT = "a fault of the implementation"
+    OMISSION = "an answer that left out a value"
     VIOLATION = "a violation"
     UNSELECTED_VIOLATION = "a violation of a rule that is not selected"
 
@@ -46,6 +47,8 @@ def ending_of(
         return Ending.VIOLATION if counts else Ending.UNSELECTED_VIOLATION
     if execution.fault:
         return Ending.FAULT
+    if execution.omission:
+        return Ending.OMISSION
     if not execution.trace.lines:
         return Ending.REFUSED
     return Ending.PASSED if execution.judgement.consistent else Ending.PARTLY_CHECKED

@@ -11,10 +11,10 @@ from itertools import combinations, product
 from typing import Final
 
 from clusckpt.files.trace_line import has_succeeded
-from clusckpt.testkit.conformance.execution.observations import named_roots
 from clusckpt.testkit.conformance.execution.transfers import Transfer, transfers
 from clusckpt.testkit.conformance.execution.walk_state import KnownCluster
 from clusckpt.testkit.conformance.programs.program import Program
+from clusckpt.testkit.conformance.programs.roots import named_roots
 from clusckpt_model.names import FoldedPath, fold, is_under, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.control_codes import ControlCode, control_code

@@ -15,10 +15,18 @@ from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.suites.endings import Ending, Stop
 from clusckpt.testkit.systems.system import Fault
 from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.events import MoveClusterGroup, OnlineClusterResource
 
-_SERVICE_CALLS: Final = (OnlineClusterResource.__name__, MoveClusterGroup.__name__)
-"""These need the Cluster service. A reset and a write may still work after it has stopped."""
+_BASIC_CALLS: Final = (
+    "OnlineClusterResource",
+    "MoveClusterGroup",
+    "OfflineClusterResource",
+    "RegSetValueEx",
+    "RegCreateKeyEx",
+    "RegDeleteValue",
+    "RegDeleteTree",
+    "CaptureDelayPasses",
+)
+"""Each can stop working alone. For example, a reset and a write need no Cluster service."""
 
 _MIN_REFUSING_PROGRAMS: Final = 2
 """A refusal in one program is common, such as that of a move to a node that is down."""
@@ -69,7 +77,7 @@ class OutageDetector:
         elif ending is Ending.REFUSED:
             self.refused_programs += 1
         for name, message in execution.refusals.items():
-            if ending is Ending.REFUSED or name in _SERVICE_CALLS:
+            if ending is Ending.REFUSED or name in _BASIC_CALLS:
                 self.latest_refusal = f"{name}: {message}"
         harmless = tuple(takewhile(lambda call: not call.traits.risk, accepted))
         for length, call in enumerate(harmless, start=1):
@@ -88,7 +96,7 @@ class OutageDetector:
             run(self._repeats[first_call])
         if self.refused_programs:
             return Stop.REFUSES_EVERYTHING
-        for name in _SERVICE_CALLS:
+        for name in _BASIC_CALLS:
             if name in self._repeats and self._refusing_programs[name] >= _MIN_REFUSING_PROGRAMS:
                 run(self._repeats[name])
                 if self._refusing_programs[name]:

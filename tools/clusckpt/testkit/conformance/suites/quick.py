@@ -313,7 +313,8 @@ class _QuickRun:
                 # A released suite keeps its list of rules, like its cases.
                 tested.update(self._done[case.name].exercised)
             elif case.verdict != "skipped" and case.name in self._done:
-                tested.update(self._done[case.name].tested)
+                execution = self._done[case.name]
+                tested.update(() if execution.omission else execution.tested)
         return tested
 
     @property
@@ -446,6 +447,8 @@ class _QuickRun:
             return CaseRecord(case.name, "skipped" if reason else "undecided", reason or "not run")
         if decisive := execution.judgement.reports[reading].decisive:
             return CaseRecord(case.name, "undecided", decisive)
+        if execution.omission:
+            return CaseRecord(case.name, "undecided", execution.omission.message)
         refused = ", ".join(
             f"{name} ({message})" if (message := execution.refusals.get(name)) else name
             for name in sorted(+execution.unsupported)

@@ -47,6 +47,8 @@ def _missing_calls(rule: RuleID, session: Session) -> str:
     kinds = session.accepted_events
     needs = [{kind} for kind, tested in STATE_RULES.items() if tested is rule]
     needs = needs or [{*scenario.needs} for scenario in SCENARIOS if rule in scenario.rules]
+    if rule is RuleID.NOT_PASSED_TO_DLL:
+        needs = [{*needed, events.ClusterResourceControl} for needed in needs]
     if rule in NEED_AN_ARRIVAL:
         if session.capabilities.nodes == 1:
             return "this needs a second node"

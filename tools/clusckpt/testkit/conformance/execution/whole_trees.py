@@ -1,0 +1,139 @@
+"""Observe an adapter that declares `whole_trees`, and write down what its answer leaves out.
+
+A program names every key and value that the model can have. So an answer is complete once it has
+a null for each of those names that it lacks, and the rest of the kit needs no second form.
+"""
+
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+from typing import Final, NamedTuple, NoReturn, TypeVar
+
+from msgspec.structs import replace
+
+from clusckpt.files.messages import quoted
+from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
+from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
+from clusckpt_spec.formats.adapter import Capabilities, NamedValues, ObserveParams
+from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
+
+VALUES_NOT_CHECKED: Final = "extra values were not checked: declare whole_trees in initialize"
+
+T = TypeVar("T")
+
+
+def observe(
+    system: SystemUnderTest, capabilities: Capabilities, asked: ObserveParams
+) -> Observation:
+    """Return the requested names and, from an adapter with whole trees, all others below them."""
+    if not capabilities.whole_trees:
+        return system.observe(asked)
+    request = replace(
+        asked,
+        registry={
+            node: dict.fromkeys(_outline(tuple(keys)).tops, ())
+            for node, keys in asked.registry.items()
+        },
+        stored={name: {root: {root: ()} for root in roots} for name, roots in asked.stored.items()},
+    )
+    seen = system.observe(request)
+    nodes = _by_folded_name(seen.registry)
+    resources = _by_folded_name(seen.stored)
+    registry = {
+        node: _completed(nodes[fold(node)], keys, "Software")
+        for node, keys in asked.registry.items()
+        if fold(node) in nodes
+    }
+    stored = {
+        name: _completed_copies(resources[fold(name)], roots)
+        for name, roots in asked.stored.items()
+        if fold(name) in resources
+    }
+    return replace(seen, registry=registry, stored=stored)
+
+
+class _Outline(NamedTuple):
+    """The requested keys that are below no other, and the spelling of each key from there down."""
+
+    tops: tuple[str, ...]
+    spellings: Mapping[Folded, str]
+
+
+@lru_cache(maxsize=256)
+def _outline(keys: tuple[str, ...]) -> _Outline:
+    spellings = {fold(key): key for key in keys}
+    tops = []
+    for key in keys:
+        is_below_another = False
+        for ancestor in _ancestors(key):
+            is_below_another |= fold(ancestor) in spellings
+            if is_below_another:
+                spellings.setdefault(fold(ancestor), ancestor)
+        if not is_below_another:
+            tops.append(key)
+    return _Outline(tuple(tops), spellings)
+
+
+@lru_cache(maxsize=4096)
+def _ancestors(key: str) -> tuple[str, ...]:
+    """Return the keys above a key, the topmost first."""
+    return tuple(key[:end] for end, character in enumerate(key) if character == SEPARATOR)
+
+
+def _completed_copies(
+    answer: Mapping[str, ObservedTree | None], roots: Mapping[str, NamedValues]
+) -> dict[str, ObservedTree | None]:
+    copies = _by_folded_name(answer)
+    completed = {}
+    for root, keys in roots.items():
+        if fold(root) in copies:
+            copy = copies[fold(root)]
+            completed[root] = None if copy is None else _completed(copy, {root: (), **keys}, root)
+    return completed
+
+
+def _completed(answer: ObservedTree, asked: NamedValues, prefix: str) -> ObservedTree:
+    """Return the trees of a node or a copy, whose keys must all be full paths with a prefix."""
+    tops, spellings = _outline(tuple(asked))
+    found = _by_folded_name(answer)
+    for key in [key for key, values in found.items() if values is not None]:
+        for ancestor in _ancestors(key):
+            found.setdefault(Folded(ancestor), {})
+    tree = {
+        key: _completed_key(found.get(folded), asked.get(key, ()))
+        for folded, key in spellings.items()
+    }
+    for key, values in answer.items():
+        if fold(key) in spellings:
+            continue
+        # Any other key is dropped, so that no report has data from outside the test keys.
+        if any(is_under(top, key) for top in tops):
+            tree[key] = values
+        elif not (is_under(prefix, key) or is_under(key, prefix)):
+            _reject(
+                f"the key {quoted(key)} is not below a requested key, such as {quoted(tops[0])}",
+                "give each key its full path, starting with the requested key",
+            )
+    return tree
+
+
+def _completed_key(values: ObservedKey, names: Iterable[str]) -> ObservedKey:
+    if values is None:
+        return None
+    others = _by_folded_name(values)
+    named = {name: others.pop(fold(name), None) for name in names}
+    if others:
+        named.update((name, value) for name, value in values.items() if fold(name) in others)
+    return named
+
+
+def _by_folded_name(named: Mapping[str, T]) -> dict[Folded, T]:
+    folded = {}
+    for name, item in named.items():
+        if fold(name) in folded:
+            _reject(f"duplicate name {quoted(name)}", "return each name once; names ignore case")
+        folded[fold(name)] = item
+    return folded
+
+
+def _reject(detail: str, advice: str) -> NoReturn:
+    raise SystemFault(Fault(FaultKind.WRONG_ANSWER, "observe", detail, advice))
