@@ -140,6 +140,8 @@ class ConformanceReport(_Part, Result, frozen=True):
     `additions` are the methods or calls that would let a run test more, the most useful first.
     `without_subkeys` is true if extra subkeys were not checked, for lack of `list_subkeys`.
     `without_extra_values` is true if only the value names of each program were read.
+    `error_paths` has the programs for refused calls and for two generations of data: by name, why
+    each was not tested, or an empty string if it was.
     `small_histories` counts those that ran, and `possible_histories` all that the system allows.
 
     `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
@@ -201,6 +203,7 @@ class ConformanceReport(_Part, Result, frozen=True):
     unselected_violations: tuple[FindingRecord, ...] = ()
     shutdown_fault: str = ""
     without_extra_values: bool = False
+    error_paths: dict[str, str] = {}
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 

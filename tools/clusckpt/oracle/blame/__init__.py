@@ -15,6 +15,7 @@ This cannot change a verdict. It has two steps:
 """
 
 from clusckpt.oracle.blame.causes import with_causes
+from clusckpt.oracle.blame.failed_calls import REFUSED_WITH
 from clusckpt.oracle.blame.rules import blame_substitutes, reportable_rules
 from clusckpt.oracle.blame.seen_trees import (
     CheckpointHistory,
@@ -27,6 +28,7 @@ from clusckpt.oracle.blame.seen_trees import (
 from clusckpt.oracle.blame.violations import report_of
 
 __all__ = [
+    "REFUSED_WITH",
     "CheckpointHistory",
     "SeenTrees",
     "blame_substitutes",

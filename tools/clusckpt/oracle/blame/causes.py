@@ -10,6 +10,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
 from clusckpt.oracle.blame.database_changes import DatabaseChanges, Suspect
+from clusckpt.oracle.blame.failed_calls import FailedCalls
 from clusckpt.oracle.blame.former_owner import right_restore_elsewhere
 from clusckpt.oracle.blame.outdated_copies import Fields
 from clusckpt.oracle.blame.seen_trees import SeenTrees
@@ -77,18 +78,21 @@ def _with_causes(trace: PreparedTrace, report: Report) -> Iterator[Violation]:
     states = [violation.nearest for violation in report.violations if violation.nearest]
     start = initial_state(trace.header)
     database = DatabaseChanges(SeenTrees(start, states), sorted(start.resources))
+    failures = FailedCalls(database.trees)
     waiting = list(report.violations)
     reached: list[Violation] = []
     for position, step in enumerate(report.run or trace.lines):
         is_due = step.number == waiting[0].line and position >= report.accepted
         line = _with_all_data(trace, step) if is_due else step
         database.apply(line)
+        failures.apply(line)
         if is_due and _shows(line, waiting[0]):
             reached.append(waiting.pop(0))
-            yield _with_cause(trace, database, line, reached)
+            yield _with_cause(trace, database, failures, line, reached)
         if not waiting:
             return
         database.accept(line)
+        failures.accept(line)
     yield from waiting
 
 
@@ -109,7 +113,11 @@ def _shows(line: TraceLine, violation: Violation) -> bool:
 
 
 def _with_cause(
-    trace: PreparedTrace, database: DatabaseChanges, line: TraceLine, reached: Sequence[Violation]
+    trace: PreparedTrace,
+    database: DatabaseChanges,
+    failures: FailedCalls,
+    line: TraceLine,
+    reached: Sequence[Violation],
 ) -> Violation:
     """Return the last of the `reached` violations, with what was seen and its possible causes.
 
@@ -123,7 +131,8 @@ def _with_cause(
     if not (wrong and nearest and wrong.part in _DATA_PARTS) or trace.header.missing:
         cause = two_nodes(trace, source_of(line), violation) or _ruled_out(trace, line, violation)
         suspects = _behind_entry(database, line, violation)
-        return _with_suspects(replace(violation, cause=cause), line, suspects)
+        violation = _with_suspects(replace(violation, cause=cause), line, suspects)
+        return _with_failures(violation, line, failures.behind_result(line, violation))
     online = [r.name for r in nearest.resources.values() if r.state is ResourceState.ONLINE]
     owners = {group.name: group.owner for group in nearest.groups.values()}
     database.trees.correct(line, dict.fromkeys(online, "Online"), owners)
@@ -135,14 +144,33 @@ def _with_cause(
         violation = _with_row(violation, tree)
     suspects = [*data.database_suspects(tree), *data.missing_overwrite()]
     violation = _with_suspects(violation, line, suspects)
+    failed = failures.behind_data(
+        wrong, data.covering, is_copy_right=bool(tree and tree.is_copy_right)
+    )
     if violation.rule not in _TRANSFER_RULES:
-        return violation
+        return _with_failures(violation, line, failed)
     has_restores = trace.rules.reading.product.restore_when == "before-online"
     if has_restores and line.observed and wrong.part is not Part.COPY:
         names = right_restore_elsewhere(database.trees, data.covering, line.observed, reached)
         if names:
             return _on_former_owner(violation, data, names, suspects)
-    return _with_explanations(violation, data, tree)
+    return _with_failures(_with_explanations(violation, data, tree), line, failed)
+
+
+def _with_failures(violation: Violation, line: TraceLine, failed: Sequence[Suspect]) -> Violation:
+    """Add refused calls and a full quorum to the causes, under the rule of the verdict."""
+    cause = violation.cause
+    if not (cause and failed):
+        return violation
+    added = [suspect.cause._replace(rules=(violation.rule,)) for suspect in failed]
+    fields = {"line": line, **cause.further_fields}
+    for suspect in failed:
+        fields |= suspect.fields
+    others = cause.possible or (PossibleCause(OTHER_CALL, (violation.rule,)),)
+    # A test may expect the rules of the first cause, so they stay.
+    may_lead = others[0].rules == (violation.rule,) and not others[0].occasion
+    possible = (*added, *others) if may_lead else (*others, *added)
+    return replace(violation, cause=replace(cause, possible=possible, further_fields=fields))
 
 
 def _on_former_owner(

@@ -203,7 +203,7 @@ class DatabaseChanges:
                     self._stored[history] = stored  # for `was_right_at_backup`
         for history, doubts in self._doubts.items():
             for doubt in doubts.values():
-                doubt.shown |= stored_slots(seen, history) or _restored_slots(history, line, seen)
+                doubt.shown |= stored_slots(seen, history) or restored_slots(history, line, seen)
 
     def behind_copy(
         self, history: CheckpointHistory, wrong: Slots, *, may_be_missing: bool
@@ -294,7 +294,7 @@ def _observed_list(line: TraceLine, history: CheckpointHistory) -> set[Folded] |
     return None
 
 
-def _restored_slots(history: CheckpointHistory, line: TraceLine, seen: Observation) -> Slots:
+def restored_slots(history: CheckpointHistory, line: TraceLine, seen: Observation) -> Slots:
     """Return the data that a line shows right after a start, unless the node had it anyway."""
     if history.restored_on is None:
         return {}

@@ -16,9 +16,11 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import line_of
 from clusckpt.oracle.decision import Reconsider
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun, Execution
+from clusckpt.testkit.conformance.execution.error_paths import ErrorPath
 from clusckpt.testkit.conformance.execution.observations import decisive_parts, observation_request
 from clusckpt.testkit.conformance.execution.subkey_cache import SubkeyCache
 from clusckpt.testkit.conformance.execution.subkeys import observe_trees
+from clusckpt.testkit.conformance.execution.whole_trees import observe
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
 from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.exclusions import (
@@ -101,7 +103,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
         may_omit=may_omit(system, capabilities) and not sparing,
     )
     excluded = (*capabilities.excluded_inputs, *predicates) if reset else ()
-    program = Program(start_without(excluded, program.start), program.events)
+    program = replace(program, start=start_without(excluded, program.start))
     confined = sandbox.confine(program)
     fault = None
     refused = list[Fault]()
@@ -109,10 +111,13 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     try:
         for start in _fallback_starts(confined.start, capabilities):
             if not reset or not (refusal := set_up(system, start, sandbox)):
-                run = judged(Program(start, ()))
+                run = judged(Program(start, (), program.case))
                 break
             refused.append(refusal)
-        if run is not None:
+        if program.case:
+            if run is not None and not refused:  # A simpler cluster would be another case.
+                _run_error_path(system, capabilities, run, confined.events)
+        elif run is not None:
             if not sparing:
                 run.show_progress = progress_lines(f"{counted(programs_run, 'program')} run; ")
             if reset:  # A case of the quick suite is not shrunk, so it must fail at the right call.
@@ -127,8 +132,10 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
             )
     except SystemFault as error:
         fault = error.fault
-    run = run or judged(confined if fault else Program(confined.start, ()))
+    run = run or judged(confined if fault else replace(confined, events=()))
     run.refuse("reset", refused)
+    if program.case and refused:
+        run.not_tested = f"reset: {refused[0].detail}"
     run.unsupported["calls outside the test keys"] += len(program.events) - len(confined.events)
     execution = run.execution(fault)
     is_rejected = any(report.violation for report in execution.judgement.reports.values())
@@ -138,6 +145,25 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
 def may_omit(system: SystemUnderTest, capabilities: Capabilities) -> bool:
     """Return whether a name that an answer leaves out is unobserved, and not absent."""
     return not (capabilities.whole_trees or isinstance(system, ObjectSystem))
+
+
+def _run_error_path(
+    system: SystemUnderTest, capabilities: Capabilities, run: CheckedRun, calls: Sequence[AnyEvent]
+) -> None:
+    calls = tuple(calls_without((*capabilities.excluded_inputs, *run.predicates), calls))
+    run.program = replace(run.program, events=calls)
+    names = ClusterNames.of(run.program.start.cluster)
+    asked = observation_request(run.program, capabilities.observes)
+    if events.RestoreClusterDatabase.__name__ in capabilities.calls:
+        # A failed backup may leave a temporary file. The restore shows whether data is lost.
+        asked = replace(asked, backup_files=())
+
+    def observe_after(event: AnyEvent, answer: Answer) -> TraceLine:
+        seen = observe(system, capabilities, _observation_after(event, asked))
+        validated = partial(_validated_line, len(run.lines) + 2, event, answer, names=names)
+        return _with_valid_keys(validated, seen, run)
+
+    ErrorPath(system, run, observe_after).make_calls(calls, names)
 
 
 def _run_to_the_end(

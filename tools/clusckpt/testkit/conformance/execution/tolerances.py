@@ -15,7 +15,7 @@ _CODE = events.ClusterResourceControl
 
 
 def is_unspecified(state: ClusterState, event: AnyEvent) -> bool:
-    """Whether no document gives the result of a call in a state. Such a call is not sent."""
+    """Whether no document gives the result of a call in a state. Only `error_paths` sends it."""
     resource = state.resources.get(fold(getattr(event, "resource", "")))
     only_reads = isinstance(event, _CODE) and not control_code(event.code).needs_all_access
     if event.traits.origin == "request" and not only_reads:

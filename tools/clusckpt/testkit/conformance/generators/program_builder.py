@@ -11,10 +11,10 @@ from itertools import count
 from clusckpt.testkit.conformance.generators.histories import hosts_of
 from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.systems.methods import event_of
+from clusckpt.testkit.systems.methods import ALL_OPERATIONS, BACKUP, event_of
 from clusckpt_model.initial import initial_state
 from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, BackupClusterDatabase, RestoreClusterDatabase
 from clusckpt_spec.formats.values import WrittenValue
 
 
@@ -137,12 +137,23 @@ class ProgramBuilder:
         self.owner = self.other_node
         self.call("move", self.group, self.owner)
 
-    def restore(self, *, elsewhere: bool = False) -> None:
+    def join_all(self, nodes: tuple[str, ...]) -> None:
+        """Start the nodes that are down. One that refuses to form the cluster is asked again."""
+        for node in (*nodes, *nodes[:-1]):
+            self.call("join", node)
+
+    def back_up(self, path: str) -> None:
+        """Back up the database, if the system can."""
+        if self.can_call("back_up"):
+            self.calls.append(BackupClusterDatabase(path))
+
+    def restore(self, *, elsewhere: bool = False, path: str = BACKUP) -> None:
         """Restore the database, and start the nodes that this has stopped."""
         # No request is sent while the owner may be down, so the old one has to join again.
         if elsewhere and "join" in self._operations:
             self.owner = self.other_node
-        self.call("restore_backup", self.owner)
+        if self.can_call("restore_backup"):
+            self.calls.append(RestoreClusterDatabase(path, self.owner, force=True))
         for other in self.start.cluster.nodes:
             if other != self.owner:
                 self.call("join", other)
@@ -155,6 +166,11 @@ class ProgramBuilder:
     def create(self, resource: str = "") -> None:
         """Create a resource in the same group, by default under the same name."""
         self.call("create_resource", resource or self.name, self.group)
+
+
+def operations_with(calls: Collection[type[AnyEvent]]) -> set[str]:
+    """Return the names of the operations that need only these calls."""
+    return {name for name, (kind, _) in ALL_OPERATIONS.items() if kind in calls}
 
 
 def built_programs(

@@ -31,11 +31,15 @@ TEST_KEYS: Final = (
 SPARE_RESOURCE: Final = "R9"
 
 
-class Program(msgspec.Struct, frozen=True):
-    """An initial cluster state and a sequence of calls to make on it."""
+class Program(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An initial cluster state and a sequence of calls to make on it.
+
+    `case` names a test of an error path, which is judged as `execution.error_paths` describes.
+    """
 
     start: ResetParams
     events: tuple[AnyEvent, ...]
+    case: str = ""
 
     @property
     def header(self) -> Header:

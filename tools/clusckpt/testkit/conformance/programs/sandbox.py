@@ -39,6 +39,9 @@ TEST_CONTAINERS: Final[tuple[str, ...]] = (
 PLAIN_CONTAINERS: Final = ("1\\\\Box", "24\\Provider\\Key", "1\\\\Both")
 """The test containers that every reading can checkpoint, once they have keys."""
 
+SIBLING_BACKUPS: Final = (f"{BACKUP}first\\", f"{BACKUP}second\\")
+"""Two more backup paths. A backup overwrites its folder, so no program also uses `BACKUP`."""
+
 _OLD_BACKUP: Final = "D:\\Backup\\"
 """The folder in programs that 0.2.0 saved."""
 
@@ -126,7 +129,7 @@ class Sandbox:
                 "only the keys and containers that --dry-run lists",
                 "use the --key-prefix that the program was saved with, or delete the file",
             )
-        return Program(start, self.calls(program.events))
+        return Program(start, self.calls(program.events), program.case)
 
     def calls(self, calls: Iterable[AnyEvent]) -> tuple[AnyEvent, ...]:
         """Move calls under the prefix, and drop those that could change anything else."""
@@ -146,7 +149,7 @@ class Sandbox:
             return _is_test_container(event.container)
         if hasattr(event, "checkpoint"):
             return self.owns(event.checkpoint) or _is_test_container(event.checkpoint)
-        return getattr(event, "path", BACKUP) == BACKUP
+        return getattr(event, "path", BACKUP) in {BACKUP, *SIBLING_BACKUPS}
 
     def _moved(self, event: AnyEvent) -> AnyEvent:
         if getattr(event, "path", None) == _OLD_BACKUP:

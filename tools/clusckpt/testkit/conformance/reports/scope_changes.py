@@ -15,6 +15,11 @@ def scope_changes(old: ConformanceReport, new: ConformanceReport) -> Iterator[st
     exclusions = [kind for kind in new.excluded_inputs if kind not in old.excluded_inputs]
     if exclusions:
         yield f"more exclusions: {', '.join(exclusions)}"
+    untested = [
+        case for case, why in new.error_paths.items() if why and old.error_paths.get(case) == ""
+    ]
+    if untested:
+        yield f"error paths that are no longer tested: {'; '.join(untested)}"
     if bool(old.suite) != bool(new.suite):
         yield f"another suite: {new.suite or 'random'} in place of {old.suite or 'random'}"
     elif cases := _lost_cases(old, new):

@@ -112,6 +112,7 @@ def _short_pass(document: ConformanceReport) -> Iterator[str]:
         yield f"  {NOT_CHECKED}"
     if document.without_extra_values:
         yield f"  {VALUES_NOT_CHECKED}"
+    yield from (f"  {line}" for line in _error_paths(document))
     if additions := document.additions[: 2 - document.without_subkeys]:
         yield f"  to test more, add {' and '.join(additions)}"
     yield f"  seed {document.seed}; --coverage lists what was tested of {_all_rules(document)}"
@@ -191,6 +192,7 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
         yield NOT_CHECKED
     if document.without_extra_values:
         yield VALUES_NOT_CHECKED
+    yield from _error_paths(document)
     rules = [rule.rule for rule in document.rules if rule.verdict == "not exercised"]
     untried = [item for item in document.tried if not item.programs]
     untried.sort(key=lambda item: (item.kind not in _MAIN_FEATURES, item.group != "life cycles"))
@@ -199,6 +201,18 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
             yield from _wrapped_list(f"{title} not tested", _first(names, _MAX_NOT_TESTED))
     if message := document.refusals.get("reset"):
         yield f"some clusters were refused: {message}"
+
+
+def _error_paths(document: ConformanceReport) -> Iterator[str]:
+    """Yield the cases that were not tested. Those with the same reason share a line."""
+    by_reason: dict[str, list[str]] = {}
+    for case, reason in document.error_paths.items():
+        by_reason.setdefault(reason, []).append(case)
+    tested = len(by_reason.pop("", ()))
+    if document.error_paths:
+        yield f"error paths tested: {tested} of {len(document.error_paths)}"
+    for reason, cases in by_reason.items():
+        yield f"  not tested: {'; '.join(cases)} ({textwrap.shorten(reason, 200)})"
 
 
 def _first(names: Sequence[str], limit: int, hint: str = "") -> list[str]:

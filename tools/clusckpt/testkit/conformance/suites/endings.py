@@ -15,6 +15,7 @@ class Ending(StrEnum):
 
     PASSED = "a pass"
     REFUSED = "a refusal of the reset or of every call"
+    NOT_TESTED = "an unexpected result on an error path that shows no loss of data"
     PARTLY_CHECKED = "too many possible states or choices"
     FAULT = "a fault of the implementation"
     OMISSION = "an answer that left out a value"
@@ -49,6 +50,8 @@ def ending_of(
         return Ending.FAULT
     if execution.omission:
         return Ending.OMISSION
+    if execution.not_tested:
+        return Ending.NOT_TESTED
     if not execution.trace.lines:
         return Ending.REFUSED
     return Ending.PASSED if execution.judgement.consistent else Ending.PARTLY_CHECKED

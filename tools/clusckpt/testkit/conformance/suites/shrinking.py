@@ -62,7 +62,7 @@ class Shrinker:
 
         def reproduces(program: Program) -> bool:
             nonlocal best
-            execution = run(program)
+            execution = run(Program(program.start, program.events, finding.execution.program.case))
             rule = broken_rule(execution.violation)
             is_shorter = len(execution.trace.lines) < len(best.execution.trace.lines)
             if rule and (rule is best.rule or (is_shorter and rule in rules)):
@@ -103,7 +103,7 @@ class Shrinker:
 
         def reproduces(program: Program) -> bool:
             nonlocal best
-            execution = run(program)
+            execution = run(Program(program.start, program.events, found.program.case))
             if execution.fault is None or _cause(execution.fault) != _cause(found.fault):
                 return False
             best = replace(
