@@ -104,7 +104,7 @@ def test_a_whole_tree_is_completed_with_nulls():
     assert request.registry["N1"] == {ROOT: ()}
     assert seen.registry == {
         "N1": {ROOT: {"v": 1, "w": None, "x": 2}, SUBKEY: None, f"{ROOT}\\New": {}},
-        "N2": {ROOT: None, SUBKEY: None},
+        "N2": {ROOT: None},
     }
     assert seen.stored == {"R": {}}
 

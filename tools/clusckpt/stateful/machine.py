@@ -588,6 +588,8 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         coverage.excluded = [*dict.fromkeys(names)]
         coverage.lacking = [name for name in self.left_out if name not in coverage.disabled]
         coverage.notes = [*unused_settings(self, CheckpointMachine)]
-        coverage.lists_subkeys = LIST_SUBKEYS in self._capabilities.calls
+        coverage.lists_subkeys = (
+            self._capabilities.whole_trees or LIST_SUBKEYS in self._capabilities.calls
+        )
         add_statistics(self._run.tested, self.left_out)
         examples.shrinking.report_search(coverage.examples)

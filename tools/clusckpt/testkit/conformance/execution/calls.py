@@ -153,7 +153,7 @@ def _run_error_path(
     calls = tuple(calls_without((*capabilities.excluded_inputs, *run.predicates), calls))
     run.program = replace(run.program, events=calls)
     names = ClusterNames.of(run.program.start.cluster)
-    asked = observation_request(run.program, capabilities.observes)
+    asked = _request(run, capabilities)
     if events.RestoreClusterDatabase.__name__ in capabilities.calls:
         # A failed backup may leave a temporary file. The restore shows whether data is lost.
         asked = replace(asked, backup_files=())
@@ -202,8 +202,14 @@ def extend_run(
     """
     calls = [*calls_without((*capabilities.excluded_inputs, *run.predicates), calls)]
     run.program = Program(run.program.start, (*run.program.events, *calls))
-    asked = ObserveParams() if in_burst else observation_request(run.program, capabilities.observes)
+    asked = ObserveParams() if in_burst else _request(run, capabilities)
     _follow(run, _make_calls(system, capabilities, run, calls, asked, names, sparing=sparing))
+
+
+def _request(run: CheckedRun, capabilities: Capabilities) -> ObserveParams:
+    return observation_request(
+        run.program, capabilities.observes, whole_trees=capabilities.whole_trees
+    )
 
 
 def _follow(run: CheckedRun, lines: Iterable[TraceLine]) -> None:
@@ -313,7 +319,7 @@ def _recheck_subkeys(
     is_outdated = run.subkey_cache.is_outdated()
     run.subkey_cache.clear()
     if is_outdated:
-        asked = observation_request(run.program, capabilities.observes)
+        asked = _request(run, capabilities)
         seen, fault = observe_trees(system, capabilities, run.program, asked)
         yield _validated_line(len(run.lines) + 2, events.Observe(), Answer(), seen, names)
         if fault:

@@ -34,18 +34,21 @@ from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import Reading
 
 
-def observation_request(program: Program, observes: Iterable[Observable]) -> ObserveParams:
+def observation_request(
+    program: Program, observes: Iterable[Observable], *, whole_trees: bool = False
+) -> ObserveParams:
     """Return a request to observe everything that a program names and the system can report.
 
     Args:
         program: the whole program; names that it uses later are observed from the start.
         observes: the observable parts, from the system's capabilities.
+        whole_trees: whether the system shows stray values without being asked for their names.
     """
     observable = frozenset(observes)
     cluster = program.start.cluster
     resources = _resources(program)
     groups = tuple(group.name for group in cluster.groups)
-    watched = _watched_keys(program)
+    watched = _watched_keys(program, with_strays=not whole_trees)
     containers = _containers(program)
     nodes = cluster.nodes
     return ObserveParams(
@@ -78,7 +81,7 @@ _MAX_STRAY_READS = 64
 """How many written value names are looked for in every key, and at most in all keys together."""
 
 
-def _watched_keys(program: Program) -> WatchedKeys:
+def _watched_keys(program: Program, *, with_strays: bool) -> WatchedKeys:
     """Return each key that a program names, as a path in the native view, without its parents.
 
     Each key is checked for its own values, and also for a few value names that the program writes
@@ -88,7 +91,7 @@ def _watched_keys(program: Program) -> WatchedKeys:
     called = dict.fromkeys(
         event.name
         for event in program.events
-        if isinstance(event, events.RegSetValueEx | events.RegDeleteValue)
+        if with_strays and isinstance(event, events.RegSetValueEx | events.RegDeleteValue)
     )
     return _group_by_key(tuple(dict.fromkeys(_named_keys(program))), tuple(called), platform)
 

@@ -101,6 +101,8 @@ def _completed(answer: ObservedTree, asked: NamedValues, prefix: str) -> Observe
     tree = {
         key: _completed_key(found.get(folded), asked.get(key, ()))
         for folded, key in spellings.items()
+        # An absent key has no subkeys, so the oracle need not compare those.
+        if folded.rpartition(SEPARATOR)[0] in found or key in tops
     }
     for key, values in answer.items():
         if fold(key) in spellings:
