@@ -35,7 +35,7 @@ RESTORE = events.RestoreClusterDatabase(BACKUP, "N1")
 BACK_UP = events.BackupClusterDatabase(BACKUP)
 
 
-@pytest.mark.gate_cases("create an existing name-*-0", "back up over*-0", "move-*-0")
+@pytest.mark.gate_cases("create an existing name-*-0", "back up over*-0", "move-clears-0")
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("bug", [clears, takes_effect])
 @pytest.mark.parametrize("refused", [*requests()], ids=lambda request: request.name)
@@ -44,9 +44,13 @@ def test_a_refusal_violates_exactly_if_it_changes_data(refused, bug, seed):
     session = session_on(system)
     own = [program for case, program in programs().items() if case.startswith(f"{refused.name},")]
     is_found = any(session.run_program(program).violation for program in own)
+    # A move that takes effect only puts the right data on another node, which A31 allows.
+    is_replication = refused.name.startswith("move") and any(
+        "A31" in session.own_choices(reading) for reading in session.readings
+    )
 
     assert own
-    assert is_found == system.has_changed_data
+    assert (is_found or is_replication) == system.has_changed_data
 
 
 @pytest.mark.parametrize(

@@ -20,8 +20,39 @@ from tests.support.testkit.conformance.error_paths import START, programs
 NOT_REQUESTS = {"internal.py", "registry_writes.py"}
 PENDING = "a call finishes before it returns, so no resource is pending"
 NO_GROUP = "a trace cannot name a group that does not exist"
-NOT_REACHED = {}
+FAILED_START = "a start whose restore fails was not refused; the walks with blocked keys test it"
+NO_EFFECT = "no document gives this code an effect"
+SINCE_2008 = "a system with this choice (A43) refuses the call in every program"
+NOT_REACHED = {
+    "_add_root UNSPECIFIED_FAILURE 2": "it combines a duplicate and a missing key, which have cases",
+    "_offline_outcomes UNSPECIFIED_FAILURE 1": PENDING,
+    "_online_outcomes UNSPECIFIED_FAILURE 2": FAILED_START,
+    "_online_statuses UNSPECIFIED_FAILURE 1": FAILED_START,
+    "_start_members UNSPECIFIED_FAILURE 1": FAILED_START,
+    "add_crypto_extended ERROR_MORE_DATA 1": NO_EFFECT,
+    "add_crypto_extended UNSPECIFIED_FAILURE 1": NO_EFFECT,
+    "back_up ERROR_CALL_NOT_IMPLEMENTED 1": SINCE_2008,
+    "back_up ERROR_DIRECTORY 1": "a run may write only to the backup folder and two subfolders",
+    "bring_online ERROR_INVALID_STATE 1": PENDING,
+    "create_resource ERROR_GROUP_NOT_FOUND 1": NO_GROUP,
+    "delete_registry UNSPECIFIED_FAILURE 2": "only an open choice (A11) refuses this",
+    "delete_resource UNSPECIFIED_FAILURE 1": PENDING,
+    "get_of_type UNSPECIFIED_FAILURE 1": NO_EFFECT,
+    "move_group ERROR_GROUP_NOT_FOUND 1": NO_GROUP,
+    "restore_backup ERROR_CALL_NOT_IMPLEMENTED 1": SINCE_2008,
+    "take_offline ERROR_INVALID_STATE 1": PENDING,
+}
 """By function, status, and the number of that status within the function."""
+
+CHOSEN_EARLIER = {
+    "_duplicate_container_status ERROR_ALREADY_EXISTS 1": "add a container twice",
+    "_duplicate_container_status UNSPECIFIED_FAILURE 1": "add a container twice",
+    "add_crypto NTE_BAD_KEY 1": "add keys that cannot be exported",
+    "add_crypto NTE_BAD_KEYSET 1": "add a missing container",
+    "delete_crypto ERROR_FILE_NOT_FOUND 1": "remove an unknown container",
+    "delete_crypto UNSPECIFIED_FAILURE 2": "remove an unknown container",
+}
+"""These statements only choose a status, so no stack shows them. Each has this request."""
 
 
 def kinds_in_the_model():
@@ -72,7 +103,8 @@ def test_every_kind_is_reached_or_listed(monkeypatch):
     }
 
     assert {case.name for case in cases} <= programs().keys()
-    assert sorted(missed) == sorted(NOT_REACHED)
+    assert sorted(missed) == sorted(NOT_REACHED | CHOSEN_EARLIER)
+    assert {*CHOSEN_EARLIER.values()} <= {case.request.name for case in cases}
 
 
 def test_every_request_meets_a_full_quorum():

@@ -96,7 +96,9 @@ class ErrorPath:
         if line is None:
             return None
         if has_succeeded(line):
-            self._note(event)
+            # Without a status, only the model knows that a restore has stopped no node.
+            if line.returned is not None or self._all_allow(TraceLine(0, event, 0)):
+                self._note(event)
         elif isinstance(event, events.NodeJoin) and self._is_forming and self._down[1:]:
             return None  # The node has refused to form the cluster, so it is still down.
         elif (is_new_path and not is_refusable) or event.traits.origin == "environment":
@@ -184,6 +186,12 @@ class ErrorPath:
         data = replace(line, observed=replace(seen, states={}, owners={}, groups={}))
         if any(follower.rejection_if_next(data) is None for follower in rejecting):
             reason = "the refusal changed states or owners, but no data"
+            raise _NotTested(reason)
+        if not (rejecting or self._is_forming) and self._registries.keys() - {
+            *seen.registry,
+            *self._down,
+        }:
+            reason = "the refusal stopped a node, but changed no data"
             raise _NotTested(reason)
         return data if rejecting else line
 

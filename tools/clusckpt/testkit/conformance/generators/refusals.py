@@ -72,7 +72,9 @@ def refused_cases(start: ResetParams, request: Request) -> Iterator[Case]:
         case = Case(request, ordinary, state)
         statuses = _statuses(start, case)
         # An error path can depend on whether the resource runs, though the model's does not.
-        is_about_running = state == "online" and request.call.traits.can_change("resources")
+        is_about_running = state == "online" and isinstance(
+            request.call, events.CreateClusterResource
+        )
         if statuses <= SUCCESSES:
             accepting.append(state)
         elif statuses not in known or is_about_running:
@@ -172,8 +174,9 @@ def _show_the_data(program: ProgramBuilder, case: Case) -> None:
         program.calls.append(events.QuorumChange("online"))
     if any(call.traits.can_change("nodes") for call in (*case.situation.calls, request.call)):
         program.join_all(nodes)
-    if isinstance(request.call, events.MoveClusterGroup):
-        # A refused move may have left the group offline, which not every adapter shows.
+    if getattr(request.call, "node", program.owner) != program.owner:
+        # The refusal may have left the group offline or elsewhere, which not every adapter shows.
+        program.call("move", program.group, program.owner)
         program.call("online", program.name)
     program.calls += request.after
     if case.state == "online":
