@@ -14,6 +14,7 @@ from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Answer
+from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.testkit.conformance.error_paths import (
     START,
@@ -35,7 +36,9 @@ RESTORE = events.RestoreClusterDatabase(BACKUP, "N1")
 BACK_UP = events.BackupClusterDatabase(BACKUP)
 
 
-@pytest.mark.gate_cases("create an existing name-*-0", "back up over*-0", "move-clears-0")
+@pytest.mark.gate_cases(
+    "create an existing name-*-0", "back up over*-takes_effect-0", "move-clears-0"
+)
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("bug", [clears, takes_effect])
 @pytest.mark.parametrize("refused", [*requests()], ids=lambda request: request.name)
@@ -129,7 +132,8 @@ def test_other_calls_and_other_programs_stay_strict():
 
 
 def replayed(system, folder):
-    return report(run(system, system.initialize(), Plan(budget=Budget(1), database=folder)))
+    plan = Plan((WINDOWS_OBSERVED,), Budget(1), database=folder)
+    return report(run(system, system.initialize(), plan))
 
 
 def test_a_refusal_that_only_stops_the_resource_is_listed_as_not_tested(tmp_path):
@@ -150,7 +154,7 @@ def test_a_shrunk_and_saved_program_keeps_its_refused_call(tmp_path):
     assert "the refused BackupClusterDatabase" in finding.cause
     assert "the quorum was full" in finding.cause
     assert len(saved.events) == 5
-    assert session_on(Refusing(BACK_UP, clears)).run_program(saved).violation
+    assert replayed(Refusing(BACK_UP, clears), tmp_path).verdict == "violates"
     assert replayed(Refusing(), tmp_path).verdict == "conforms"
 
 

@@ -24,7 +24,7 @@ FAILED_START = "a start whose restore fails was not refused; the walks with bloc
 NO_EFFECT = "no document gives this code an effect"
 SINCE_2008 = "a system with this choice (A43) refuses the call in every program"
 NOT_REACHED = {
-    "_add_root UNSPECIFIED_FAILURE 2": "it combines a duplicate and a missing key, which have cases",
+    "_add_root UNSPECIFIED_FAILURE 2": "a duplicate and a missing key each have their own case",
     "_offline_outcomes UNSPECIFIED_FAILURE 1": PENDING,
     "_online_outcomes UNSPECIFIED_FAILURE 2": FAILED_START,
     "_online_statuses UNSPECIFIED_FAILURE 1": FAILED_START,
