@@ -72,6 +72,8 @@ class FailedCalls:
         if (seen := line.observed) is None:
             return
         for history in self._by_copy:
+            if not history.versions:  # The checkpoint is added later.
+                continue
             shown = stored_slots(seen, history) or restored_slots(history, line, seen)
             if shown and matches(history.versions[-1].tree, shown):
                 self._by_copy[history] = dict(self._full)

@@ -95,8 +95,8 @@ def _completed(answer: ObservedTree, asked: NamedValues, prefix: str) -> Observe
     """Return the trees of a node or a copy, whose keys must all be full paths with a prefix."""
     tops, spellings = _outline(tuple(asked))
     found = _by_folded_name(answer)
-    for key in [key for key, values in found.items() if values is not None]:
-        for ancestor in _ancestors(key):
+    for existing in [key for key, values in found.items() if values is not None]:
+        for ancestor in _ancestors(existing):
             found.setdefault(Folded(ancestor), {})
     tree = {
         key: _completed_key(found.get(folded), asked.get(key, ()))
