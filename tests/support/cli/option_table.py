@@ -222,6 +222,7 @@ MODES: Final = (
         unused="--assume-failures",
     ),
     Mode("check in/wrong.jsonl --reading mscs-page --format junit", unused="--diagnose --evidence"),
+    Mode("check in/kept.jsonl --format junit", unused="--diagnose"),
     Mode("check in/kept.jsonl --format html", unused="--diagnose"),
     Mode("conform adapter", implied="--shrink", refused=f"{_QUICK_ONLY} --model --console"),
     Mode(

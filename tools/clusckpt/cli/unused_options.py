@@ -56,7 +56,9 @@ def _check(given: Given) -> Unused:
         yield "with --no-assume-failures", {"--assume-failures"}
     if given.get("--reading", WINDOWS_OBSERVED.name) != WINDOWS_OBSERVED.name:
         yield f"with a reading other than {WINDOWS_OBSERVED.name}", {"--diagnose"}
-    yield from _by_format(given, {"junit": {"--diagnose", "--evidence"}, "html": {"--diagnose"}})
+    # JUnit shows no evidence, but without --reading the option adds each reading's verdict.
+    in_junit = {"--diagnose", "--evidence"} if "--reading" in given else {"--diagnose"}
+    yield from _by_format(given, {"junit": in_junit, "html": {"--diagnose"}})
 
 
 def _conform(given: Given) -> Unused:

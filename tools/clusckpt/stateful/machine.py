@@ -90,6 +90,7 @@ from clusckpt.testkit.systems.methods import (
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import FaultKind, SystemFault, error_output, output_lines
+from clusckpt_model.placement import without_dependency_sets
 from clusckpt_spec.formats.adapter import LIST_SUBKEYS, ResetParams
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -186,7 +187,8 @@ class CheckpointMachine(Ending, Operations, PrintingMachine):
         header = checked_header(
             type(self).__name__, Program(ResetParams(cluster, registry), ()).header
         )
-        start = start_without(self._excluded, ResetParams(header.cluster, header.registry))
+        flat = without_dependency_sets(header.cluster)
+        start = start_without(self._excluded, ResetParams(flat, header.registry))
         program = self._confined(Program(start, ()))
         self.cluster = program.start.cluster
         adapter = self._adapter

@@ -10,7 +10,6 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from clusckpt_model.hosts import NO_NODES, Hosts, all_hosts, common_hosts
-from clusckpt_model.hosts import possible_owners as possible_owners  # noqa: PLC0414
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import GroupPlacement, place_groups, reachable
 from clusckpt_spec.formats import cluster as written

@@ -176,7 +176,7 @@ def _with_failures(violation: Violation, line: TraceLine, failed: Sequence[Suspe
 def _on_former_owner(
     violation: Violation, data: WrongTree, names: Fields, calls: Sequence[Suspect]
 ) -> Violation:
-    """Say that the restore was right, and list our inference first. The verdict's rules stay."""
+    """Name the node that was left, and list our inference first. The verdict's rules stay."""
     old = violation.cause or Cause("", {})
     writes = [cause for cause in old.possible if cause in {DAMAGED_BY_WRITE, DAMAGED_BY_WRITES}]
     possible = [NOT_KEPT_BY_FORMER_OWNER, *writes, *(call.cause for call in calls)]

@@ -269,7 +269,8 @@ def _later_restart(found: Findings) -> list[str]:
     seconds = trace.header.pending_timeout or PENDING_SECONDS
     advice = (
         f"line {violation.line} is allowed if the cluster was slower: the verdict rests on our "
-        "assumption that a restore of the database ends by the next line, and that a resource "
+        "assumption that a restore of the database ends by the next line other than a read of the "
+        "registry, and that a resource "
         f"restarts within {seconds:g} seconds of that or of a poll that shows it not online, which "
         'is not a rule of Windows; if they can take longer, add "done" to the restore, or give '
         'the seconds as "pending_timeout" in the header'

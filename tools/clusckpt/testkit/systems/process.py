@@ -31,6 +31,7 @@ from clusckpt.testkit.systems.rpc import (
     split_trailing_response,
 )
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_model.placement import without_dependency_sets
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import (
     ADAPTER_PROTOCOL,
@@ -295,7 +296,8 @@ class ProcessSystem:
         """Set up the initial state of a program."""
         if self._running is not None:
             self._running.process.forget_errors()
-        self._ask("reset", start, type(None))
+        flat = msgspec.structs.replace(start, cluster=without_dependency_sets(start.cluster))
+        self._ask("reset", flat, type(None))
         self._names = ClusterNames.of(start.cluster)
 
     def call(self, event: AnyEvent) -> Answer:

@@ -3,7 +3,6 @@
 from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Mapping
 
-from clusckpt.design.collisions.hosts import possible_owners
 from clusckpt.design.plans import physical_key
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.formats.script_plans import (
@@ -12,6 +11,7 @@ from clusckpt.design.review.formats.script_plans import (
     as_on_cluster,
     listed_checkpoints,
 )
+from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Resource
 

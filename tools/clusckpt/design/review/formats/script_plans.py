@@ -11,12 +11,13 @@ from functools import cached_property
 from itertools import accumulate, groupby
 from typing import Final
 
-from clusckpt.design.collisions.hosts import hosts_of_groups, possible_owners
+from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.plans import physical_key
 from clusckpt.design.repairs import NarrowedOwners, RenamedRoot
 from clusckpt.design.repairs.changes import changed_cluster
 from clusckpt.design.repairs.planning import DesignIndex, renaming_plan
 from clusckpt.design.repairs.script_steps import ScriptAction, ScriptStep, script_step
+from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import SEPARATOR, Folded, fold, join_path, parse_path
 from clusckpt_model.registry import in_32bit_view
 from clusckpt_model.state import CheckpointKind
