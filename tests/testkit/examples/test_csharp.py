@@ -9,7 +9,8 @@ import pytest
 import clusckpt
 from tests.support.programs import program
 
-pytestmark = pytest.mark.repeated
+# `thorough` keeps it out of the runs on other versions of the dependencies, which lack .NET.
+pytestmark = [pytest.mark.repeated, pytest.mark.thorough]
 
 RESTORE = "registries[node][path] = Clone(values);"
 
