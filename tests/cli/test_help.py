@@ -73,7 +73,12 @@ def test_the_common_options_come_first(command, first):
 def test_help_shows_defaults_and_limits():
     words = " ".join(run("conform", "--help").stdout.replace("│", "").split())
 
-    for part in ("[default: text]", "[default: 0]", "[default: 100]", "[maximum: 3600]"):
+    for part in (
+        "[default: text]",
+        "[default: 0]",
+        "[default: 100; 1000 for a class]",
+        "[maximum: 3600]",
+    ):
         assert part in words
     assert "violations of other rules are still reported" in words
 

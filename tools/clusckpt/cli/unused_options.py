@@ -5,7 +5,6 @@ from typing import Any, Final
 
 import typer
 
-from clusckpt.cli.conform_options import names_a_class
 from clusckpt.files.unused_warning import warn_of_unused
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -62,6 +61,8 @@ def _check(given: Given) -> Unused:
 
 
 def _conform(given: Given) -> Unused:
+    from clusckpt.cli.conform_options import names_a_class  # noqa: PLC0415 - too slow for --help
+
     in_dry_run = {"--output", "--suite", "--key-prefix", "--allow", "--case", "--skip"}
     in_dry_run |= {"COMMAND", "--model", "--console"}  # Not to start these is its purpose.
     yield from _first_task(given, {"--diff": {"--output"}, "--dry-run": in_dry_run})
