@@ -112,16 +112,13 @@ def test_a_failed_start_that_is_polled_later_is_an_assumption():
 
 
 def test_a_dependency_on_either_address_gets_advice_that_works(tmp_path):
-    def follow_advice(header, lines):
-        del header["cluster"]["resources"][2]["dependencies"]
-        for states in (line.get("observed", {}).get("states") for line in lines):
-            if states:
-                del states["IP1"], states["IP2"]
+    def follow_advice(header, _):
+        header["cluster"]["resources"][2]["dependency_sets"] = [["IP1", "IP2"]]
 
     path = DATA / "hints" / "multi-subnet.jsonl"
 
     assert checked(path).verdict == "violates"
-    assert_facts(" ".join(checked(path).advice), "Name", "IP1", "IP2", "dependencies")
+    assert_facts(" ".join(checked(path).advice), "Name", "IP1", "IP2", "dependency_sets")
     assert checked(changed(path, tmp_path, follow_advice)).verdict == "conforms"
 
 

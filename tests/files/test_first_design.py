@@ -50,13 +50,13 @@ def test_plain_strings_are_written_as_objects_without_a_guessed_owner(tmp_path, 
     ]
 
 
-def test_only_the_schema_of_a_design_allows_plain_strings():
+def test_the_schemas_of_a_design_and_a_header_allow_plain_strings():
     validator = pytest.importorskip("jsonschema").Draft202012Validator
     design = yaml.safe_load(SHORT.replace("32", '"32"'))
     header = {"format": "clusckpt-trace/1", "cluster": design}
 
     assert validator(committed_schema("cluster-1.schema.json")).is_valid(design)
-    assert not validator(committed_schema("trace-1.schema.json")).is_valid(header)
+    assert validator(committed_schema("trace-1.schema.json")).is_valid(header)
 
 
 @pytest.mark.parametrize(

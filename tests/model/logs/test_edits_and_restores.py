@@ -75,10 +75,18 @@ def test_a_restore_without_a_time_allows_no_late_restart():
 @pytest.mark.parametrize(("time", "is_right"), [(979, True), (981, False)])
 def test_a_restore_without_done_lasts_until_the_next_line_that_has_a_time(time, is_right):
     join = {"call": "NodeJoin", "node": "N2"}
-    lines = ["1 online A 0", "2 backup", "3 set N1 5", "200 restore N1", join, "800 read N1 5"]
+    lines = ["1 online A 0", "2 backup", "3 set N1 5", "200 restore N1", join, "800 set N2 7"]
     trace = tiny_log(*lines, f"{time} read N1 5", "2000 read N1 1")
 
     assert has_run(without_done(trace)) is is_right
+
+
+def test_a_restore_without_done_may_outlast_reads_of_the_registry():
+    lines = ["1 online A 0", "2 backup", "3 set N1 5", "200 restore N1", "300 read N1 5"]
+    trace = tiny_log(*lines, "981 read N1 5", "2000 read N1 1")
+
+    assert has_run(without_done(trace))
+    assert not has_run(trace)
 
 
 def test_a_restore_without_done_needs_no_line_that_certainly_follows_it():
