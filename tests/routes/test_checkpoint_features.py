@@ -13,7 +13,7 @@ import clusckpt
 from clusckpt import MemoryCopier, ReferenceCluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
-from clusckpt.stateful import CheckpointMachine, machine
+from clusckpt.stateful import CheckpointMachine, driver, machine
 from clusckpt.testkit.next_steps import PASTE_TITLE
 from clusckpt.testkit.systems.methods import FEATURE_OPERATIONS, method_of
 from clusckpt.testkit.systems.model import ModelSystem
@@ -271,7 +271,7 @@ def test_the_machine_shrinks_a_failure_and_prints_a_test(bug, calls):
 
 
 def test_a_mismatch_fails_the_machine_if_the_search_for_choices_is_cut_short(monkeypatch):
-    monkeypatch.setattr(machine, "_UNITS_FOR_CHOICES", 1)
+    monkeypatch.setattr(driver, "_UNITS_FOR_CHOICES", 1)
 
     with pytest.raises(RuleBroken, match="undecided whether an open choice"):
         machine_summary(create_system=full_replicator.RecreatedNameInheritsCopies)

@@ -3,8 +3,10 @@
 Start with `CheckpointMachine` in `machine`. `strategies` has generators for use in other tests. The
 names in `__all__` are public; docs/how-to/test-with-hypothesis.md shows how to use them.
 
-`ending` raises the failure of an example, and `shrinking` ends the run with that failure if
-Hypothesis does not.
+`machine` has the rules that Hypothesis calls. Each of its base classes has one job: `settings`
+reads the class attributes, `driver` makes and checks a call, `fixed_runner` runs the programs that
+are not drawn, and `ending` raises the failure of an example. `shrinking` ends the run with that
+failure if Hypothesis does not.
 """
 
 from clusckpt.oracle.decision import Unspecified

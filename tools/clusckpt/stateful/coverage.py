@@ -135,43 +135,52 @@ class Coverage:
             sys.stderr.write(f"CoverageWarning: {message}\n")
 
     def __str__(self) -> str:
+        details = [*self._rule_sentences(), *self._program_sentences(), *self._gap_sentences()]
+        return "\n  ".join([self._headline(), *details])
+
+    def _headline(self) -> str:
         tested = ", ".join(rule.id for rule in PAGE_RULES if rule.id in self.rules) or "no rule"
+        counts = f"{self.examples} examples with {self.calls} calls"
+        text = f"{self.machine}: {counts} could have refuted {tested}"
         untested = [subject for subject, rule in _SUBJECTS.items() if rule not in self.rules]
-        first = (
-            f"{self.machine}: {self.examples} examples with {self.calls} calls could have refuted "
-            f"{tested}" + (f". Not tested: {' and '.join(untested)}" if untested else "")
-        )
+        if untested:
+            text += f". Not tested: {' and '.join(untested)}"
+        return text
+
+    def _rule_sentences(self) -> Iterator[str]:
+        for line in tested_lines(self.rules, {rule: self._reason(rule) for rule in SUBJECTS}):
+            yield f"{line[0].upper()}{line[1:]}."
+
+    def _program_sentences(self) -> Iterator[str]:
+        if self.can_reset:
+            yield f"Passed {histories_text(self.histories_run, self.histories)}."
+        else:
+            yield "Passed without the fixed programs: the machine overrides `__init__` or `reset`."
+        if self.refused_starts:
+            yield (
+                f"Note: skipped {counted(len(self.refused_starts), 'fixed program')} with "
+                "empty registries, because creating the system raised "
+                f"{escaped(cut(self.refused_starts[0], 200))}."
+            )
+
+    def _gap_sentences(self) -> Iterator[str]:
+        if not self.lists_subkeys:
+            yield f"{NOT_CHECKED.capitalize()}."
+        for note in self.notes:
+            yield f"Note: {note}."
         present = [name for name in OPERATIONS if name not in {*self.lacking, *self.disabled}]
+        impossible = [name for name in _SITUATIONS if name not in self.possible]
         remedies = {
-            "Set `cluster = clusters(dependencies=False)`, from clusckpt.stateful": [
-                name for name in _SITUATIONS if name not in self.possible
-            ],
+            "Set `cluster = clusters(dependencies=False)`, from clusckpt.stateful": impossible,
             "Implement each in your system": self.lacking,
             "Remove each from `left_out`": self.disabled,
             "These kinds of input are excluded": self.excluded,
             "Run more examples or steps": [*present, *sorted(self.possible)],
         }
-        for line in tested_lines(self.rules, {rule: self._reason(rule) for rule in SUBJECTS}):
-            first += f"\n  {line[0].upper()}{line[1:]}."
-        if self.can_reset:
-            first += f"\n  Passed {histories_text(self.histories_run, self.histories)}."
-        else:
-            first += "\n  Passed without the fixed programs: "
-            first += "the machine overrides `__init__` or `reset`."
-        if self.refused_starts:
-            first += (
-                f"\n  Note: skipped {counted(len(self.refused_starts), 'fixed program')} with "
-                "empty registries, because creating the system raised "
-                f"{escaped(cut(self.refused_starts[0], 200))}."
-            )
-        if not self.lists_subkeys:
-            first += f"\n  {NOT_CHECKED.capitalize()}."
-        first += "".join(f"\n  Note: {note}." for note in self.notes)
-        return first + "".join(
-            f"\n  Not tested: {', '.join(gaps)}. {remedy}."
-            for remedy, names in remedies.items()
-            if (gaps := [name for name in names if name not in self.reached])
-        )
+        for remedy, names in remedies.items():
+            gaps = [name for name in names if name not in self.reached]
+            if gaps:
+                yield f"Not tested: {', '.join(gaps)}. {remedy}."
 
 
 def _has_instances(cluster: Cluster) -> bool:
@@ -272,9 +281,13 @@ class Examples:
         Hypothesis follows each new example with several that differ from it in one step. Running
         those would spend most of the budget on the same calls.
         """
-        is_repeat = any(swarm) and swarm == self._latest_swarm and not self.coverage.has_failed
+        # Unrelated examples can both draw only zeros, which Hypothesis favours.
+        is_repeat = any(swarm) and swarm == self._latest_swarm
         self._latest_swarm = swarm
-        self._repeats = self._repeats + 1 if is_repeat else 0
+        if is_repeat and not self.coverage.has_failed:
+            self._repeats += 1
+        else:
+            self._repeats = 0
         return 0 < self._repeats <= _MUTATIONS
 
     def failure(self, failure: Failure | None) -> Failure | None:
@@ -305,6 +318,7 @@ def current_examples(machine: type, max_resets: int, artifacts: Artifacts) -> Ex
     test = current_test()
     name = machine.__name__
     examples = _LATEST.get(test or machine)
+    # Once a run has been reported, the next example belongs to a new one.
     if examples is None or examples.coverage not in UNREPORTED:
         examples = Examples(
             Coverage(name), Shrinking(name, max_resets, artifacts), FixedPrograms(name)

@@ -37,3 +37,18 @@ class ExampleState:
     signals: ExitStack = field(default_factory=ExitStack)
     withholding: ExitStack = field(default_factory=ExitStack)
     output: list[str] = field(default_factory=list)
+
+    @property
+    def is_first_step(self) -> bool:
+        """Whether no rule has run before the present one."""
+        return self.invariant_checks <= 1
+
+    @property
+    def has_only_own_steps(self) -> bool:
+        """Whether no rule of a subclass has run. One check precedes the first step."""
+        return self.invariant_checks == self.own_steps + 1
+
+    @property
+    def has_walk(self) -> bool:
+        """Whether the example makes random calls."""
+        return not (self.is_skipped or self.has_run_histories)

@@ -2,7 +2,6 @@
 
 import os
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from hashlib import sha256
 from itertools import count
@@ -46,7 +45,13 @@ class Failure:
 
     def decided(self) -> "Failure":
         """Return the failure with the error that remains after the open choices are tried."""
-        return replace(self, error=self.decide(), decide=None) if self.decide else self
+        if self.decide is None:
+            return self
+        return replace(self, error=self.decide(), decide=None)
+
+    def has_other_steps_than(self, original: "Failure") -> bool:
+        """Return whether the printed steps of an original failure no longer fit this one."""
+        return self.is_shrunk or self.trace is not original.trace
 
     def steps(self, machine: str) -> list[str]:
         """Return Python source that reproduces the error."""
@@ -86,30 +91,43 @@ class Artifacts:
         calls = failure.case.events
         roots = [root.key for r in header.cluster.resources for root in r.registry_checkpoints]
         notes = exclusion_advice(header, calls, roots) if failure.is_shrunk else []
-        # The trace lacks a call that raised an exception.
-        last = () if isinstance(failure.error, RuleBroken) else calls[-1:]
-        trace = Trace(header, (*failure.trace.lines, *(TraceLine(0, call) for call in last)))
-        test = "\n".join(regression_test(trace, factory)) if factory else ""
-        if len(test) <= MAX_SHOWN_TEST:
-            return [*notes, f"{PASTE_TITLE}\n{test}"] if test else notes
-        with suppress(OSError, UnusableInput, ValueError):  # `trace_notes` gives the reason
-            if path := self._save(f"{test}\n", ".txt"):
-                notes.append(f"A pytest test for it is in {escaped(str(path))}")
+        if factory:
+            notes += self._regression_test_notes(failure, factory)
         return notes
+
+    def _regression_test_notes(self, failure: Failure, factory: str) -> list[str]:
+        lines = list(failure.trace.lines)
+        if not isinstance(failure.error, RuleBroken):
+            # The trace lacks a call that raised an exception.
+            lines += (TraceLine(0, call) for call in failure.case.events[-1:])
+        test = "\n".join(regression_test(Trace(failure.trace.header, tuple(lines)), factory))
+        if not test:
+            return []
+        if len(test) <= MAX_SHOWN_TEST:
+            return [f"{PASTE_TITLE}\n{test}"]
+        path = self._save_if_possible(f"{test}\n", ".txt")
+        if path is None:
+            return []
+        return [f"A pytest test for it is in {escaped(str(path))}"]
 
     def short_steps(self, steps: Sequence[str]) -> list[str]:
         """Return the steps if they fit on a screen. Otherwise save them, and return an excerpt."""
         lines = [line for step in steps for line in printable(step).split("\n")]
-        if len(lines) <= _MAX_LINES and sum(map(len, lines)) <= _MAX_CHARACTERS:
+        fits_on_screen = len(lines) <= _MAX_LINES and sum(map(len, lines)) <= _MAX_CHARACTERS
+        if fits_on_screen:
             return lines
-        try:
-            path = self._save("".join(f"{step}\n" for step in steps), ".py")
-        except (OSError, UnusableInput, ValueError):  # `trace_notes` gives the reason
-            path = None
-        if (hidden := len(lines) - _MAX_LINES) > 1:
+        path = self._save_if_possible("".join(f"{step}\n" for step in steps), ".py")
+        hidden = len(lines) - _MAX_LINES
+        if hidden > 1:  # The first lines set up the cluster, and the last ones fail.
             lines[4 : 4 + hidden] = [f"# … {hidden} more lines"]
         where = f"; all are in {escaped(str(path))}" if path else ""
         return [*(cut(line, _CUT_WIDTH) for line in lines), f"# These steps are abbreviated{where}"]
+
+    def _save_if_possible(self, text: str, suffix: str) -> Path | None:
+        try:
+            return self._save(text, suffix)
+        except (OSError, UnusableInput, ValueError):  # `trace_notes` gives the reason.
+            return None
 
     def _save(self, text: str, suffix: str) -> Path | None:
         """Write a file that is named after its content. An existing file is never changed."""

@@ -55,8 +55,13 @@ class FixedPrograms:
         They are not drawn, so the example that Hypothesis saves would pass by itself.
         """
         self.failed = failed
-        if (database := settings().database) is not None:
-            (database.delete if failed is None else database.save)(self._key, swarm)
+        database = settings().database
+        if database is None:
+            return
+        if failed is None:
+            database.delete(self._key, swarm)
+        else:
+            database.save(self._key, swarm)
 
     @property
     def _key(self) -> bytes:

@@ -59,6 +59,10 @@ def reduce_case(
         tree = {key: item for key, item in (case.large_tree | {name: size}).items() if item}
         return attempt(large_tree=tree)
 
+    def with_calls(program: Program) -> bool:
+        return attempt(events=program.events)
+
+    # One simplification can allow another, so all are repeated until none succeeds.
     before = None
     while case != before:
         before = case
@@ -67,12 +71,13 @@ def reduce_case(
         sizes = {name: size for name, size in case.large_tree.items() if isinstance(size, int)}
         needed = [name for name in sizes if not with_size(name, 0)]
         start = ResetParams(case.cluster)
-        shrink_calls(Program(start, case.events), lambda p: attempt(events=p.events), own_value)
-        while case.cluster != simplest and any(
-            attempt(cluster=c) for c in _smaller_clusters(case, simplest)
-        ):
-            pass
+        shrink_calls(Program(start, case.events), with_calls, own_value)
+        while case.cluster != simplest:
+            smaller = _smaller_clusters(case, simplest)
+            if not any(attempt(cluster=cluster) for cluster in smaller):
+                break
         for name in needed:
+            # A binary search for the smallest size that fails. `attempt` keeps the result.
             bisect_left(range(sizes[name]), 1, key=partial(with_size, name))
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from hashlib import sha256
 from time import monotonic
 from traceback import format_exception_only
@@ -34,6 +35,25 @@ _RESETS_PER_EXAMPLE: Final = 2
 
 class _LimitReached(Exception):
     """Shrinking has used up its resets."""
+
+
+@dataclass
+class _Search:
+    """The simplest failure so far, and the digests of the cases that did not repeat it."""
+
+    failure: Failure
+    replay: Callable[[Case], Failure | None]
+    tries_choices: bool = False
+    rejected: set[bytes] = field(default_factory=set)
+
+    def same_failure(self, case: Case) -> Failure | None:
+        """Run a case, and return its failure if that has the cause of the present one."""
+        found = self.replay(case)
+        if found is None:
+            return None
+        if self.tries_choices:
+            found = found.decided()
+        return found if found.cause == self.failure.cause else None
 
 
 @dataclass
@@ -69,28 +89,42 @@ class Shrinking:
         that it finds again. If it does not, `_raise_if_unknown` ends the run.
         """
         if failure is not None:
-            self._remember(failure)
-            if not is_ignored:
-                self._accepted_causes.append(failure.cause)
-            elif not self._engine.is_guarded:  # Hypothesis ignores every other exception now.
-                message = f"{self.machine} failed in an abandoned example: {failure.error}"
-                raise FailedHealthCheck(message) from failure.error
+            self._add_failure(failure, is_ignored=is_ignored)
         if self.best is not None:
             self._count(resets, failure)
         elif failure is not None:
             self.best = failure
-            error = failure.error
-            found = f"a violation of {error.rule}" if isinstance(error, RuleBroken) else "an error"
-            if self._is_on:
-                self._print(
-                    f"found {found}; shrinking it with at most {self._limit}. "
-                    "Ctrl-C prints the shortest failure so far."
-                )
+            self._announce(failure.error)
         self._can_replay |= can_replay
-        is_spent = can_replay or self.resets + _RESETS_PER_EXAMPLE > self.max_resets
-        is_spent |= self._engine.is_explaining  # the machine prints no drawn arguments
-        if self.best is not None and is_spent and Phase.shrink in settings().phases:
+        if self._should_stop_hypothesis(can_replay=can_replay):
             self._engine.stop()
+
+    def _add_failure(self, failure: Failure, *, is_ignored: bool) -> None:
+        self._remember(failure)
+        if not is_ignored:
+            self._accepted_causes.append(failure.cause)
+        elif not self._engine.is_guarded:  # Hypothesis ignores every other exception now.
+            message = f"{self.machine} failed in an abandoned example: {failure.error}"
+            raise FailedHealthCheck(message) from failure.error
+
+    def _announce(self, error: Exception) -> None:
+        if not self._is_on:
+            return
+        found = f"a violation of {error.rule}" if isinstance(error, RuleBroken) else "an error"
+        self._print(
+            f"found {found}; shrinking it with at most {self._limit}. "
+            "Ctrl-C prints the shortest failure so far."
+        )
+
+    def _should_stop_hypothesis(self, *, can_replay: bool) -> bool:
+        is_shrinking = self.best is not None and Phase.shrink in settings().phases
+        if not is_shrinking:
+            return False
+        if can_replay:
+            return True
+        if self._engine.is_explaining:  # It would comment on arguments that are never printed.
+            return True
+        return self.resets + _RESETS_PER_EXAMPLE > self.max_resets
 
     def add_failed_reset(self, error: Exception) -> None:
         """Record an error before an example's first draw, which Hypothesis takes for flakiness."""
@@ -169,47 +203,48 @@ class Shrinking:
         if Phase.shrink not in settings().phases:
             return self.strongest(failure)
         self._remember(failure)
-        rejected = set[bytes]()
-        tries_choices = False
-
-        def fails(case: Case) -> bool:
-            nonlocal failure
-            if (digest := _digest(case)) in rejected:
-                return False
-            if self.resets >= self.max_resets:
-                raise _LimitReached
-            found = replay(case)
-            found = found.decided() if found and tries_choices else found
-            if found and found.cause == failure.cause:
-                failure = found
-                self._remember(found)
-            else:
-                rejected.add(digest)
-            self._count(1, failure)
-            return digest not in rejected
-
+        search = _Search(failure, replay)
+        fails = partial(self._still_fails, search)
         # Hypothesis replays the original example in the next run, which then goes on from here.
         database = settings().database or InMemoryExampleDatabase()
         key = _digest(failure.case)
-        saved = [*database.fetch(key)]
+        saved = list(database.fetch(key))
         try:
             for entry in saved:
                 with suppress(msgspec.DecodeError):
                     fails(msgspec.json.decode(entry, type=Case))
-            reduce_case(failure.case, fails, simplest, own_value)
-            shortest = failure.decided()
-            failure = self.strongest(shortest)
-            if failure is not shortest:  # Shrinking lost the violation. Go on from where it had it.
-                tries_choices = True
-                reduce_case(failure.case, fails, simplest, own_value)
-            failure = replace(failure, is_shrunk=True)
+            reduce_case(search.failure.case, fails, simplest, own_value)
+            shortest = search.failure.decided()
+            search.failure = self.strongest(shortest)
+            has_lost_violation = search.failure is not shortest
+            if has_lost_violation:
+                # Go on from the longer failure, and now accept only violations.
+                search.tries_choices = True
+                reduce_case(search.failure.case, fails, simplest, own_value)
+            search.failure = replace(search.failure, is_shrunk=True)
         except _LimitReached:
             self._is_cut_short = True
         finally:
             for entry in saved:
                 database.delete(key, entry)
-            database.save(key, msgspec.json.encode(failure.case))
-        return self.strongest(failure)
+            database.save(key, msgspec.json.encode(search.failure.case))
+        return self.strongest(search.failure)
+
+    def _still_fails(self, search: _Search, case: Case) -> bool:
+        """Replay a case, and keep its failure if that has the same cause."""
+        digest = _digest(case)
+        if digest in search.rejected:
+            return False
+        if self.resets >= self.max_resets:
+            raise _LimitReached
+        found = search.same_failure(case)
+        if found is None:
+            search.rejected.add(digest)
+        else:
+            search.failure = found
+            self._remember(found)
+        self._count(1, search.failure)
+        return found is not None
 
     @property
     def has_resets_left(self) -> bool:
@@ -231,7 +266,9 @@ class Shrinking:
         if failure is not None and factory is not None:
             advice = self.artifacts.next_steps(failure, factory)
             has_test = any(note.startswith(PASTE_TITLE) for note in advice)
-            if steps and has_test and isinstance(failure.error, RuleBroken):
+            # The message of a violation lists the calls, and so does the test.
+            shows_calls_twice = has_test and isinstance(failure.error, RuleBroken)
+            if steps and shows_calls_twice:
                 comments = [step for step in steps if step.startswith("#")]
                 steps = [*comments, "# The calls are the numbered steps above."]
         for line in self.artifacts.short_steps(steps):
@@ -243,10 +280,14 @@ class Shrinking:
 
     def limit_notes(self) -> list[str]:
         """Return how to go on, if the limit ended shrinking."""
-        if not (self._is_cut_short or (self._engine.has_stopped and not self._can_replay)):
+        # If the calls can be replayed, Hypothesis was stopped only to let `reduced` take over.
+        is_hypothesis_cut_short = self._engine.has_stopped and not self._can_replay
+        if not (self._is_cut_short or is_hypothesis_cut_short):
             return []
-        again = ", or run the test again" if self._can_resume else ""
-        if not again and settings().database is not None:
+        again = ""
+        if self._can_resume:
+            again = ", or run the test again"
+        elif settings().database is not None:
             again = " and set `database=None`, because Hypothesis takes a saved example as shrunk"
         stopped = f"Shrinking stopped at its limit of {self._limit}, so a simpler failure may exist"
         return [f"{stopped}. To go on, raise `max_shrinks` in {self.machine}{again}."]
@@ -306,10 +347,3 @@ def _rank(failure: Failure) -> tuple[bool, int]:
 
 def _digest(case: Case) -> bytes:
     return sha256(msgspec.json.encode(case)).digest()
-
-
-def require_number_of_resets(max_shrinks: object) -> None:
-    """Raise a ValueError unless a machine's `max_shrinks` is None or a natural number."""
-    if max_shrinks is not None and not (type(max_shrinks) is int and max_shrinks >= 0):
-        message = f"max_shrinks is {max_shrinks!r}; expected a number of resets, such as 100"
-        raise ValueError(message)

@@ -66,4 +66,9 @@ def simplest(strategy: st.SearchStrategy[Any], fits: Callable[[Any], bool] | Non
         random = Random(0)  # noqa: S311 - not used for security
         test = fits or (lambda _: True)
         find = pool.submit(hypothesis.find, strategy, test, settings=how, random=random)
-        return None if fits and isinstance(find.exception(), NoSuchExample) else find.result()
+        try:
+            return find.result()
+        except NoSuchExample:
+            if fits is None:  # The user's strategy can draw nothing at all.
+                raise
+            return None
