@@ -252,14 +252,22 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
     is_online = state.is_(ONLINE)
     has_ended = state.is_(OFFLINE, FAILED)
     # The cluster shows a resource that has failed in any of three states while it cleans up.
-    may_have_failed = [log.allows_failures, group.is_logging or resource.stale.is_set, has_ended]
+    may_have_failed = [
+        log.allows_failures,
+        group.is_logging or resource.state_before_end.is_set,
+        has_ended,
+    ]
     ways: list[Option] = [state.is_(label)]
     if label == ONLINE:
         ways = [[is_online, resource.polled.is_not(STOPPING)], [is_logging, state.is_(STARTING)]]
     elif label == STARTING:
         ways.append([is_logging, is_online, resource.polled.is_(None, STARTING)])
     elif label == STOPPING:
-        ways += [is_logging, is_online], [is_logging, resource.stale.is_(STOPPING)], may_have_failed
+        ways += (
+            [is_logging, is_online],
+            [is_logging, resource.state_before_end.is_(STOPPING)],
+            may_have_failed,
+        )
         ways.append([resource.unpolled_change.is_(*FAILURES), has_ended])
     elif label == FAILED:
         is_outlived = log.allows_failures and outlives_failure(log, moment, resource)
@@ -272,7 +280,7 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
     earlier = [*RUNNING] if is_logging else [label]
     if is_logging and label == STOPPING:  # It may clean up after a poll of Failed.
         earlier.append(FAILED)
-    was_running = resource.stale.is_(*earlier)
+    was_running = resource.state_before_end.is_(*earlier)
     for node in log.nodes:
         is_fresh = log.is_just_after(moment, events.NodeCrash, node, log.detection_time)
         ways.append([is_fresh, was_running, group.owner.is_(node)])
@@ -301,9 +309,9 @@ def _state(log: Log, moment: Moment, resource: Resource, label: str, *excuses: O
         action.includes(terminated(resource), when=[label == FAILED, state.is_(ONLINE)])
         action.includes(shown, when=is_current)
         # The cluster knows of the end now, so a later poll of Online shows a restart.
-        was_running = resource.stale.is_(STARTING, ONLINE)
-        action.sets(resource.stale, FAILED, when=[label == FAILED, was_running])
-        return action.clears(resource.stale, when=label == OFFLINE)
+        was_running = resource.state_before_end.is_(STARTING, ONLINE)
+        action.sets(resource.state_before_end, FAILED, when=[label == FAILED, was_running])
+        return action.clears(resource.state_before_end, when=label == OFFLINE)
     shown.clears(resource.start_not_yet_logged)
     if label in {ONLINE, STOPPING}:
         shown.sets(last, label, when=state.is_(ONLINE, STARTING))
@@ -325,7 +333,7 @@ def _has_outlasted_providers(resource: Resource) -> Action:
 
     Otherwise that stop and a restart could come at any later time, and overwrite any write.
     """
-    is_over = [resource.held.is_unset, resource.unpolled_change.is_unset]
+    is_over = [resource.restart_hold.is_unset, resource.unpolled_change.is_unset]
     is_over.append(resource.must_stop.is_not(TERMINATED))
     for provider in resource.providers:
         is_over += provider.state.is_(ONLINE), provider.must_stop.is_unset

@@ -15,7 +15,7 @@ The limit holds in every log with times. A restore can take many minutes, so one
 counts as lasting until the next line's `at`. It can outlast lines that only read a node's data,
 because they need no Cluster service. A trace that a test saved has the limit only if it is timed.
 
-The restore sets `Resource.held` to `MAY_RESTART`, and a later part of its line changes that to
+The restore sets `restart_hold` to `MAY_RESTART`, and a later part of its line changes that to
 `STAYS_OFFLINE`. A request, a move or a crash of the owner clears both, because it explains a start.
 """
 
@@ -79,14 +79,16 @@ def deadlines(
 def _restart_is_over(restore: Moment, resource: Resource) -> Action:
     """Require that a restart has finished or has not begun, and rule out a later one."""
     group = resource.group
-    is_waiting = resource.held.is_(MAY_RESTART)
+    is_waiting = resource.restart_hold.is_(MAY_RESTART)
     action = Action().needs("settled", ~is_waiting, resource.state.is_not(STARTING))
-    action.clears(resource.held, when=is_waiting)
-    action.sets(resource.held, STAYS_OFFLINE, when=[is_waiting, resource.state.is_(OFFLINE)])
+    action.clears(resource.restart_hold, when=is_waiting)
+    action.sets(
+        resource.restart_hold, STAYS_OFFLINE, when=[is_waiting, resource.state.is_(OFFLINE)]
+    )
     if restore.node not in group.hosts:  # The group starts when one of its own nodes joins.
         for node in group.hosts:
             action.clears(
-                resource.held, when=[is_waiting, group.owner.is_(node), down(node).is_set]
+                resource.restart_hold, when=[is_waiting, group.owner.is_(node), down(node).is_set]
             )
     return action
 

@@ -123,30 +123,56 @@ def right_value(given: Facts, names: Names, nodes: Nodes) -> str | None:
 
 
 def from_nodes(given: Facts, names: Names, nodes: Nodes) -> Facts:
-    """Return the facts that the nodes show. Without `should_be`, a value that all have is wrong."""
-    changed = names.changed_on
+    """Return the facts that the nodes show. Each is True, False, or None if they leave it open.
+
+    Without `should_be`, a value that all nodes have is the wrong one.
+    """
     owner = current_owner(given, names, nodes)
-    on_owner = changed == names.running_on if changed and names.running_on else None
+    on_owner = _is_same_node(names.changed_on, names.running_on)
     given = given.over(Facts(on_owner=on_owner))
     right = right_value(given, names, nodes)
-    good = nodes.having(right)
-    has_wrong_value = len(good) < len(nodes.values)
+    facts = Facts()
+    if _values_are_evidence(given, names, nodes, owner, right):
+        facts = _who_has_right_value(given, names, nodes, owner, right)
+    has_wrong_value = len(nodes.having(right)) < len(nodes.values)
     is_reported = given.then or given.alternates or given.owner_right or on_owner is False
-    facts = Facts(
-        on_owner=on_owner,
-        on_changed_node=owner == changed if owner and changed else None,
-        lost=True if is_reported or has_wrong_value else None,
-    )
-    if right is None and (given.owner_right or len(set(nodes.values.values())) > 1):
-        return facts
-    if given.then is Then.NOTHING and not (changed or owner or nodes.every):
-        return facts  # The values may all be those of passive nodes.
-    if nodes.has_all_values(names) and not (good and has_wrong_value):
-        return replace(facts, kept=bool(good), owner_right=bool(good), all_right=bool(good))
-    if right is None:
-        return facts
+    if is_reported or has_wrong_value:  # Right values alone do not show that nothing was lost.
+        facts = replace(facts, lost=True)
+    return replace(facts, on_owner=on_owner, on_changed_node=_is_same_node(owner, names.changed_on))
+
+
+def _is_same_node(first: str, second: str) -> bool | None:
+    """Return None if either node is unknown."""
+    if first and second:
+        return first == second
+    return None
+
+
+def _values_are_evidence(
+    given: Facts, names: Names, nodes: Nodes, owner: str, right: str | None
+) -> bool:
+    some_value_may_be_right = given.owner_right or len(set(nodes.values.values())) > 1
+    if right is None and some_value_may_be_right:
+        return False  # Nothing says which one.
+    knows_a_node = names.changed_on or owner or nodes.every
+    may_all_be_passive = given.then is Then.NOTHING and not knows_a_node
+    return not may_all_be_passive
+
+
+def _who_has_right_value(
+    given: Facts, names: Names, nodes: Nodes, owner: str, right: str | None
+) -> Facts:
+    """Return whether the changed node, the owner and all nodes have the right value."""
+    good = nodes.having(right)
     is_right = {node: node in good for node in nodes.values}
-    if given.then is Then.NOTHING:
-        # A change while the service was running is assumed to have been made on its node.
-        owner = owner or (changed if given.online and given.on_owner is None else "")
-    return replace(facts, kept=is_right.get(changed), owner_right=is_right.get(owner))
+    all_are_alike = len(set(is_right.values())) == 1
+    if all_are_alike and nodes.has_all_values(names):  # It does not matter which node is which.
+        all_right = bool(good)
+        return Facts(kept=all_right, owner_right=all_right, all_right=all_right)
+    if right is None:
+        return Facts()
+    # A change while the service was running is assumed to have been made on its node.
+    runs_on_changed_node = given.then is Then.NOTHING and given.online and given.on_owner is None
+    if runs_on_changed_node and not owner:
+        owner = names.changed_on
+    return Facts(kept=is_right.get(names.changed_on), owner_right=is_right.get(owner))

@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
+from typing import NamedTuple
 
 from msgspec import structs
 
@@ -89,8 +90,16 @@ class _Write:
         return self.before.owner_of(self.resource) != fold(self.event.node)
 
 
-_Place = tuple[Folded, bool, FoldedPath, Folded]
-"""The resource, whether it was on another node, and the key and the name of a value."""
+_ValueID = tuple[FoldedPath, Folded]
+"""The key and the name of a value."""
+
+
+class _Place(NamedTuple):
+    """A value of a resource. A write on its owner and one elsewhere are tracked separately."""
+
+    resource: Folded
+    is_elsewhere: bool
+    value: _ValueID
 
 
 @dataclass(frozen=True, slots=True)
@@ -299,21 +308,36 @@ def _state_at_write(
 
 
 class _Losses:
-    """Tracks each written value, and records the last one that no possible state still has."""
+    """Tracks each written value, and records the last one that no possible state still has.
+
+    Attributes:
+        last: the latest loss, if a known cause can explain it.
+        rewritten: whether that value was written again afterwards.
+        failed: the resources that had certainly failed while one of their values was at risk.
+        has_log: whether any line shows the event log, which would report a failed restore.
+        _follower: has the possible states at the present line.
+        _written: the writes that have been neither replaced nor lost.
+        _deleted: the keys that were deleted, so that a later write recreates them.
+        _crashed: whether the present line is a crash, or part of the failover after one.
+        _recent: the node and line of each write since the last event of another kind.
+        _before_a_crash: the lines of the writes that were recent at a crash.
+        _before: a state before the present line, or None if that line cannot lose a value.
+    """
 
     def __init__(self, follower: ProductFollower, header: Header) -> None:
         self._follower = follower
-        self._written: dict[tuple[FoldedPath, Folded], dict[_Place, _Write]] = defaultdict(dict)
+        self._written: dict[_ValueID, dict[_Place, _Write]] = defaultdict(dict)
         self._deleted: set[Folded] = set()
         self._crashed = False
-        self._recent: list[tuple[Folded, int]] = []  # the node and line of the latest writes
+        self._recent: list[tuple[Folded, int]] = []
         self._before_a_crash: set[int] = set()
         self.failed: set[Folded] = set()
         self.last: _Loss | None = None
-        self.rewritten = self.has_log = False
+        self.rewritten = False
+        self.has_log = False
         self._before: ClusterState | None = None
         for place, write in _at_the_start(header, follower):
-            self._written[place[2:]][place] = write
+            self._written[place.value][place] = write
 
     def before(self, position: Position, *, is_assumed: bool) -> None:
         line = position.line
@@ -345,14 +369,13 @@ class _Losses:
         possible = self._follower.outlines(event)
         before = _settled(possible)[0]
         new = dict(_writes(before, event, self._deleted))
-        written = self._written[_path(before, event), fold(event.name)]
-        last = self.last and self.last.write.event
-        if last and (_path(before, last), fold(last.name)) == (
-            _path(before, event),
-            fold(event.name),
-        ):
+        value = _value_id(before, event)
+        written = self._written[value]
+        if self.last and _value_id(before, self.last.write.event) == value:
             self.rewritten = True
-        if not new or not all(write.is_elsewhere for write in new.values()):
+        # A write on a passive node does not replace what the owner has.
+        is_on_passive_node = new and all(write.is_elsewhere for write in new.values())
+        if not is_on_passive_node:
             written.clear()
             new = {place: write for place, write in new.items() if not write.is_elsewhere}
         for place, write in new.items():
@@ -502,7 +525,11 @@ def _writes(
                 running = resource.state is ResourceState.ONLINE
                 recreated = running and fold(checkpoint.given) in deleted
                 write = _Write(event, name, checkpoint.given, running, recreated, state)
-                yield (name, write.is_elsewhere, path, fold(event.name)), write
+                yield _Place(name, write.is_elsewhere, (path, fold(event.name))), write
+
+
+def _value_id(state: ClusterState, event: RegSetValueEx) -> _ValueID:
+    return _path(state, event), fold(event.name)
 
 
 def _path(state: ClusterState, event: RegSetValueEx) -> FoldedPath:

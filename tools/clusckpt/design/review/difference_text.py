@@ -45,8 +45,8 @@ class Standing(NamedTuple):
 
 def standing(finding: Finding) -> Standing:
     """Describe a finding, without claiming more than each cluster has."""
-    today = finding.severity_in_cluster
-    if today is None and finding.condition is None:
+    differs_from_cluster = finding.condition is not None or finding.severity_in_cluster is not None
+    if not differs_from_cluster:
         text = SEVERITY_TEXT[finding.severity]
         is_real = finding.in_cluster or finding.differences
         return Standing(text, text, "cluster" if is_real else "design")
@@ -56,12 +56,13 @@ def standing(finding: Finding) -> Standing:
     if finding.severity_if_applied and finding.severity_if_applied != finding.severity:
         risks.insert(0, _conditional("applied", finding.severity_if_applied))
     label = ""
-    if today is None:
-        label = MAY_BE_IN_CLUSTER
-    elif today == "none":
-        label = NOT_IN_CLUSTER
-    else:
-        risks.insert(0, SEVERITY_TEXT[today])
+    match finding.severity_in_cluster:
+        case None:  # The output does not show whether the cluster has the collision.
+            label = MAY_BE_IN_CLUSTER
+        case "none":  # It shows that the cluster does not have it.
+            label = NOT_IN_CLUSTER
+        case milder:
+            risks.insert(0, SEVERITY_TEXT[milder])
     return Standing(", and ".join(risks), worst, "cluster", label, is_current=False)
 
 

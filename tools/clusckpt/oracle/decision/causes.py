@@ -1,7 +1,7 @@
 """Say what a conforming trace assumes, if the ordinary run does not explain it.
 
 There is always an assumption, and it gives the ordinary run's violation. Its cause is named only if
-the ordinary run with just that exception explains the whole trace, within a small budget.
+the ordinary run with just that cause explains the whole trace, within a small budget.
 `advice` finds what to record.
 """
 
@@ -58,7 +58,7 @@ def assumptions(
     named = None
     if ordinary.violation:
         lines = accepted_lines(trace.lines, accepted)
-        named = _named_within_budget(
+        named = _causes_within_budget(
             trace, lines, ordinary, is_rewritten=bool(logged or accepted.run)
         )
     # The accepted run of an incomplete log can contain the unusual step itself, such as a late
@@ -107,7 +107,7 @@ def suggestion(found: Findings) -> str:
         lenient = replace(trace, header=structs.replace(trace.header, capture_delay=None))
         if GuardSearch(lenient, is_ordinary=False).refuted_line:
             return ""
-    named = _named_within_budget(
+    named = _causes_within_budget(
         trace, ordinary.run or trace.lines, ordinary, is_rewritten=bool(ordinary.run)
     )
     if not named:
@@ -119,15 +119,15 @@ def suggestion(found: Findings) -> str:
     )
 
 
-def _named_within_budget(
+def _causes_within_budget(
     trace: PreparedTrace, lines: Iterable[TraceLine], ordinary: Report, *, is_rewritten: bool
 ) -> list[AssumptionRecord] | None:
     first = list(islice(lines, MAX_LINES + 1))
     if len(first) <= MAX_LINES:
         with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
             if not trace.header.missing:
-                return _named(replace(trace, lines=list(trace.lines)), ordinary)
-            return _named(
+                return _assumed_causes(replace(trace, lines=list(trace.lines)), ordinary)
+            return _assumed_causes(
                 replace(trace, lines=first, history=None), None if is_rewritten else ordinary
             )
     return None
@@ -139,24 +139,31 @@ def _otherwise(record: AssumptionRecord, ordinary: Report) -> AssumptionRecord:
 
 @dataclass(frozen=True, slots=True)
 class _Cause:
-    """A run with one more exception, and the assumption that describes it, without advice."""
+    """A cause of a violation: the trace with that cause assumed, and its record for the report."""
 
     trace: PreparedTrace
     record: AssumptionRecord
 
 
-def _named(trace: PreparedTrace, report: Report | None) -> list[AssumptionRecord] | None:
-    """Add one exception for each violation. Return None unless the trace conforms in the end."""
-    report = report or _report(trace)
-    found = list[AssumptionRecord]()
-    while report.violation is not None and len(found) < MAX_CAUSES:
+def _assumed_causes(trace: PreparedTrace, report: Report | None) -> list[AssumptionRecord] | None:
+    """Assume one cause for each violation in turn, and return the records of those causes.
+
+    For example, a late capture may explain line 5, and then a slow start line 9. The result is None
+    unless the trace conforms with all of them. `report` is the ordinary run's, if that is known.
+    """
+    if report is None:
+        report = _report(trace)
+    records = list[AssumptionRecord]()
+    while report.violation is not None and len(records) < MAX_CAUSES:
         cause = next(_CauseFinder(trace, report.violation).causes(), None)
         if cause is None:
             return None
-        found.append(_otherwise(cause.record, report))
+        records.append(_otherwise(cause.record, report))
         trace = cause.trace
-        report = _report(cause.trace)
-    return found if report.kind is VerdictKind.CONFORMS else None
+        report = _report(trace)
+    if report.kind is not VerdictKind.CONFORMS:
+        return None
+    return records
 
 
 def _report(trace: PreparedTrace) -> Report:
@@ -165,7 +172,7 @@ def _report(trace: PreparedTrace) -> Report:
 
 
 class _CauseFinder:
-    """Finds exceptions with which the ordinary run gets past one violation."""
+    """Finds causes with which the ordinary run gets past one violation."""
 
     def __init__(self, trace: PreparedTrace, violation: Violation) -> None:
         self._trace = trace

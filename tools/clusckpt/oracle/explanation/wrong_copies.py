@@ -91,35 +91,53 @@ class WrongCopies:
         self, node: Folded, slot: Slot, old: Possible, new: Possible, hosts: Mapping[Folded, Host]
     ) -> None:
         """Record a written value. `hosts` has the resources that checkpoint it."""
+        # The node now has this value, whichever copy was restored there.
         for values in self._registries[node].values():
             values.pop(slot, None)
+        running_here = Host(node, is_running=True)
+        other_instances = []
+        if old != new:
+            other_instances = [name for name, host in hosts.items() if host != running_here]
         for resource, host in hosts.items():
-            if host == Host(node, is_running=True):
-                others = [name for name in hosts if hosts[name] != host and old != new]
-                self._write_online(resource, slot, _Uncaptured(old, new, others))
+            if host == running_here:
+                self._write_online(resource, slot, _Uncaptured(old, new, other_instances))
             elif host.node == node:
-                kept = self._copies[resource][RuleID.OFFLINE_OVERWRITTEN]
-                if self._last_node.get(resource) != node:  # The wrong copy takes this whole tree.
-                    kept.clear()
-                self._last_node[resource] = node
-                if old != new or slot in kept:
-                    kept[slot] = WrongValue(new)
+                self._write_offline(resource, node, slot, old, new)
         if not self._rules.delays_captures:
             self.wait()
 
+    def _write_offline(
+        self, resource: Folded, node: Folded, slot: Slot, old: Possible, new: Possible
+    ) -> None:
+        """Rule 2: a wrong copy takes a change that was made while its resource was offline."""
+        taken = self._copies[resource][RuleID.OFFLINE_OVERWRITTEN]
+        if self._last_node.get(resource) != node:  # The wrong copy takes this whole tree.
+            taken.clear()
+        self._last_node[resource] = node
+        if old != new or slot in taken:
+            taken[slot] = WrongValue(new)
+
     def _write_online(self, resource: Folded, slot: Slot, write: _Uncaptured) -> None:
+        self._repair_by_capture(resource, slot, write)
+        first = self._pending[resource].get(slot, write)
+        self._pending[resource][slot] = write._replace(old=first.old)
+        # Until the capture is due, the right copy may have the old value or the new one.
+        if slot in self._stored[resource]:
+            self._stored[resource][slot].update(write.new)
+        if not _is_under(self._untracked[resource], slot):
+            self._skip_capture(resource, slot, write)
+
+    def _repair_by_capture(self, resource: Folded, slot: Slot, write: _Uncaptured) -> None:
+        """A cluster that breaks another rule still captures this write, which hides its bug."""
         copy = self._copies[resource]
         for rule in (RuleID.OFFLINE_OVERWRITTEN, RuleID.KB_SAVE_AT_OFFLINE, RuleID.IN_BACKUP):
             copy[rule].pop(slot, None)
-        if write.old != write.new:
+        if write.old != write.new:  # The whole tree replaces what another instance had stored.
             copy[RuleID.INSTANCES].clear()
-        first = self._pending[resource].get(slot, write)
-        self._pending[resource][slot] = write._replace(old=first.old)
-        if slot in self._stored[resource]:
-            self._stored[resource][slot].update(write.new)
-        if _is_under(self._untracked[resource], slot):
-            return
-        skipped = copy[RuleID.CAPTURE_ONLINE]
+
+    def _skip_capture(self, resource: Folded, slot: Slot, write: _Uncaptured) -> None:
+        """Rule 1: a wrong copy keeps the oldest value. `wait` forbids that once it is too late."""
+        skipped = self._copies[resource][RuleID.CAPTURE_ONLINE]
         oldest = skipped.setdefault(slot, WrongValue(write.old, is_forbidden=False))
         # After a write of the old value, a right copy may equal one that was never captured.
         if write.new & oldest.possible:

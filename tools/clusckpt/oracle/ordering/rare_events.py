@@ -79,7 +79,7 @@ def _resource_changes(log: Log, moment: Moment, resource: Resource) -> list[Acti
         case events.DeleteClusterResource():
             action.needs("request", state.is_(OFFLINE, FAILED))
             action.sets(state, DELETED)
-            action.clears(resource.wanted, resource.stale)
+            action.clears(resource.persistent_online, resource.state_before_end)
             for checkpoint in resource.checkpoints:
                 action.clears(checkpoint.listed, checkpoint.has_copy)
         case events.ClusterResourceControl() if control_code(event.code).needs_all_access:
@@ -148,7 +148,9 @@ def _backed_up(log: Log, path: str) -> Iterator[tuple[Var, Var]]:
             for checkpoint in resource.checkpoints
             for var in (checkpoint.listed, checkpoint.has_copy)
         )
-        yield from ((var, Var(table, var)) for var in (resource.state, resource.wanted, *flags))
+        yield from (
+            (var, Var(table, var)) for var in (resource.state, resource.persistent_online, *flags)
+        )
     for checkpoint in log.checkpoints:
         yield from (
             (e.value, e.var)
@@ -170,7 +172,7 @@ def _restored_database(log: Log, moment: Moment, path: str) -> Action:
         action.needs("request", state.is_set)
         action.includes(lifetimes.logged_death(log, moment, resource, OFFLINE))
         action.sets(resource.state, DELETED, when=state.is_(DELETED))
-        action.sets(resource.held, None if resource.is_logging else MAY_RESTART)
+        action.sets(resource.restart_hold, None if resource.is_logging else MAY_RESTART)
         action.clears(group.target)
         action.sets(group.busy_with, moment.first)
     return action

@@ -404,7 +404,7 @@ class RunSteps:
         """
         _, _, before, after = self._run[position]
         for member in group.members:
-            if member.state.value(before) == FAILED and not member.wanted.value(after):
+            if member.state.value(before) == FAILED and not member.persistent_online.value(after):
                 self._implied(position, events.Died(member.name))
 
     def _keep_offline(self, position: int, earlier_states: Sequence[str]) -> None:

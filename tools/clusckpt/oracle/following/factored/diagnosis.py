@@ -21,7 +21,7 @@ from typing import Any, Final
 from msgspec import structs
 
 from clusckpt.oracle.common.candidates import Candidate
-from clusckpt.oracle.following.explicit.line import adopt_observation
+from clusckpt.oracle.following.explicit.line import adopt_observation, force_event
 from clusckpt.oracle.following.explicit.observation import mismatches
 from clusckpt.oracle.following.factored.cell import CellStates, Rows, observed_keys, opaque_state
 from clusckpt.oracle.following.factored.component import Component, Product
@@ -38,6 +38,7 @@ from clusckpt.oracle.verdict import Mismatch, distance
 from clusckpt_model.rules import Part
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.states import state_label
+from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 MAX_VERSIONS: Final = 64
@@ -258,3 +259,12 @@ def _places(seen: Observation | None) -> Iterator[tuple[str, ...]]:
         for part in ("registry", "containers", "stored"):
             for owner, names in getattr(seen, part).items():
                 yield from ((part, owner, name) for name in names)
+
+
+def with_forced_event(component: Component, event: AnyEvent) -> Component:
+    """Apply an event that the rules do not allow, so that the check can go on after it."""
+    products = []
+    for product in component.products:
+        forced = force_event([product.control], event)[0]
+        products.append(with_control(product, forced.state))
+    return component.with_products(products)

@@ -19,7 +19,7 @@ from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.partial_order import observed_online
 from clusckpt.oracle.common.steps import Step
-from clusckpt.oracle.following.explicit.line import force_event, is_pending_move
+from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.observation import ObservationComparer
 from clusckpt.oracle.following.factored.cell import CellStates, observed_keys, place_of
 from clusckpt.oracle.following.factored.class_steps import (
@@ -35,7 +35,7 @@ from clusckpt.oracle.following.factored.component import (
     Product,
     TooManyControls,
 )
-from clusckpt.oracle.following.factored.diagnosis import Diagnosis, with_control
+from clusckpt.oracle.following.factored.diagnosis import Diagnosis, with_forced_event
 from clusckpt.oracle.following.factored.layout import (
     UNCOVERED,
     Cell,
@@ -334,21 +334,18 @@ class LineApplier:
             )
         return states, rejection
 
-    def _wrong_result(self, number: int) -> tuple[FactoredStates, Rejection]:
-        every = self._after_event(None)
+    def _wrong_result(self, failing_component: int) -> tuple[FactoredStates, Rejection]:
+        """Reject a line whose status no outcome has. Also return the states to go on from."""
         line = self._line
-        if outcomes := [product.control for product in every.components[number].products]:
-            return self._before if call_failed(line) else every, wrong_status(outcomes, line)
-
-        def forced(component: Component) -> Component:
-            return component.with_products(
-                [
-                    with_control(product, force_event([product.control], line.event)[0].state)
-                    for product in component.products
-                ]
-            )
-
-        return self._before.mapped([number], forced), impossible_event(line)
+        with_any_status = self._after_event(None)
+        products = with_any_status.components[failing_component].products
+        if not products:  # The event cannot happen at all, but the trace says that it did.
+            force = partial(with_forced_event, event=line.event)
+            return self._before.mapped([failing_component], force), impossible_event(line)
+        rejection = wrong_status([product.control for product in products], line)
+        if call_failed(line):  # A call that reports a failure is taken to have changed nothing.
+            return self._before, rejection
+        return with_any_status, rejection
 
     def _empty_components(self, states: FactoredStates) -> list[int]:
         return [

@@ -187,7 +187,9 @@ class Walk:
         yield from self._find_owner()
         if not self._serial and not self._root.replace(SEPARATOR, "").isalnum():
             # A restore or a capture may confuse an unusual root with its neighbours.
-            yield from self._made(self._editor(self._root, self._choices).write_beside_root())
+            yield from self._edit_registry(
+                self._editor(self._root, self._choices).write_beside_root()
+            )
         yield from self._reconfigure("situation")
         yield from pick(self._situations, self._choices.situation)(self)
 
@@ -265,7 +267,7 @@ class Walk:
         if other != own:
             yield from self._focused(other, Walk._ready)
         if second_edit == "used again":
-            yield from self._made([*before, *change, WAIT])
+            yield from self._edit_registry([*before, *change, WAIT])
             before, change = self._other_edit(self._root, one_value=True)
         elif second_edit in {"pair", "two roots"}:
             more = self._other_edit(other[1])
@@ -279,10 +281,10 @@ class Walk:
         address = partial(_on_node, node=other[0])
         more = _copied(more[0], address), _copied(more[1], address)
         if preparation := [*before[:-1], *more[0][:-1]]:
-            yield from self._made([*preparation, WAIT])
+            yield from self._edit_registry([*preparation, WAIT])
         return [*change, *more[1]] if self._random.getrandbits(1) else [*more[1], *change]
 
-    def _made(
+    def _edit_registry(
         self, bursts: Iterable[_Burst], node: str = "", *, is_captured: bool = True
     ) -> Bursts:
         """Edit the registry of a node, by default the owner's.
@@ -292,7 +294,8 @@ class Walk:
         for burst in bursts:
             # The scenarios delete roots, where the readings differ.
             calls = [event for event in burst if not self._deletes_a_root(event)]
-            del calls[_MAX_SHARED_BURST if self._has_overlap else len(calls) :]
+            if self._has_overlap:
+                calls = calls[:_MAX_SHARED_BURST]
             if is_captured:
                 for event in calls:
                     self._tree.apply(event)
@@ -327,13 +330,13 @@ class Walk:
     ) -> Bursts:
         moment = pick(("never", "never", "before", "after"), self._choices.focus * 64 % 256)
         yield from self._block(change) if moment == "before" else ()
-        yield from self._made(change, node, is_captured=is_captured)
+        yield from self._edit_registry(change, node, is_captured=is_captured)
         yield from self._block(change) if moment == "after" else ()
         if is_captured and one_in(3, self._choices.timing * 8 % 256) and _has_deletion(change):
             # The first write recreates what was deleted, and the second must be noticed there.
             for _ in range(2):
                 editor = self._editor(self._root, self._choices, one_value=True)
-                yield from self._made([WAIT, *editor.write_number()], node)
+                yield from self._edit_registry([WAIT, *editor.write_number()], node)
         if change and not one_in(5, self._choices.timing):
             yield WAIT
 
@@ -440,7 +443,7 @@ class Walk:
         yield from self._ready()
         change = (yield from self._prepared()) if one_in(2, self._choices.timing) else []
         yield from removal if one_in(2, self._choices.handover) else ()
-        yield from self._made(change)
+        yield from self._edit_registry(change)
         yield from removal  # exhausted, if it came before the edit
         yield WAIT if change else ()
         yield from self._exit()
@@ -456,7 +459,9 @@ class Walk:
             self._root = pick(roots, self._choices.handover * 16 % 256)
             self._pairs = [*dict.fromkeys([*self._pairs, (self._resource, self._root)])]
         value = self._serial if self._only_value is None else self._only_value
-        yield from self._made([[events.RegSetValueEx("", self._root, "Port", value)]], self._owner)
+        yield from self._edit_registry(
+            [[events.RegSetValueEx("", self._root, "Port", value)]], self._owner
+        )
         yield from self.while_online()
 
     # Exits
