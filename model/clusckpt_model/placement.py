@@ -83,6 +83,11 @@ class GroupPlacement:
             self.owners[name] = Hosts(listed.at_least, nodes) if is_rewritten else listed
             self.providers[name] = self.members.keys() & map(fold, member.dependencies)
         self.addresses = {name for name, member in self.members.items() if is_address(member)}
+        for name, member in self.members.items():
+            if member.type.lower() == "network name":
+                # What a name depends on is probably an address, whatever it is called.
+                untyped = (other for other in self.providers[name] if not self.members[other].type)
+                self.addresses.update(untyped)
 
     @cached_property
     def has_availability_group(self) -> bool:
