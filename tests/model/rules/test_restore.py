@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from clusckpt import ReferenceCluster, step
 from clusckpt_model.names import fold
 from clusckpt_model.registry import EMPTY_KEY, find, value_of
 from clusckpt_model.rules import Transition
@@ -22,12 +23,14 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import (
     CryptGenKey,
     CryptSetProvParam,
+    DllOnline,
     LoseStoredCopy,
     MoveClusterGroup,
     OfflineClusterResource,
     OnlineClusterResource,
     RegOpenKeyEx,
     RegSetKeySecurity,
+    RestoreCheckpoint,
 )
 from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
@@ -168,3 +171,16 @@ def test_container_restore_changes_no_registry_tree() -> None:
 
     assert [move.action for move in outcome.moves].count("restore") == 2
     assert cluster.copied("A", KEY) == "first"
+
+
+def test_a_registry_restore_leaves_the_restored_container_of_another_resource():
+    cluster = ReferenceCluster(resources={"A": [], "B": [KEY]}, containers={"A": [BOX]})
+    starts = step(cluster.snapshot, OnlineClusterResource("A"))
+    pending = next(start.state for start in starts if len(start.moves) == 1)
+    (restored,) = step(pending, RestoreCheckpoint("A", BOX))
+    starts = step(restored.state, OnlineClusterResource("B"))
+    after_b = next(start.state for start in starts if start.state.resource_state("B") == "Online")
+
+    outcomes = step(after_b, DllOnline("A"))
+
+    assert "Online" in {outcome.state.resource_state("A") for outcome in outcomes}
