@@ -1,5 +1,6 @@
 """Tests for findings, open questions and the resulting exit status."""
 
+import re
 from pathlib import Path
 
 import msgspec
@@ -20,6 +21,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import Acceptance
+from tests.support.commands import run
 from tests.support.messages import assert_facts
 
 PUBLISHED = Path(__file__).resolve().parents[2] / "data" / "powershell-outputs.txt"
@@ -221,3 +223,12 @@ def test_unknown_failed_node_is_rejected() -> None:
     assert (error.place, error.came) == ("a.yaml", 'unknown node "N9"')
     assert error.allowed.endswith(': "N1", "N2"')
     assert_facts(error.advice, "correct the name", "add the node")
+
+
+@pytest.mark.parametrize("form", ["text", "markdown"])
+def test_resources_that_share_a_key_without_colliding_are_marked_as_kept_apart(form):
+    design = PUBLISHED.parent / "designs" / "kept-apart.yaml"
+
+    output = run("review", str(design), "--format", form).stdout
+
+    assert re.findall(r"(\w+)`? \(kept apart", output) == ["East", "West"]

@@ -45,6 +45,7 @@ NO_COLLISION_MEANS: Final = (
     "No other resource checkpoints the same keys on a node that can host these resources. A "
     "checkpoint can still be missing, and a restore can fail."
 )
+_KEPT_APART: Final = " (kept apart by possible owners)"
 NEXT_FAILOVER: Final = "What the next failover changes"
 
 MAX_NAMES: Final = 8
@@ -58,6 +59,12 @@ _WITHOUT_SETTINGS: Final = frozenset(
     map(fold, ("Physical Disk", "Storage Pool", "IP Address", "IPv6 Address"))
 )
 """Resource types that run no application, and so read no application's keys."""
+
+
+def free_resources(review: ReviewDocument) -> list[tuple[str, str]]:
+    """Return each resource without a collision, with a remark if a finding names it too."""
+    sharing = {name for finding in review.findings for name in finding.resources}
+    return [(name, _KEPT_APART if name in sharing else "") for name in review.free]
 
 
 def possible_readers(review: ReviewDocument, cluster: Cluster | None) -> list[str]:

@@ -22,6 +22,7 @@ from clusckpt.design.review.descriptions import (
     collection_commands,
     failover_text,
     failovers_by_urgency,
+    free_resources,
     is_about_container,
     join_names,
     missing_text,
@@ -167,7 +168,7 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
     parts += _evidence(review)
     parts += _not_known(review)
     parts += _closing_sections(review)
-    parts += section(NO_COLLISION, review.free)
+    parts += section(NO_COLLISION, [name + remark for name, remark in free_resources(review)])
     parts += section(MAY_READ, possible_readers(review, cluster))
     rules = {finding.rule: f'{finding.rule}: "{finding.sentence}"' for finding in new}
     parts += section("Rules", rules.values())

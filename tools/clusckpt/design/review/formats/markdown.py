@@ -20,6 +20,7 @@ from clusckpt.design.review.descriptions import (
     collection_commands,
     failover_text,
     failovers_by_urgency,
+    free_resources,
     missing_text,
     possible_readers,
 )
@@ -181,8 +182,11 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         checkpoint_lines(review.unreadable),
     )
     record = Record(review)
-    warnings = ((name, "; ".join(record.warnings(name))) for name in review.free)
-    free = (code(name) + (titles and f" (warning: {titles})") for name, titles in warnings)
+    free = []
+    for name, remark in free_resources(review):
+        titles = "; ".join(record.warnings(name))
+        warning = f" (warning: {titles})" if titles else ""
+        free.append(code(name) + remark + warning)
     yield from _section(NO_COLLISION, free)
     yield from _section(MAY_READ, map(code, possible_readers(review, cluster)))
     if is_long(review):
