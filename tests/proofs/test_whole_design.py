@@ -47,7 +47,7 @@ def after(*steps, data=None, excluded=()):
 
 
 def holds(whole, formula, **names):
-    return whole.violates(z3.Not(formula), names, {}, {}, is_step=False)
+    return whole.violating_values(z3.Not(formula), names, {}, {}, is_step=False) is not None
 
 
 @pytest.mark.parametrize(

@@ -24,7 +24,13 @@ from clusckpt_proofs.queries.formulas import (
 )
 from clusckpt_proofs.queries.induction import Failure, Induction
 from clusckpt_proofs.queries.query import Query
-from clusckpt_proofs.queries.replay import describe, trace_of, violates
+from clusckpt_proofs.queries.replay import (
+    describe,
+    trace_of,
+    variable_lines,
+    violates,
+    violating_names,
+)
 from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
 from clusckpt_proofs.queries.search import default_scopes
 from clusckpt_spec.formats.trace import Trace
@@ -102,9 +108,11 @@ class Violation:
         return trace_of(self.run, self.place.formula, title, is_step=self.place.task.query.is_step)
 
     def describe(self) -> tuple[str, ...]:
-        """Return the first state and the steps as lines of text."""
+        """Return the first state, the steps and the values of the variables as lines of text."""
         shown = state_symbols(self.place.formula) | {"owner", "registry", "under"}
-        return tuple(describe(self.run, shown))
+        task = self.place.task
+        names = violating_names(self.run, task.query, task.formula)
+        return *describe(self.run, shown), *variable_lines(task.query, names)
 
 
 class Attempt:

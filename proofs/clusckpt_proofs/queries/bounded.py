@@ -42,7 +42,21 @@ The costs make the number of faults count most, and then their kind.
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """Where counterexamples are searched. A key is absent, empty, or has one of two values."""
+    """Where counterexamples are searched. A key is absent, empty, or has one of two values.
+
+    Args:
+        nodes: the number of nodes, from 1 to 4.
+        resources: the number of resources, from 1 to 4.
+        keys: the number of keys, from 1 to 4.
+        steps: the length of the longest run.
+
+    Examples:
+        >>> from clusckpt_proofs.queries import Bounds, check_invariant, there_exists
+        >>> def some_node_is_up(s):
+        ...     return there_exists(lambda n: s.up(n), n="node")
+        >>> check_invariant(some_node_is_up, bounds=Bounds(nodes=2, resources=1, keys=1)).steps
+        ('crash', 'crash')
+    """
 
     nodes: int = 2
     resources: int = 2

@@ -42,7 +42,7 @@ from clusckpt_proofs.queries.induction import FIRST_TRY
 from clusckpt_proofs.queries.names import Name
 from clusckpt_proofs.queries.plain_runs import has_plain_runs, plain_run
 from clusckpt_proofs.queries.query import Query
-from clusckpt_proofs.queries.replay import describe
+from clusckpt_proofs.queries.replay import describe, variable_lines
 from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
 from clusckpt_proofs.queries.search import bounds_of
 from clusckpt_spec.formats.trace import Trace
@@ -153,7 +153,8 @@ class _DesignViolation(Violation):
         shown = (read | {"owner", *(["registry"] if has_data else [])}) - {"under"}
         _, *lines = describe(self.run, shown)
         heading = "state of the resources that matter (false and absent entries are omitted):"
-        return heading, *self.whole.with_names(lines)
+        variables = variable_lines(self.place.task.query, self.whole.violating_names or ())
+        return heading, *self.whole.with_names(lines), *variables
 
 
 class DesignAttempt(Attempt):

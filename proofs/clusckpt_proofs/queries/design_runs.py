@@ -18,6 +18,8 @@ from clusckpt_model.names import Folded, fold, join_path, overlap, parse_path
 from clusckpt_model.placement import place_groups
 from clusckpt_model.rules import rulebook
 from clusckpt_proofs.agreement.scope import VALUE_NAME
+from clusckpt_proofs.finite.instance import CONSTANTS
+from clusckpt_proofs.proving.decode import element_name
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.design import Design, DesignPart, Member, folded_path
 from clusckpt_proofs.queries.design_system import HOSTS
@@ -134,14 +136,18 @@ def accepted_trace(header: Header, lines: tuple[TraceLine, ...], reading: Readin
     return Trace(header, lines) if decision.has_passed else None
 
 
-def is_violated(
+def violating_elements(
     design: Design,
     whole: WholeDesign,
     query: Query,
     written: Term,
     elements: Mapping[str, Sequence[Element]],
-) -> bool:
-    """Return whether a run ends in a violation, for parameters among some elements, by sort."""
+    keys: Sequence[str] = (),
+) -> list[str] | None:
+    """Name a value for each parameter such that a run ends in a violation, or else return None.
+
+    `elements` has the values to try, by sort. `keys` has the spellings of those that are keys.
+    """
     names = {
         name.term.decl().name(): (folded_path if name.sort == "key" else fold)(
             design.meanings(name)[0]
@@ -153,7 +159,26 @@ def is_violated(
     constants, body = opened(written) if query.variables else ([], written)
     parameters = {c.decl().name(): choices[c.sort().name().lower()] for c in constants}
     likely = {sort.capitalize(): chosen for sort, chosen in elements.items()}
-    return whole.violates(normalized(body), names, parameters, likely, is_step=query.is_step)
+    found = whole.violating_values(
+        normalized(body), names, parameters, likely, is_step=query.is_step
+    )
+    if found is None:
+        return None
+    return [
+        _spelling(design, keys, constant.sort().name().lower(), found[constant.decl().name()])
+        for constant in constants
+    ]
+
+
+def _spelling(design: Design, keys: Sequence[str], sort: str, element: Element) -> str:
+    if sort == "node":
+        return next(node for node in design.nodes if fold(node) == element)
+    if sort == "resource":
+        return design.by_name[element].name
+    if sort == "key":
+        spellings = {folded_path(key): key for key in keys}
+        return spellings.get(element, join_path(element))
+    return element_name(sort, element, CONSTANTS)
 
 
 class DesignRun:
@@ -182,6 +207,7 @@ class DesignRun:
         }
         self._whole = WholeDesign(self._cluster, run.program.reading, excluded, data)
         self._further: list[GroupSteps] = []
+        self.violating_names: list[str] | None = None  # of the query's variables; see `refutes`
 
     @cached_property
     def _cluster(self) -> Cluster:
@@ -224,7 +250,10 @@ class DesignRun:
                 any(self._try(move, member, n) for n in targets for move in ("move", "failover"))
 
     def _violates(self, query: Query, written: Term) -> bool:
-        return is_violated(self._design, self._whole, query, written, self._elements)
+        self.violating_names = violating_elements(
+            self._design, self._whole, query, written, self._elements, self._keys
+        )
+        return self.violating_names is not None
 
     def _prepare(self, action: str, name: Folded, *rest: Element) -> None:
         """Take the steps outside the part that must come before an action.

@@ -31,8 +31,27 @@ def load_queries(path: str | Path) -> list[Query]:
     A function that looks like a query but is neither decorated nor used is returned too, as a query
     whose verdict is always `unknown`.
 
+    Args:
+        path: a file with functions that have `@invariant`, `@reachable` or `@step_property`.
+
     Raises:
         UnusableInput: if it cannot be read, raises an exception, or has no query.
+
+    Examples:
+        >>> from pathlib import Path
+        >>> from tempfile import TemporaryDirectory
+        >>> from clusckpt_proofs.queries import load_queries
+        >>> source = '''
+        ... from clusckpt_proofs.queries import invariant
+        ... @invariant(n="node")
+        ... def never_down(s, n):
+        ...     return s.up(n)
+        ... '''
+        >>> with TemporaryDirectory() as folder:
+        ...     path = Path(folder, "questions.py")
+        ...     _ = path.write_text(source)
+        ...     print([query.name for query in load_queries(path)])
+        ['never_down']
     """
     source = read_source(path)
     with located(str(path), None):

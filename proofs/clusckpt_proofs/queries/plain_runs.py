@@ -17,11 +17,12 @@ from clusckpt_proofs.queries.design_runs import (
     GroupSteps,
     accepted_trace,
     completed_cluster,
-    is_violated,
+    violating_elements,
     with_written_roots,
 )
 from clusckpt_proofs.queries.formulas import is_finite, normalized, opened, quantified_sorts
 from clusckpt_proofs.queries.names import names_in
+from clusckpt_proofs.queries.replay import variable_lines
 from clusckpt_proofs.queries.whole_design import Element, WholeDesign
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
@@ -43,6 +44,7 @@ class PlainRun:
         self._whole = WholeDesign(self._cluster, task.system.reading, excluded, {})
         self._steps = GroupSteps(self._whole)
         self._calls: list[tuple[events.AnyEvent, Observation]] = []
+        self._names: list[str] | None = None  # the values of the query's variables
 
     def refutes(self, targets: Mapping[str, str], members: Sequence[Member]) -> bool:
         """Move some groups and start some members, until the formula is false."""
@@ -74,7 +76,9 @@ class PlainRun:
     def _is_violated(self) -> bool:
         query = self._task.query
         formula = self._task.formula
-        return is_violated(self._design, self._whole, query, formula, _elements(self._design))
+        elements = _elements(self._design)
+        self._names = violating_elements(self._design, self._whole, query, formula, elements)
+        return self._names is not None
 
     @property
     def actions(self) -> tuple[str, ...]:
@@ -82,8 +86,8 @@ class PlainRun:
         return tuple(action for action, _ in self._whole.steps)
 
     def describe(self) -> tuple[str, ...]:
-        """Return one line for each move or start of a group."""
-        return tuple(self._steps.lines(0))
+        """Return one line for each move or start of a group, and one for the variables."""
+        return *self._steps.lines(0), *variable_lines(self._task.query, self._names or ())
 
     def trace(self, title: str) -> Trace | None:
         """Return the run as a trace, if the reference model accepts it."""

@@ -114,18 +114,66 @@ def as_query(given: Query | StepProperty | Property) -> Query:
 def invariant(function: Property | None = None, /, **variables: str) -> Any:  # noqa: ANN401
     """Declare that a formula holds in every reachable state, for all values of the variables.
 
-    Each keyword names a parameter of the function and gives its sort, as in `r="resource"`.
+    Args:
+        function: the decorated function. It takes a state and the variables.
+        variables: the sort of each: "node", "resource", "key", "data" or "status".
+
+    Returns:
+        A query for `check_invariant` and `clusckpt prove --invariant`, or else its decorator.
+
+    Examples:
+        >>> from z3 import Implies, Not
+        >>> from clusckpt_proofs.queries import DELETED, check_invariant, invariant
+        >>> @invariant(r="resource", p="key")
+        ... def deleted_has_no_copy(s, r, p):
+        ...     return Implies(s.status(r) == DELETED, Not(s.stored(r, p)))
+        >>> print(check_invariant(deleted_has_no_copy).verdict)
+        proved
     """
     return _declare(function, variables)
 
 
 def reachable(function: Property | None = None, /, **variables: str) -> Any:  # noqa: ANN401
-    """Ask whether a formula holds in some reachable state, for some values of the variables."""
+    """Ask whether a formula holds in some reachable state, for some values of the variables.
+
+    Args:
+        function: the decorated function. It takes a state and the variables.
+        variables: the sort of each: "node", "resource", "key", "data" or "status".
+
+    Returns:
+        A query for `check_invariant` and `clusckpt prove --invariant`, or else its decorator.
+
+    Examples:
+        >>> from z3 import And, Not
+        >>> from clusckpt_proofs.queries import check_invariant, reachable
+        >>> @reachable(r="resource", p="key")
+        ... def checkpoint_without_a_copy(s, r, p):
+        ...     return And(s.checkpoint(r, p), Not(s.stored(r, p)))
+        >>> print(check_invariant(checkpoint_without_a_copy).verdict)
+        reachable
+    """
     return _declare(function, variables, asks_reachable=True)
 
 
 def step_property(function: Property | None = None, /, **variables: str) -> Any:  # noqa: ANN401
-    """Declare that a formula over a state and its successor holds in every step of every run."""
+    """Declare that a formula over a state and its successor holds in every step of every run.
+
+    Args:
+        function: the decorated function. It takes both states and the variables.
+        variables: the sort of each: "node", "resource", "key", "data" or "status".
+
+    Returns:
+        A query for `check_invariant` and `clusckpt prove --invariant`, or else its decorator.
+
+    Examples:
+        >>> from z3 import Or
+        >>> from clusckpt_proofs.queries import ONLINE, check_invariant, step_property
+        >>> @step_property(r="resource")
+        ... def only_a_stopped_resource_moves(s, t, r):
+        ...     return Or(t.owner(r) == s.owner(r), s.status(r) != ONLINE)
+        >>> print(check_invariant(only_a_stopped_resource_moves).verdict)
+        proved
+    """
     return _declare(function, variables, is_step=True)
 
 
@@ -151,14 +199,34 @@ def _declare(
 def for_all(body: Property, /, **variables: str) -> Term:
     """Return the formula that `body` holds for all values of new variables.
 
-    Each keyword names a parameter of `body` and gives its sort, as in
-    `for_all(lambda n: s.up(n), n="node")`. The variables cannot capture those of a caller.
+    Args:
+        body: a function from the variables to a formula.
+        variables: the sort of each. They cannot capture the variables of a caller.
+
+    Examples:
+        >>> from clusckpt_proofs.queries import check_invariant, for_all
+        >>> def every_node_is_up(s):
+        ...     return for_all(lambda n: s.up(n), n="node")
+        >>> check_invariant(every_node_is_up).steps
+        ('crash',)
     """
     return _quantified(z3.ForAll, body, variables)
 
 
 def there_exists(body: Property, /, **variables: str) -> Term:
-    """Return the formula that `body` holds for some values of new variables. See `for_all`."""
+    """Return the formula that `body` holds for some values of new variables.
+
+    Args:
+        body: a function from the variables to a formula.
+        variables: the sort of each. They cannot capture the variables of a caller.
+
+    Examples:
+        >>> from clusckpt_proofs.queries import check_invariant, there_exists
+        >>> def some_node_is_up(s):
+        ...     return there_exists(lambda n: s.up(n), n="node")
+        >>> print(check_invariant(some_node_is_up).verdict)
+        violated
+    """
     return _quantified(z3.Exists, body, variables)
 
 

@@ -1,12 +1,13 @@
 """Execute a run that the solver found: on the compiled clauses, and on the reference model."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise, product
 from typing import Final
 
 import msgspec
+import z3
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.api import checked_header
@@ -16,9 +17,11 @@ from clusckpt_proofs.examples.witness_run import run as execute
 from clusckpt_proofs.explanation import facts
 from clusckpt_proofs.finite.evaluation import Reader
 from clusckpt_proofs.finite.instance import Case, rows, sizes
-from clusckpt_proofs.proving.decode import argument_names, differences, instance_name
+from clusckpt_proofs.proving.decode import argument_names, differences, element_name, instance_name
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.building import NEXT, SYMBOLS
+from clusckpt_proofs.queries.formulas import normalized, opened
+from clusckpt_proofs.queries.query import Query
 from clusckpt_spec.formats.cluster import Group
 from clusckpt_spec.formats.events import AnyEvent, RegSetKeySecurity
 from clusckpt_spec.formats.trace import Header, Trace
@@ -68,14 +71,51 @@ SENTENCES: Final = {
 def violates(run: FiniteRun, formula: Term, *, is_step: bool = False) -> bool:
     """Return whether the compiled clauses lead through a state or step that violates a formula."""
     scope = run.program.scope
-    states = [run.tables(state) for state in execute(run.program, run.start, run.steps)]
-    if is_step:
-        states = [
-            before | {name + NEXT: table for name, table in after.items()}
-            for before, after in pairwise(states)
-        ]
-    cases = [Case(tables, {}, scope) for tables in states]
+    cases = [Case(tables, {}, scope) for tables in _tables_along(run, is_step=is_step)]
     return rows(cases, sizes(scope), Reader()).formula(formula) is not True
+
+
+def _tables_along(run: FiniteRun, *, is_step: bool) -> list[dict[str, Table]]:
+    """Return the table of each symbol in every state of a run, or in every step."""
+    states = [run.tables(state) for state in execute(run.program, run.start, run.steps)]
+    if not is_step:
+        return states
+    return [
+        before | {name + NEXT: table for name, table in after.items()}
+        for before, after in pairwise(states)
+    ]
+
+
+def violating_names(run: FiniteRun, query: Query, written: Term) -> list[str]:
+    """Name an element for each variable of a query, such that the run's end violates it."""
+    if not query.variables:
+        return []
+    scope = run.program.scope
+    end = _tables_along(run, is_step=query.is_step)[-1]
+    constants, body = opened(written)
+    chosen: dict[str, int] = {}
+    names = []
+    # One variable is fixed at a time, while the later ones stay quantified.
+    for index, constant in enumerate(constants):
+        later = constants[index + 1 :]
+        rest = normalized(z3.ForAll(later, body) if later else body)
+        sort = constant.sort().name()
+        for number in range(sizes(scope)[sort]):
+            chosen[constant.decl().name()] = number
+            if rows([Case(end, chosen, scope)], sizes(scope), Reader()).formula(rest) is not True:
+                names.append(element_name(sort.lower(), number, run.program.rigid))
+                break
+    return names
+
+
+def variable_lines(query: Query, names: Sequence[str]) -> tuple[str, ...]:
+    """Return the line that says what the variables of a query are at the end of a run."""
+    if not names:
+        return ()
+    pairs = zip(query.variables, names, strict=True)
+    values = ", ".join(f"{variable} = {name}" for variable, name in pairs)
+    truth = "true" if query.asks_reachable else "false"
+    return (f"The formula is now {truth} for {values}.",)
 
 
 def describe(run: FiniteRun, symbols: frozenset[str]) -> Iterator[str]:

@@ -9,6 +9,7 @@ A state of a large design has millions of entries, so each is computed only when
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
+from contextlib import suppress
 from functools import cache
 from itertools import chain, product
 from typing import Any, Final
@@ -139,7 +140,7 @@ class WholeDesign:
             self._times.append(time + 1)
         return True
 
-    def violates(
+    def violating_values(
         self,
         formula: Term,
         names: Mapping[str, Element],
@@ -147,8 +148,8 @@ class WholeDesign:
         likely: Mapping[str, Sequence[Element]],
         *,
         is_step: bool,
-    ) -> bool:
-        """Return whether a formula is false in the last state of the run, or in its last step.
+    ) -> dict[str, Element] | None:
+        """Return parameters for which a formula is false at the end of the run, if there are any.
 
         Args:
             formula: it has no free constants but `names` and `parameters`.
@@ -163,18 +164,16 @@ class WholeDesign:
             for root in roots
         )
         if not is_rooted or self._times[-1] < len(self.steps) or len(self._times) <= is_step:
-            return False
+            return None
         self._likely = self._elements | {**likely}
         node = _READER.read(formula)
         times = (self._times[-1 - is_step], self._times[-1])
         choices = (dict(zip(parameters, c, strict=True)) for c in product(*parameters.values()))
-        try:
-            return any(
-                not self._value(node, {**names, **chosen}, (), times, is_query=True)
-                for chosen in choices
-            )
-        except TimeoutError:
-            return False
+        with suppress(TimeoutError):
+            for chosen in choices:
+                if not self._value(node, {**names, **chosen}, (), times, is_query=True):
+                    return chosen
+        return None
 
     def _respects_groups(self, step: Step, *, is_split: bool) -> bool:
         """Return whether groups and dependencies allow a step. The actions ignore both.

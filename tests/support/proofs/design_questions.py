@@ -29,7 +29,7 @@ from clusckpt_proofs.queries import (
     there_exists,
 )
 from clusckpt_proofs.queries.design import folded_path, load_design
-from clusckpt_proofs.queries.design_runs import is_violated
+from clusckpt_proofs.queries.design_runs import violating_elements
 from clusckpt_proofs.queries.names import names_in
 from clusckpt_proofs.queries.query import as_query
 from clusckpt_proofs.queries.whole_design import WholeDesign
@@ -229,7 +229,7 @@ def is_refuted_by_a_run(path, query, seed):
             for mate in (fold(m.name) for m in members if m.group == group):
                 if mate != arguments[0]:
                     whole.take(action.name, mate, arguments[1])
-        if is_taken and is_violated(design, whole, query, formula, elements):
+        if is_taken and violating_elements(design, whole, query, formula, elements) is not None:
             return True
     return False
 
