@@ -223,7 +223,15 @@ class Backup:
 
 @dataclass(frozen=True, slots=True)
 class ClusterState(CachedHash):
-    """The whole cluster at one moment. The maps are keyed by folded name."""
+    """The whole cluster at one moment. The maps are keyed by folded name.
+
+    The accessors `registry`, `stored_copy`, `resource_state` and `owner` are public. They ignore
+    letter case, and raise KeyError for an unknown name.
+
+    Arguments of the methods:
+        node, resource: a name in the cluster.
+        root: a checkpointed key of the resource.
+    """
 
     nodes: HashTrieMap[Folded, Node]
     groups: HashTrieMap[Folded, Group]
@@ -245,10 +253,7 @@ class ClusterState(CachedHash):
         return any(node.up for node in self.nodes.values())
 
     def registry(self, node: str) -> WrittenTree:
-        """Return the keys of a node by path, each with its values.
-
-        The public accessors ignore letter case, and raise KeyError for an unknown name.
-        """
+        """Return the keys of a node by path, each with its values."""
         return written_tree(self.nodes[fold(node)].registry)
 
     def stored_copy(self, resource: str, root: str) -> WrittenTree | None:

@@ -11,10 +11,13 @@ from types import MappingProxyType
 
 import pytest
 
-from clusckpt import CallRefused, ReferenceCluster, check, load_cluster, load_trace, review
+from clusckpt import CallRefused, ReferenceCluster, check, load_cluster, load_trace, review, step
+from clusckpt.examples import colliding_design
 from clusckpt.files.errors import UnusableInput
 from clusckpt_model.initial import registry_checkpoint
+from clusckpt_spec.api.control_codes import UnknownControlCode
 from clusckpt_spec.formats.events import ClusterResourceControl, LoseStoredCopy
+from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import READINGS
 from tests.support.design.collisions.aliased_designs import aliased_design
 from tests.support.messages import assert_facts
@@ -295,3 +298,56 @@ def test_a_trace_with_a_container_and_a_deletion_is_checked_without_an_error(cap
 
     assert check(cluster.trace).passed
     assert capsys.readouterr().err == ""
+
+
+def test_perform_takes_the_name_of_a_call_with_keywords():
+    cluster = ReferenceCluster()
+    code = "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT"
+
+    cluster.perform("RegSetValueEx", node="N1", key=f"HKLM\\{KEY}", name="Data", value=b"\1")
+    status = cluster.perform("ClusterResourceControl", resource="SQL", code=code, input=KEY)
+
+    assert (status.name, cluster.checkpoints("SQL")) == ("ERROR_SUCCESS", [])
+    assert cluster.read_key("N1", KEY) == {"Data": RawValue("REG_BINARY", "01")}
+
+
+@pytest.mark.parametrize(
+    ("call", "fields", "named"),
+    [
+        ("NodeCrsh", {"node": "N1"}, "NodeCrash"),
+        ("NodeCrash", {}, "node"),
+        ("NodeCrash", {"node": "N9"}, "N9"),
+        ("NodeCrash", {"node": "N1", "returned": 0}, "returned"),
+        ("Started", {"resource": "SQL", "node": "N1"}, "an event of the model"),
+        (LoseStoredCopy("SQL", KEY), {"resource": "SQL"}, "both an event and keywords"),
+    ],
+)
+def test_perform_names_the_mistake_in_a_call(call, fields, named):
+    cluster = ReferenceCluster()
+
+    with pytest.raises(UnusableInput, match=named):
+        cluster.perform(call, **fields)
+    assert cluster.trace.lines == ()
+
+
+@pytest.mark.parametrize("caught", [UnknownControlCode, UnusableInput])
+def test_an_unknown_control_code_is_also_unusable_input(caught):
+    cluster = ReferenceCluster()
+    event = ClusterResourceControl("SQL", 7)
+
+    with pytest.raises(caught, match=r"^7 is not a checkpoint control code") as raised:
+        cluster.perform(event)
+    with pytest.raises(caught):
+        step(cluster.snapshot, event)
+    assert str(copy.copy(raised.value)) == str(raised.value)
+
+
+def test_the_colliding_example_loses_a_setting():
+    cluster = ReferenceCluster(colliding_design())
+    cluster.online("Payroll")
+    cluster.online("Billing")
+    cluster.set_value("N1", KEY, "Port", 1)
+
+    cluster.crash("N2")
+
+    assert cluster.read_key("N1", KEY) == {}

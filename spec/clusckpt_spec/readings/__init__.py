@@ -104,12 +104,15 @@ class UnknownReading(LookupError):
 def reading(name: str) -> Reading:
     """Return the built-in reading with exactly this name.
 
+    Args:
+        name: a key of `READINGS`, such as "windows-observed".
+
     Raises:
         UnknownReading: when no reading has that name.
 
     Example:
-        >>> from clusckpt_spec.ambiguities import AmbiguityID
-        >>> reading("mscs-page")[AmbiguityID.A1]
+        >>> from clusckpt_spec.readings import reading
+        >>> reading("mscs-page")["A1"]  # When is a change captured?
         'immediate'
     """
     try:

@@ -22,7 +22,20 @@ RestoreWhen = Literal["before-online", "continuous"]
 
 @dataclass(frozen=True, slots=True)
 class Product:
-    """The ways in which a product can differ from MSCS. The defaults describe MSCS."""
+    """The ways in which a product can differ from MSCS. The defaults describe MSCS.
+
+    Args:
+        restore_when: when a node receives the trees: "before-online" or "continuous".
+        restore_same_node: whether a resource is also restored where it last went offline.
+        restore_force: whether a restore deletes the local tree first, and reverts that on failure.
+        exclude_keys: keys below a root that are not replicated.
+        ignore_subkeys: roots whose subkeys are not replicated.
+        most_checkpoints: the most roots of one resource, or None.
+
+    >>> from clusckpt_spec.readings import Product, departures
+    >>> departures(Product(restore_same_node=False))
+    ('restore-same-node',)
+    """
 
     restore_when: RestoreWhen = "before-online"
     """When a node receives the trees: before the resource comes online there, or continuously.
@@ -64,6 +77,10 @@ MSCS = Product()
 def dimension(field: str) -> str:
     """Return the name of a `Product` field as it is spelled in reading files and reasons.
 
+    Args:
+        field: its name in Python.
+
+    >>> from clusckpt_spec.readings import dimension
     >>> dimension("restore_same_node")
     'restore-same-node'
     """
@@ -73,6 +90,10 @@ def dimension(field: str) -> str:
 def departures(product: Product) -> tuple[str, ...]:
     """Return the names of the fields in which a product differs from MSCS, in order.
 
+    Args:
+        product: its behaviour, as in `Reading.product`.
+
+    >>> from clusckpt_spec.readings import Product, departures
     >>> departures(Product(restore_force=True, most_checkpoints=63))
     ('restore-force', 'most-checkpoints')
     """
@@ -87,9 +108,19 @@ def departures(product: Product) -> tuple[str, ...]:
 class Reading(ChoicePredicates):
     """An interpretation of the documents: one choice for each of A1 to A46.
 
-    `choices` maps each ambiguity to the name of a choice, and `product` holds product-specific
-    behaviour. `reasons` gives the reason and source for each choice that is not the default, and
-    for each product field that differs from MSCS, under a name such as `restore-same-node`.
+    Args:
+        name: what reports call it.
+        summary: a sentence about its sources.
+        choices: the name of the choice for each ambiguity.
+        reasons: the reason and source for each choice that is not the default, and for each field
+            of the product that differs from MSCS, under a name such as `restore-same-node`.
+        product: the behaviour that the ambiguities do not cover.
+
+    >>> from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
+    >>> choices = {**WINDOWS_OBSERVED.choices, "A1": MSCS_PAGE["A1"]}
+    >>> prompt = Reading("prompt", "Captures at once.", choices, {"A1": "Our product does."})
+    >>> prompt["A1"]
+    'immediate'
     """
 
     name: str

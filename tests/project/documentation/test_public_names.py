@@ -1,15 +1,14 @@
 """`docs/reference/library.md` lists every public name, and no other."""
 
-import ast
 import re
 from importlib import import_module
 from pathlib import Path
 from pkgutil import iter_modules
-from types import ModuleType
 
 import pytest
 
 import clusckpt_spec.formats
+from tests.support.public_names import MODULES, public_names
 
 pytest_plugins = ["pytester"]
 
@@ -17,29 +16,6 @@ REPOSITORY = Path(__file__).resolve().parents[3]
 PAGE = (REPOSITORY / "docs" / "reference" / "library.md").read_text(encoding="utf-8")
 HEADING = re.compile(r"^##+ `([\w.]+)`$", re.MULTILINE)
 TABLE = re.compile(r"^\| (?:Names|Module) \|.*\n.*\n((?:\|.*\n)+)", re.MULTILINE)
-MODULES = [
-    "clusckpt",
-    "clusckpt.examples",
-    "clusckpt.files.errors",
-    "clusckpt.pytest_plugin",
-    "clusckpt.stateful",
-    "clusckpt_proofs.queries",
-    "clusckpt_spec.readings",
-]
-
-
-def public_names(module: ModuleType) -> list[str]:
-    """Return `__all__`, or else every name that the module defines without an underscore."""
-    if hasattr(module, "__all__"):
-        return sorted(module.__all__)
-    names = []
-    for node in ast.parse(Path(str(module.__file__)).read_text(encoding="utf-8")).body:
-        match node:
-            case ast.ClassDef(name=name) | ast.FunctionDef(name=name):
-                names.append(name)
-            case ast.Assign(targets=[ast.Name(id=name)]) | ast.AnnAssign(target=ast.Name(id=name)):
-                names.append(name)
-    return sorted(name for name in names if not name.startswith("_"))
 
 
 def rows(module):

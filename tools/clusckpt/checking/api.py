@@ -31,20 +31,48 @@ def check(
     budget: float = 1,
     require: Iterable[str] = (),
 ) -> CheckReport:
-    """Check traces or trace files, and return the document of `clusckpt check --format json`.
+    r"""Decide whether the checkpoint rules allow some recorded traces, as `clusckpt check` does.
 
-    The keyword arguments are the options of the command, and `status` is its exit status. A file
-    that cannot be read is listed in `unreadable`. With `other_readings=False`, the readings that
-    do not decide check violations only, as for the text report; that is several times faster.
-    A file with only a header and the files without one form one trace.
+    Args:
+        trace: a `Trace`, the path of a trace file, or a list of them.
+        more: further traces. A file with only a header and the files without one form one trace.
+        reading: the only interpretation of the rules to use: a name, a `Reading`, a TOML file, or
+            "all". By default it is the header's, or else windows-observed.
+        assume_failures: whether a start may fail for a reason of the resource's own. By default it
+            may under windows-observed, unless the check is strict.
+        evidence: whether to list the choices for ambiguous rules that a trace supports or refutes.
+        other_readings: whether the other readings check every trace too. If false, they check only
+            violations, which is several times faster.
+        strict: whether to fail a trace that needs an assumption, such as an unfinished start.
+        budget: a factor for the amount of work after which a trace is undecided.
+        require: the IDs of rules that some trace must test. Otherwise the status is 3.
 
-    >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
-    >>> report = check(bundled_trace("rc11-login-mode-flips"), reading="mscs-page")
-    >>> report.status, report.traces[0].verdict
-    (1, 'violates')
+    Returns:
+        A report with `passed`, the command's exit `status`, and a verdict for each of its `traces`.
+        A file that cannot be read is listed in `unreadable`. `print` gives the text report.
 
     Raises:
         UnusableInput: if an argument cannot be used.
+
+    Examples:
+        Payroll sets its port and moves, but N2 does not get the new value:
+
+        >>> from clusckpt import check
+        >>> from clusckpt.examples import colliding_design
+        >>> from clusckpt_spec.formats import events
+        >>> from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
+        >>> key = r"Software\Acme"
+        >>> old = {key: {"Port": 1}}
+        >>> header = Header("clusckpt-trace/1", colliding_design(), registry={"N1": old, "N2": old})
+        >>> seen = Observation(states={"Payroll": "Online"}, registry={"N2": old})
+        >>> lines = (
+        ...     TraceLine(2, events.OnlineClusterResource("Payroll"), returned=0),
+        ...     TraceLine(3, events.RegSetValueEx("N1", key, "Port", 2)),
+        ...     TraceLine(4, events.MoveClusterGroup("G1", "N2"), returned=0, observed=seen),
+        ... )
+        >>> report = check(Trace(header, lines), strict=True)
+        >>> report.passed, report.traces[0].verdict
+        (False, 'violates')
     """
     is_many = isinstance(trace, Iterable) and not isinstance(trace, str | Mapping)
     given: list[object] = [*trace, *more] if is_many else [trace, *more]  # type: ignore[misc]

@@ -22,18 +22,24 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheck
 
 
 def load_cluster(path: str | Path) -> Cluster:
-    """Read and validate a cluster design.
+    """Return the validated design in a file.
 
     A `Cluster` cannot record that YAML has probably split or joined a key, so that gets a warning
     on standard error.
 
+    Args:
+        path: a `clusckpt-cluster/1` file in YAML or JSON.
+
     Raises:
         UnusableInput: The file is not a valid design.
 
+    The package has Microsoft's example of two instances:
+
     >>> from importlib.resources import files
-    >>> clusters = files("clusckpt").joinpath("data", "clusters")
-    >>> load_cluster(str(clusters / "page-example.yaml")).nodes
-    ('node 0', 'node 1')
+    >>> from clusckpt import load_cluster, review
+    >>> design = load_cluster(files("clusckpt") / "data/clusters/page-example.yaml")
+    >>> review(design).findings[0].resources
+    ('A[0]', 'A[1]')
     """
     cluster, doubts = parse_design(load_document(path))
     for doubt in doubts:

@@ -14,6 +14,7 @@ class UnusableInput(Exception):
         advice: What to do next.
         summary: A complete short message, for a problem that needs no more than that.
 
+    >>> from clusckpt.files.errors import UnusableInput
     >>> error = UnusableInput("a.json", 3, "the number 7", "text", "put it in quotes")
     >>> print(error)
     a.json:3: got the number 7; allowed: text; next: put it in quotes

@@ -206,15 +206,21 @@ def _may_be_extended(path: str | Path) -> bool:
 
 
 def load_trace(path: str | Path) -> Trace:
-    """Read a whole trace into memory.
+    """Return the `header` and all `lines` of a trace file.
+
+    Args:
+        path: a `clusckpt-trace/1` file, which may be compressed with gzip.
 
     Raises:
         UnusableInput: The file is not a valid trace.
 
+    The package has published incidents. This one contradicts Microsoft's page:
+
     >>> from importlib.resources import files
-    >>> incidents = files("clusckpt").joinpath("data", "incidents")
-    >>> len(load_trace(str(incidents / "knandu-value-follows-move.jsonl")).lines)
-    4
+    >>> from clusckpt import check, load_trace
+    >>> trace = load_trace(files("clusckpt") / "data/incidents/rc11-login-mode-flips.jsonl")
+    >>> check(trace, reading="mscs-page").traces[0].verdict
+    'violates'
     """
     with open_trace(path) as trace:
         return Trace(trace.header, tuple(trace.lines))

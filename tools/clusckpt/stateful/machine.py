@@ -79,6 +79,15 @@ class CheckpointMachine(Ending, FixedRunner, PrintingMachine):
         system: the object under test, for your own rules and invariants.
         left_out: the operations that it lacks.
 
+    Arguments of the methods:
+        node, group, resource: a name in the cluster.
+        key, subkey, root: a registry path below HKEY_LOCAL_MACHINE.
+        name: the name of a value.
+        value: its data: text, a number or a `RawValue`.
+        container: a key container, as its type, provider and name with backslashes between them.
+        keys: a label that represents the keys in a container.
+        writable: whether the Cluster service may replace the key.
+
     Examples:
         This class never restores its copy:
 

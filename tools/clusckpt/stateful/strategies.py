@@ -25,10 +25,20 @@ from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 
 def clusters(*, nodes: int | None = None, dependencies: bool = True) -> st.SearchStrategy[Cluster]:
-    """Clusters of two or three nodes and up to three resources, with shared and nested roots.
+    """Return a strategy for clusters of up to three resources, with shared and nested roots.
 
-    With `dependencies=False`, no resource depends on another, and each can run on every node.
     A machine that has this strategy also tries two larger clusters, whose names are alike.
+
+    Args:
+        nodes: the number of nodes; by default two or three.
+        dependencies: if false, no resource depends on another, and each can run on every node.
+
+    Examples:
+        >>> from hypothesis import find
+        >>> from clusckpt.stateful import clusters
+        >>> cluster = find(clusters(nodes=3, dependencies=False), lambda c: len(c.resources) > 1)
+        >>> cluster.nodes
+        ('N1', 'N2', 'N3')
     """
     return _clusters(nodes or None, dependencies=bool(dependencies))
 
@@ -51,19 +61,54 @@ def _clusters(nodes: int | None, *, dependencies: bool) -> st.SearchStrategy[Clu
 
 
 def registry_values() -> st.SearchStrategy[WrittenValue]:
-    """Registry values of every type."""
+    """Return a strategy for registry values of every type: text, numbers and `RawValue`.
+
+    Examples:
+        >>> from hypothesis import given
+        >>> from clusckpt import Copier
+        >>> from clusckpt.stateful import registry_values
+        >>> @given(registry_values())
+        ... def test_the_bytes_survive(value):
+        ...     kind, data = Copier.to_bytes(value)
+        ...     assert Copier.to_bytes(Copier.from_bytes(kind, data)) == (kind, data)
+        >>> test_the_bytes_survive()
+    """
     return values
 
 
 def registry_trees(
     keys: Sequence[str] = ("Software\\App", "Software\\App\\Sub"),
 ) -> st.SearchStrategy[WrittenTree]:
-    """Trees with some of the keys, each with a few values."""
+    """Return a strategy for trees `{key: {name: value}}`, with a few values in each key.
+
+    Args:
+        keys: the paths from which a tree takes some.
+
+    Examples:
+        >>> from hypothesis import find
+        >>> from clusckpt.stateful import registry_trees
+        >>> tree = find(registry_trees(["App"]), lambda tree: tree.get("App"))
+        >>> list(tree)
+        ['App']
+    """
     return drawn_trees(keys)
 
 
 def events(cluster: Cluster) -> st.SearchStrategy[AnyEvent]:
-    """Writes, requests and failures on a cluster. An event may be impossible in a given state."""
+    """Return a strategy for writes, requests and failures. One may be impossible in a given state.
+
+    Args:
+        cluster: the design whose nodes, groups, resources and roots the events name.
+
+    Examples:
+        >>> from hypothesis import find
+        >>> from clusckpt.stateful import events
+        >>> from clusckpt.examples import colliding_design
+        >>> from clusckpt_spec.formats.events import NodeCrash
+        >>> crash = find(events(colliding_design()), lambda event: isinstance(event, NodeCrash))
+        >>> crash.node in ("N1", "N2")
+        True
+    """
     default = application_names("App")
     roots = roots_of(cluster) or default.roots
     names = replace(

@@ -76,22 +76,49 @@ def conform(  # noqa: PLR0913 - the options of the command
     skip: Iterable[str] = (),
     exclude: Iterable[Exclusion] = (),
 ) -> ConformanceReport:
-    """Test an implementation and return the report. The options are those of `clusckpt conform`.
+    """Test an implementation with generated programs, as `clusckpt conform` does.
 
-    `system` is a class or function that takes `(cluster, registry)` and returns an object as
-    `CheckpointMachine` tests it; or an object with the adapter protocol's methods (`initialize`,
-    `reset`, `call`, `observe`, `close`); or an adapter command as a list of words. By default, only
-    the random suite shrinks its failures, with at most 1,000 resets of a class and 100 of an
-    adapter. `print(report)` prints the text report. If a method of the class raises an exception,
-    the report has a fault, and a `RuntimeWarning` shows the traceback.
+    A keyword that has no effect, such as `timeout` for a class, is named on standard error.
 
-    >>> import sys
-    >>> conform([sys.executable, "-m", "clusckpt.testkit.systems"], budget=1).verdict
-    'conforms'
+    Args:
+        system: a class or function that takes `(cluster, registry)`, as `CheckpointMachine` tests
+            it; or an adapter's command as a list of words; or an object with the methods of the
+            adapter protocol (`initialize`, `reset`, `call`, `observe` and `close`).
+        readings: interpretations of the rules, of which one must allow the whole run. By default
+            they are mscs-page, kb174070 and windows-observed.
+        budget: the number of programs, or a time such as "60s".
+        seed: the seed of the random programs.
+        suite: "random", or "quick" for a few fixed cases that suit a slow system.
+        allow: disruptive cases for the quick suite: "crashes", "quorum-loss", "database-restore".
+        require: the IDs of rules that must be tested. Otherwise the status is 3.
+        key_prefix: a key below `Software`, under which all test keys are put.
+        timeout: the seconds to wait for each response of an adapter.
+        shrink: whether to shrink a failure. By default, only the random suite does.
+        max_shrinks: the most resets for that; by default 1,000 of a class, and 100 of an adapter.
+        cases: the only cases of the quick suite to run.
+        skip: cases of the quick suite to leave out. It then cannot pass.
+        exclude: input to leave out: kinds such as "nuls", and functions of `(key, name, value)`.
+
+    Returns:
+        A report with `passed`, the command's exit `status`, a `verdict` and the `findings`. `print`
+        gives the text report. If a method of the class raises an exception, the report has that
+        among its `faults`, and a `RuntimeWarning` shows the traceback.
 
     Raises:
         UnusableInput: if an argument cannot be used.
         SystemFault: if an adapter does not start or shut down.
+
+    Examples:
+        >>> from clusckpt import MemoryCopier, conform
+        >>> class NeverRestores(MemoryCopier):
+        ...     def capture(self, node, root):
+        ...         return self.read_tree(node, root)
+        ...
+        ...     def restore(self, node, root, copy):
+        ...         pass
+        >>> report = conform(NeverRestores)  # or conform(["python", "adapter.py"])
+        >>> report.passed, report.verdict
+        (False, 'violates')
     """
     has_max_shrinks = max_shrinks is not None
     if max_shrinks is None:

@@ -29,12 +29,44 @@ class Copier(ABC):
     `delete_value(node, key, name)` and `delete_key(node, key)`. A `close()` is called at the end.
     If you define `__init__`, create your empty registries first, and then call this one.
 
+    Args:
+        cluster: the nodes, groups and resources. The test passes both arguments.
+        registry: the first data of each node, as `{node: {key: {name: value}}}`.
+
+    Arguments of the methods:
+        node, group, resource: a name in the cluster.
+        key, root: a registry path below HKEY_LOCAL_MACHINE.
+        name: the name of a value.
+        value: its data: text, a number or a `RawValue`.
+        copy: what `capture` returned for that root.
+        kind, data: the type number and the bytes of a value.
+
     Attributes:
         excluded_inputs: what the tests must leave out: kinds of input such as "nuls", and
             functions of `(key, name, value)`.
 
-    >>> Copier.from_bytes(*Copier.to_bytes("text"))
-    'text'
+    Examples:
+        This tool forgets subkeys, and its restore removes no value:
+
+        >>> from clusckpt import Copier, conform
+        >>> class Merges(Copier):
+        ...     def __init__(self, cluster, registry):
+        ...         self.keys = {}
+        ...         super().__init__(cluster, registry)
+        ...
+        ...     def set_value(self, node, key, name, value):
+        ...         self.keys.setdefault((node, key.upper()), {})[name] = value
+        ...
+        ...     def read_key(self, node, key):
+        ...         return self.keys.get((node, key.upper()))
+        ...
+        ...     def capture(self, node, root):
+        ...         return dict(self.read_key(node, root))
+        ...
+        ...     def restore(self, node, root, copy):
+        ...         self.keys.setdefault((node, root.upper()), {}).update(copy)
+        >>> conform(Merges).verdict
+        'violates'
     """
 
     excluded_inputs: Collection[Exclusion] = ()

@@ -23,13 +23,29 @@ class MemoryCopier(Copier):
 
     Those can use `read_tree`, `delete_key` and `write_tree`. Names keep their case, and ignore it.
 
-    >>> class Replicator(MemoryCopier):
-    ...     def capture(self, node, root):
-    ...         return self.read_tree(node, root)
-    ...
-    ...     def restore(self, node, root, copy):
-    ...         self.delete_key(node, root)
-    ...         self.write_tree(node, copy)
+    Args:
+        cluster: the nodes, groups and resources. The test passes both arguments.
+        registry: the first data of each node, as `{node: {key: {name: value}}}`.
+
+    Arguments of the methods:
+        node, group, resource: a name in the cluster.
+        key, root: a registry path below HKEY_LOCAL_MACHINE.
+        name: the name of a value.
+        value: its data: text, a number or a `RawValue`.
+        tree: keys with their values, as `{full path: {name: value}}`.
+
+    Examples:
+        This restore lacks `self.delete_key(node, root)`, so old values survive it:
+
+        >>> from clusckpt import MemoryCopier, conform
+        >>> class Merges(MemoryCopier):
+        ...     def capture(self, node, root):
+        ...         return self.read_tree(node, root)
+        ...
+        ...     def restore(self, node, root, copy):
+        ...         self.write_tree(node, copy)
+        >>> conform(Merges).verdict
+        'violates'
     """
 
     __hives: dict[str, _Key] = SET_BY_INIT

@@ -52,6 +52,7 @@ class SmallCluster:
             with the value `Port` = 1.
         containers: each node's key containers, each with a label that represents its keys.
 
+    >>> from clusckpt.pytest_plugin import SmallCluster
     >>> cluster = SmallCluster()
     >>> cluster.nodes, cluster.header.registry
     (('N1', 'N2'), {'N1': {'Software\\Acme': {'Port': 1}}})
