@@ -1,0 +1,20 @@
+"""The report on a long log names the first losses, and does not search for all of them."""
+
+import pytest
+
+import clusckpt
+from tests.support.oracle.histories.tiny_logs import tiny_log
+
+
+@pytest.mark.parametrize(("deaths", "rest"), [(12, "lost 2 more"), (35, "lost at least 20 more")])
+def test_the_count_of_further_losses_says_whether_it_is_complete(deaths, rest):
+    lines = ["1 Started A N1 1"]
+    for number in range(1, deaths + 1):
+        lines.append(f"{10 * number} set N1 {number + 100}")
+        lines.append(f"{10 * number + 5} Started A N1 1")
+
+    report = clusckpt.check(tiny_log(*lines), strict=True, other_readings=False)
+
+    assert report.passed
+    assert str(report).count("lost 1 write") == 10
+    assert rest in str(report)
