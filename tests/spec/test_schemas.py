@@ -35,7 +35,7 @@ from tests.support import documents
 EVENTS = tuple(LINE_CALLS.values())
 README = documents.page("reference/formats.md")
 EXAMPLES = re.findall(r"```(yaml|jsonl|json|toml)\n(.*?)```", README, re.DOTALL)
-EVENTS_PAGE = documents.page("reference/events.md")
+EVENTS_PAGE = documents.page("reference/events.md") + documents.page("reference/logs.md")
 JSON_REPORTS = re.findall(r"```json\n(.*?)```", documents.page("reference/reports.md"), re.DOTALL)
 SELF_EXPLANATORY = {
     *("format", "version", "name", "kind", "line", "trace", "node", "root", "key", "folder"),

@@ -1,7 +1,7 @@
 """The guards that interpret a log. They are our conventions, and not rules of Windows.
 
 This module only describes them; the package's docstring says where each is defined. Each entry ends
-with a log that only this guard rejects, which a test checks. docs/reference/events.md explains the
+with a log that only this guard rejects, which a test checks. docs/reference/logs.md explains the
 notation, the pending time and the detection time. Here, B is a resource of another group on N2 that
 checkpoints the same key as A, and a request without a status returns 997.
 

@@ -58,26 +58,39 @@ def _random_bytes(size: int) -> st.SearchStrategy[bytes]:
 
 
 class CheckpointMachine(Ending, FixedRunner, PrintingMachine):
-    """Tests an implementation against the checkpoint rules. Define `create_system` or `command`.
+    r"""Tests an implementation against the checkpoint rules. Define `create_system` or `command`.
 
     pytest runs a subclass through `TestMachine = Machine.TestCase`. A violation is shrunk, and
-    raised as `RuleBroken`.
+    raised as `RuleBroken`. It fails the test even if its last replay passes.
+
+    Every node starts with every root, with one value `Port` that names the node. Two fixed programs
+    start with empty registries instead, and are skipped if creating the system then raises.
+
+    In your own `@rule` and `@invariant` methods, make changes through the machine, as in
+    `self.set_value(...)`, so that the oracle sees them. Your `@initialize` methods run after the
+    cluster is drawn. A machine that overrides `__init__` or `reset` gets no fixed programs and no
+    large trees.
 
     Attributes:
         create_system: your class, or a method that takes `(cluster, registry)`.
         cluster: the cluster that every example starts with, or a strategy that draws one for each.
+            By default, resource R1 in group G1 checkpoints `Software\App`, on nodes N1 and N2.
             On an instance, it is always the cluster in use.
-        reading: the reading that the oracle applies.
-        values: the strategy for values to write. The default also allows near-copies of them.
-        large_trees: whether some examples start with a large tree.
+        reading: the reading that the oracle applies; by default windows-observed.
+        values: the strategy for values to write. The default has every type, and also allows
+            near-copies. With your own, a large tree has only keys, each with one string.
+        large_trees: whether some examples start with a large tree, as they do by default.
         excluded_inputs: what to leave out: kinds of input, and functions of `(key, name, value)`.
-        command: an adapter command to test instead of an object.
-        key_prefix: as `clusckpt conform --key-prefix`.
+        left_out: the operations to disable, such as "crash", which also disables `restore_backup`,
+            or an adapter's "QuorumChange". An instance adds those that the system lacks.
+        command: an adapter to test instead of an object, such as `["python", "adapter.py"]`.
+        key_prefix: a key below `Software`, under which all test keys are put.
         timeout: seconds for each answer of the adapter.
         max_shrinks: the most resets for shrinking. The default is 1000, or 100 with `command`.
-        artifacts: the folder for the full trace of a failure, or None to write no file.
+        artifacts: the folder for the files of a failure, by default ".hypothesis/clusckpt". With
+            None, no file is written.
         system: the object under test, for your own rules and invariants.
-        left_out: the operations that it lacks.
+        nodes, groups, resources, roots: the names in the cluster in use.
 
     Arguments of the methods:
         node, group, resource: a name in the cluster.

@@ -1,4 +1,4 @@
-"""Read the short notation for logs that docs/reference/events.md uses in its table of guards."""
+"""Read the short notation for logs that docs/reference/logs.md uses in its table of guards."""
 
 import json
 import re
@@ -9,7 +9,7 @@ from clusckpt_model.logs import conventions
 
 KEY = "Software\\Acme"
 BACKUP = "D:\\Backup"
-MANUAL = Path(__file__).parents[4] / "docs" / "reference" / "events.md"
+MANUAL = Path(__file__).parents[4] / "docs" / "reference" / "logs.md"
 
 
 def guard_tables():

@@ -27,6 +27,7 @@ class Copier(ABC):
 
     Implement `set_value`, `read_key`, `capture` and `restore`. To test deletions too, add
     `delete_value(node, key, name)` and `delete_key(node, key)`. A `close()` is called at the end.
+    With `list_subkeys(node, key)`, which returns names, the tests also see extra subkeys.
     If you define `__init__`, create your empty registries first, and then call this one.
 
     Args:
