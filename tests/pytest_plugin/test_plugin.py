@@ -92,7 +92,8 @@ def test_plugin_works_without_newer_pytest_names(pytester: pytest.Pytester) -> N
     """Tests run on an older pytest, whether or not they use the fixtures."""
     other = "def test_other():\n    pass"
     pytester.makepyfile(older=OLDER, test_tool=EXAMPLE, test_bad=FORGETFUL, test_other=other)
-    result = pytester.runpytest_subprocess("-p", "older", "-p", "no:xdist", "-p", "no:pytest_cov")
+    without_others = "-p", "no:xdist", "-p", "no:pytest_cov", "-p", "no:timeout"
+    result = pytester.runpytest_subprocess("-p", "older", *without_others)
 
     result.assert_outcomes(passed=2, failed=1)
     result.stdout.fnmatch_lines(["2 traces checked: 1 conforms, 1 violates"])

@@ -24,8 +24,8 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | Variable of a resource | Values | Set by | Cleared by | Read by |
 |---|---|---|---|---|
 | state | the five states, or deleted | each start, stop and failure | | most guards |
-| wanted | | an online request, or `Started` | an offline request, `Stopped` outside a move, or a death | abandon, request, settled, start, stop, unlogged move |
-| held | set, may restart, or stays offline | an offline request, a failure without a restart, or a restore of the database | an online request, or a move; after a restore, also its restart or a crash | request, settled, start, unlogged move |
+| persistent online | | an online request, or `Started` | an offline request, `Stopped` outside a move, or a death | abandon, request, settled, start, stop, unlogged move |
+| restart hold | set, may restart, or stays offline | an offline request, a failure without a restart, or a restore of the database | an online request, or a move; after a restore, also its restart or a crash | request, settled, start, unlogged move |
 | must stop | requested, or terminated | a request, the stop of a dependency, or a failure that `Stopped` follows | the end of its run, an online request, or a poll of Online once its dependencies are back | death, dependents, poll, settled, stop, unlogged move |
 | cause | a request, or another line | the line that its next start follows | `Started`, an offline request, or an inferred failure | either order |
 | start not yet logged | | a hidden start that nobody has requested | a line that shows the start, or the end of its run | abandon, early read, early write, either order, settled, sign of life, two lifetimes |
@@ -40,7 +40,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | unpolled change | a failure, a failed start or retry, or a stop | an inferred failure or stop | the poll that shows it | death, poll, settled, stop, unlogged move |
 | is steady | | a poll after which none shows a failure or a stop | a poll after which one does | death |
 | polled | the last polled state of this run | a poll | the end of its run | abandon, poll |
-| stale | its state before its last end, which a poll may still show | a logged end, the end of a stop, or a poll of Failed | a start, a move, or a poll of Offline | poll |
+| state before end | its state before its last end, which a poll may still show | a logged end, the end of a stop, or a poll of Failed | a start, a move, or a poll of Offline | poll |
 
 | Variable of a checkpoint | Values | Set by | Cleared by | Read by |
 |---|---|---|---|---|
