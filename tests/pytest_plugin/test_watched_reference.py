@@ -4,6 +4,7 @@ from contextlib import closing
 from unittest.mock import patch
 
 import pytest
+from msgspec.structs import asdict
 
 from clusckpt import ReferenceCluster
 from clusckpt.files.errors import UnusableInput
@@ -11,6 +12,7 @@ from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt.pytest_plugin.watched import FULLY_READ_WRITES
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt.testkit.systems.system import SystemFault
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 
 KEY, BOX = "Software\\Acme", "1\\Provider\\Box"
@@ -40,6 +42,30 @@ def test_perform_counts_as_the_operation(oracle, system):
     assert oracle.judgement.kind == "conforms"
 
 
+def test_perform_records_a_name_with_fields_like_its_event():
+    calls = [
+        events.OnlineClusterResource("SQL"),
+        events.RegSetValueEx("N1", f"HKLM\\{KEY}", "Port", b"2"),
+        events.RegSetValueEx("N1", KEY, "Hosts", ["a", "b"]),
+        events.CryptGenKey("N1", BOX, "first"),
+        events.BackupClusterDatabase("Backup"),
+        events.MoveClusterGroup("G", "N2"),
+        events.CreateClusterResource("Agent", "G"),
+        event_of("add_checkpoint", "Agent", KEY),
+        events.NodeCrash("N2"),
+    ]
+    with closing(CheckpointOracle()) as by_event, closing(CheckpointOracle()) as by_name:
+        first = by_event.watch(ReferenceCluster)
+        second = by_name.watch(ReferenceCluster)
+        for event in calls:
+            first.perform(event)
+            second.perform(type(event).__name__, **asdict(event))
+
+        assert len(by_name.trace.lines) == len(calls)
+        assert by_name.trace.lines == by_event.trace.lines
+        assert by_name.judgement.kind == "conforms"
+
+
 def test_perform_is_checked(system):
     system.online("SQL")
     before = system.snapshot
@@ -49,6 +75,29 @@ def test_perform_is_checked(system):
         pytest.raises(RuleBroken),
     ):
         system.perform(events.MoveClusterGroup("G", "N2"))
+
+
+class IgnoresMoves(ReferenceCluster):
+    def perform(self, event, **fields):
+        if event == "MoveClusterGroup" or isinstance(event, events.MoveClusterGroup):
+            return Status.ERROR_SUCCESS
+        return super().perform(event, **fields)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "keywords"),
+    [
+        ([events.MoveClusterGroup("G", "N2")], {}),
+        (["MoveClusterGroup"], {"group": "G", "node": "N2"}),
+        ([], {"event": "MoveClusterGroup", "group": "G", "node": "N2"}),
+    ],
+)
+def test_an_override_of_perform_is_checked_in_every_form(oracle, arguments, keywords):
+    system = oracle.watch(IgnoresMoves)
+    system.online("SQL")
+
+    with pytest.raises(RuleBroken):
+        system.perform(*arguments, **keywords)
 
 
 def test_perform_still_refuses_in_its_own_way(oracle, system):
