@@ -61,10 +61,16 @@ _WITHOUT_SETTINGS: Final = frozenset(
 """Resource types that run no application, and so read no application's keys."""
 
 
+def without_finding(review: ReviewDocument) -> tuple[str, ...]:
+    """Return the resources with no key collision that are not part of any finding either."""
+    affected = {name for finding in review.findings for name in finding.resources}
+    return tuple(name for name in review.free if name not in affected)
+
+
 def free_resources(review: ReviewDocument) -> list[tuple[str, str]]:
     """Return each resource without a collision, with a remark if a finding names it too."""
-    sharing = {name for finding in review.findings for name in finding.resources}
-    return [(name, _KEPT_APART if name in sharing else "") for name in review.free]
+    unaffected = set(without_finding(review))
+    return [(name, "" if name in unaffected else _KEPT_APART) for name in review.free]
 
 
 def possible_readers(review: ReviewDocument, cluster: Cluster | None) -> list[str]:

@@ -28,6 +28,7 @@ from clusckpt.design.review.descriptions import (
     is_about_container,
     not_known_names,
     possible_readers,
+    without_finding,
 )
 from clusckpt.design.review.difference_text import (
     DIFFERENCES,
@@ -39,7 +40,7 @@ from clusckpt.design.review.difference_text import (
 from clusckpt.design.review.evidence import ALERTS
 from clusckpt.design.review.formats.design_map import design_map
 from clusckpt.design.review.formats.record import Record
-from clusckpt.design.review.formats.summary import SYMBOLS, summary_of, without_finding
+from clusckpt.design.review.formats.summary import SYMBOLS, summary_of
 from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
 from clusckpt.design.review.formats.svg import picture_of
 from clusckpt.design.review.placements import Placements

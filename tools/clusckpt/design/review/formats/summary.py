@@ -12,6 +12,7 @@ from clusckpt.design.review.descriptions import (
     is_about_container,
     join_names,
     not_known_names,
+    without_finding,
 )
 from clusckpt.design.review.difference_text import (
     cluster_sentences,
@@ -119,12 +120,6 @@ def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str
     if free := len(without_finding(review)):
         count = counted(free, "other resource" if review.findings else "resource")
         yield f"{count} {'is' if free == 1 else 'are'} proved to have no key collision."
-
-
-def without_finding(review: ReviewDocument) -> tuple[str, ...]:
-    """Return the resources with no key collision that are not part of any finding either."""
-    affected = {name for finding in review.findings for name in finding.resources}
-    return tuple(name for name in review.free if name not in affected)
 
 
 def _finding_counts(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
