@@ -42,6 +42,7 @@ EXCEPTIONS = {
     "tests/data/polls/without-done/polled-failure.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/realistic/unlogged-failure.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/released/0.4.0/trace-failed.jsonl": ("conforms", SHOWN_FAILURE),
+    "tests/data/tested-values/rule7-poll-on-next-line.faulty.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/histories/write-during-move.jsonl": (
         "conforms",
         "in a timed log, a move that returned 997 may last until the next poll",
