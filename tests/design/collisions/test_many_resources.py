@@ -59,3 +59,12 @@ def test_key_shared_by_1000_resources_needs_few_pairs() -> None:
 
     assert [len(cause.resources) for cause in found.causes] == [1_000]
     assert len(found.conflicts) < 3_000
+
+
+def test_pair_subset_has_each_pair_once():
+    """Every node suggests pairs, and resources on one root can meet in either order."""
+    found = as_a_crowd(bound_to_n2("N2", "N2", "N2"))
+    pairs = [frozenset(conflict.resources) for conflict in found.conflicts]
+
+    assert pairs
+    assert len(pairs) == len(set(pairs))

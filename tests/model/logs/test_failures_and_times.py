@@ -404,3 +404,18 @@ def test_an_application_may_be_stopping_after_a_poll_of_failed():
     lines = [START, "2 FailClusterResource A", "3 poll A Failed", "4 poll A OfflinePending"]
 
     assert conforms(lines, allows_failures=False)
+
+
+def test_a_poll_may_lag_behind_a_crash_for_a_minute():
+    crash = [START, "2 NodeCrash N1"]
+
+    assert conforms([*crash, poll(61.5, "N1", A="Online")])
+    assert not conforms([*crash, poll(62.5, "N1", A="Online")])
+
+
+def test_started_outranks_a_state_on_its_own_line():
+    """The application can run before the cluster shows that its start has begun."""
+    started = {"at": 1, "done": 1, "call": "Started", "resource": "A", "node": "N1"}
+
+    assert conforms([started | {"observed": {"states": {"A": "Offline"}}}], allows_failures=False)
+    assert not conforms([started, poll(2, A="Offline")], allows_failures=False)
