@@ -244,3 +244,9 @@ def test_a_full_quorum_does_not_keep_a_failover_from_being_inferred():
 
     assert trace.verdict == "conforms"
     assert [found.kind for found in trace.inferred] == ["failover"]
+
+
+def test_an_inference_names_the_start_that_shows_it_and_not_a_later_poll():
+    log = tiny_log("2-2.3 Started A N1", "2.3 Started A N1", "2.3 poll G Offline")
+
+    assert inferred(checked(log)) == [("failure", ("A",), 2, 3)]

@@ -78,7 +78,10 @@ def test_perform_is_checked(system):
 
 
 class IgnoresMoves(ReferenceCluster):
+    """The move never reaches `ReferenceCluster.perform`, where `watch` would check it too."""
+
     def perform(self, event, **fields):
+        """Report success for a move, and do nothing."""
         if event == "MoveClusterGroup" or isinstance(event, events.MoveClusterGroup):
             return Status.ERROR_SUCCESS
         return super().perform(event, **fields)
