@@ -317,9 +317,10 @@ class ReplayedCluster:
             if place == node and any(overlap(root, path) for root in roots):
                 self._blocked.add((resource, node))
         self.arrivals.start(resource, node, self._residents(resource))
+        uncopied = [root for root in roots if (resource, root) not in self.roots.copied]
         for wrong in self._wrong.values():
             wrong.replace_keys(node, roots)
-            wrong.start(resource, node, partial(self.values.without_restores, node))
+            wrong.start(resource, node, partial(self.values.without_restores, node), uncopied)
         for other, host in self.hosts.items():
             if other != resource and host.node == node:
                 for root in {*self.roots.shared(resource, other)}:
@@ -361,6 +362,8 @@ class ReplayedCluster:
     def _write(self, line: TraceLine, event: Write) -> None:
         node = fold(event.node)
         written = self.values.written_by(event)
+        if isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx):
+            written |= dict.fromkeys(self._recreated_keys(node, event), True)
         uncertain = {*self._uncertain_slots(line, written)}
         overlapping = self.overlapping_data(line, node)
         for slot, new in written.items():
@@ -375,6 +378,15 @@ class ReplayedCluster:
             self._delete_roots(node, path)
         else:
             self.deleted_roots.difference_update(upwards(path))
+
+    def _recreated_keys(self, node: Folded, event: events.KeyEvent) -> Iterator[Slot]:
+        """Yield the keys that a write also creates if a wrong restore has removed them."""
+        path = key_path(event.key, event.view, self._platform)
+        resources = self.covering(path)
+        for key in upwards(path):
+            slot = key, None
+            if any(wrong.can_differ(node, resources, slot) for wrong in self._wrong.values()):
+                yield slot
 
     def _uncertain_slots(self, line: TraceLine, written: Values) -> Iterator[Slot]:
         """Yield the slots of a write that another run could leave with other data."""

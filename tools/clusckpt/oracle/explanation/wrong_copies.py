@@ -5,7 +5,7 @@ Each value is followed by itself, so a write of `Pid` does not hide what `Port` 
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from clusckpt_model.names import Folded, FoldedPath, lies_under
@@ -175,15 +175,43 @@ class WrongCopies:
                 self._copies[other][RuleID.INSTANCES][slot] = WrongValue(write.new)
         return writes
 
-    def start(self, resource: Folded, node: Folded, local: Callable[[Slot], Possible]) -> None:
-        """Restore the wrong copies of a resource on a node. `local` gives what the node had."""
+    def start(
+        self,
+        resource: Folded,
+        node: Folded,
+        local: Callable[[Slot], Possible],
+        uncopied: Collection[FoldedPath],
+    ) -> None:
+        """Restore the wrong copies of a resource on a node. `local` gives what the node had.
+
+        If a wrong cluster has no copy at all, the node's own data stays. That can be so after a
+        restore of the database, and for the `uncopied` roots, which were added without a copy.
+        For example, a write that creates its root survives a restart without any capture.
+        """
         copy = self._copies[resource]
         self._last_node[resource] = node
-        if resource in self._unsaved:  # If the backup had no copy, the node's own data stays.
-            for slot, wrong in copy[RuleID.IN_BACKUP].items():
-                copy[RuleID.IN_BACKUP][slot] = WrongValue(wrong.possible | local(slot))
+        if resource in self._unsaved:
+            self._keep_local_data(resource, RuleID.IN_BACKUP, [()], local)
+        if uncopied:
+            for rule in (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE):
+                self._keep_local_data(resource, rule, uncopied, local)
         for rule, values in copy.items():
             self._registries[node][rule].update(values)
+
+    def _keep_local_data(
+        self,
+        resource: Folded,
+        rule: RuleID,
+        roots: Collection[FoldedPath],
+        local: Callable[[Slot], Possible],
+    ) -> None:
+        values = self._copies[resource][rule]
+        for slot, wrong in values.items():
+            if _is_under(roots, slot):
+                kept = local(slot)
+                may_be_right = not kept.isdisjoint(self._stored[resource].get(slot, ()))
+                is_forbidden = wrong.is_forbidden and not may_be_right
+                values[slot] = WrongValue(wrong.possible | kept, is_forbidden)
 
     def stop(self, resource: Folded, node: Folded, *, is_orderly: bool) -> None:
         """Record that a resource stopped. A save makes up for the captures since its start."""
@@ -234,6 +262,11 @@ class WrongCopies:
     def has_stored(self, resource: Folded, root: FoldedPath) -> bool:
         """Return whether a write has had to give a root a stored copy."""
         return self._stored[resource].get((root, None)) == {True}
+
+    def can_differ(self, node: Folded, resources: Iterable[Folded], slot: Slot) -> bool:
+        """Return whether a bug can have changed a slot on a node, or in some resources' copies."""
+        tables = (self._registries[node], *(self._copies[resource] for resource in resources))
+        return any(slot in values for by_rule in tables for values in by_rule.values())
 
     def replace_keys(self, node: Folded, roots: Collection[FoldedPath]) -> None:
         """Record that some keys of a node no longer show what earlier starts restored."""
