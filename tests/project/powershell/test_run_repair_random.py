@@ -126,7 +126,11 @@ def restart_obstacles(case):
         if name in case.conditions.online(real) and node in case.conditions.nodes:
             yield node
         if not real.can_start(name, node, failed):
-            yield from failed & {name, *real.providers([name])}
+            needed = {name, *real.providers([name])}
+            yield from failed & needed
+            # The address of another site cannot replace one that has failed.
+            if any(node not in real.members[member].owners for member in needed):
+                yield node
 
 
 def narrowed_groups(case):
