@@ -12,7 +12,7 @@ _READ: Final = 'a read of the key with "whole_tree": true'
 _CAPTURE: Final = (
     "a write of a new value while the resource is online, a wait longer than the capture delay "
     "(or CaptureDelayPasses), and then either the stored copy, or NodeCrash or Died, the next "
-    f"start and {_READ}"
+    f"start on another node and there {_READ}"
 )
 _RESTORE: Final = (
     "a write of a new value while the resource is online, its next start on another node, and "
@@ -27,8 +27,8 @@ _WHAT_TO_LOG: Final = {
     RuleID.RESTORE_BEFORE_ONLINE: _RESTORE,
     RuleID.KB_RESTORE_AT_ONLINE: _RESTORE,
     RuleID.KB_SAVE_AT_OFFLINE: (
-        f"a write of a new value just before an orderly stop, the next start, and {_READ}; "
-        "the reading must delay captures and save at a stop"
+        "a write of a new value just before an orderly stop, the next start on another node, and "
+        f"there {_READ}; the reading must delay captures and save at a stop"
     ),
     RuleID.TREE_REPLACED: f"a start on a node with a value that the stored copy lacks, and {_READ}",
     RuleID.DELETED_WITH_RESOURCE: (
