@@ -205,6 +205,7 @@ class WrongCopies:
         roots: Collection[FoldedPath],
         local: Callable[[Slot], Possible],
     ) -> None:
+        """Let a wrong start keep a node's data. That is no violation if a capture may have it."""
         values = self._copies[resource][rule]
         for slot, wrong in values.items():
             if _is_under(roots, slot):
