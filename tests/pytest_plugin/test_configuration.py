@@ -240,7 +240,9 @@ def test_an_unknown_name_is_a_key_error_that_lists_the_known_ones(
         getattr(watched, method)(*arguments)
 
     assert isinstance(caught.value, UnusableInput)
-    assert_facts(str(caught.value), method, *facts, "marker")
+    # If the class raised an exception itself, that keeps its message and our text is a note.
+    (text,) = getattr(caught.value, "__notes__", [str(caught.value)])
+    assert_facts(text, method, *facts, "marker")
 
 
 def test_the_own_exception_of_a_class_keeps_its_type_and_gets_the_names(oracle):

@@ -25,7 +25,14 @@ from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
-from clusckpt.oracle.decision import BudgetedLines, Decision, causes, crash_after_stop, longer_time
+from clusckpt.oracle.decision import (
+    BudgetedLines,
+    Decision,
+    causes,
+    crash_after_stop,
+    excused_rules,
+    longer_time,
+)
 from clusckpt.oracle.explanation import header_hint, verdict_basis
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
@@ -144,10 +151,18 @@ class _Check:
                 checked = replace(checked, evidence=additions.collect_evidence(checked))
         if done.has_passed and done.deciding.report.kind is VerdictKind.CONFORMS:
             share = REQUIRED_RULES_SHARE if options.required else ADDITION_SHARE
+            found = done.deciding
+            excused = None
+            with self._part("find the lines that need an assumption", share=share):
+                excused = excused_rules(found)
             with self._part("list the tested rules", share=share):
-                found = done.deciding
                 basis = verdict_basis(
-                    trace.header, found.lines, checked.rules, found.follower, options.required
+                    trace.header,
+                    found.lines,
+                    checked.rules,
+                    found.follower,
+                    options.required,
+                    excused=excused,
                 )
                 checked = replace(checked, basis=basis)
         if options.status_only:

@@ -65,7 +65,7 @@ _RUNNING: Final[dict[pytest.Item, CheckedTest]] = {}
 """The running tests that use the `checkpoint_oracle` fixture."""
 
 
-def __getattr__(name: str) -> object:
+def _public_class(name: str) -> object:
     """Import a public class on first use. `dir` omits them, or pytest would import them all.
 
     Raises:
@@ -79,6 +79,10 @@ def __getattr__(name: str) -> object:
         "Unspecified": "..oracle.decision",
     }
     return getattr(import_module(elsewhere.get(name, ".oracle"), __name__), name)
+
+
+if not TYPE_CHECKING:  # A type checker would then accept every misspelt name.
+    __getattr__ = _public_class
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -32,6 +32,7 @@ class CheckedTest:
         """With `fail_undecided`, the test fails instead of getting an `UndecidedWarning`."""
         self._item = item
         self._oracle = oracle
+        oracle.is_fixture = True
         self._fail_undecided = fail_undecided
         self._reported_events = 0
         self._was_undecided = False
@@ -45,7 +46,7 @@ class CheckedTest:
         __tracebackhide__ = True
         if self._oracle.is_failure_reported:
             return
-        self._oracle.check()
+        self._oracle.check_at_end()
         self._record_notes()
         self._was_undecided = bool(self._oracle.undecided_reason)
         self._oracle.warn(fail=self._fail_undecided)

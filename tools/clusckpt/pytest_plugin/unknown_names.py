@@ -11,6 +11,18 @@ from clusckpt.files.trace_checks import ClusterNames
 class UnknownName(UnusableInput, KeyError, ValueError):
     """A name that the cluster does not have. It replaces the class's own KeyError or ValueError."""
 
+    _replaced: Exception | None = None
+
+    def replace(self, raised: Exception) -> None:
+        """Take the arguments and the message of the class's exception, which a test may expect."""
+        self._replaced = raised
+        self.args = raised.args
+        self.__notes__ = [*getattr(raised, "__notes__", ()), self.message]
+
+    def __str__(self) -> str:
+        """Return the message of the replaced exception, if there is one."""
+        return super().__str__() if self._replaced is None else str(self._replaced)
+
 
 def reject_unknown_names(method: str, fields: Mapping[str, object], names: ClusterNames) -> None:
     """Raise `UnknownName` if an argument of a call names nothing in the cluster."""
@@ -32,6 +44,7 @@ def explaining_unknown_names(
         if error is None or isinstance(raised, UnknownName):
             raise
         if isinstance(error, type(raised)):
+            error.replace(raised)
             raise error from raised
         # A test may expect the class's own exception, so that must keep its type.
         raised.add_note(error.message)

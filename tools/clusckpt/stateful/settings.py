@@ -35,7 +35,7 @@ class Settings:
     timeout: float = 60.0
     max_shrinks: int | None = None
     artifacts: str | Path | None = ".hypothesis/clusckpt"
-    left_out: tuple[str, ...] = ()
+    left_out: Sequence[str] = ()
 
     if TYPE_CHECKING:  # A subclass may define a method, or assign a class.
         create_system: Callable[..., CheckpointSystem]

@@ -14,6 +14,8 @@
 | `frozen` | An abandoned example is recognized only by the exception that ends it. |
 | `generate_mutations_from` | Mutations are drawn before they are skipped, which is slower. |
 | `Shrinker.explain` | With a subclass's own rules, shrinking always runs to its limit. |
+| `cleanup` | Under `@given`, a violation of `checkpoint_oracle` also fails the later examples. |
+| `_current_build_context` | Inside `@given`, `conform` fails the health check for nested tests. |
 | `_get_local_constants`, `CONSTANTS_CACHE` | `conform` depends on which modules are imported. |
 
 `tests/stateful/test_internals.py` checks that each name resolves.
@@ -27,6 +29,7 @@ from traceback import walk_stack
 from typing import Any, Final
 
 import hypothesis
+from hypothesis.errors import UnsatisfiedAssumption
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
 NO_CALL: Final = "# no call"
@@ -105,6 +108,35 @@ def can_detect_final_example() -> bool:
     with suppress(Exception):
         return isinstance(_context().is_final, bool)
     return False
+
+
+def after_example(finish: Callable[..., None]) -> None:
+    """Call `finish(has_failed=...)` when the present example ends, if one is running.
+
+    An exception that it raises fails that example.
+    """
+    outer = sys.exception()  # The caller may be handling one already.
+
+    def end() -> None:
+        __tracebackhide__ = True
+        raised = sys.exception()
+        if raised is outer or isinstance(raised, UnsatisfiedAssumption):
+            finish(has_failed=False)
+        elif isinstance(raised, Exception):
+            finish(has_failed=True)
+
+    with suppress(Exception):
+        sys.modules["hypothesis.control"].cleanup(end)
+
+
+@contextmanager
+def outside_example() -> Iterator[None]:
+    """Hide the caller's example from Hypothesis, whose `find` would count as a nested test."""
+    with ExitStack() as stack:
+        with suppress(Exception):
+            present = vars(sys.modules["hypothesis.control"])["_current_build_context"]
+            stack.enter_context(present.with_value(None))
+        yield
 
 
 def allow_other_draws() -> None:

@@ -10,12 +10,14 @@ time if a trace shows a failed resource without the failure.
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Final
 
+from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.violations import report_of
+from clusckpt.oracle.common.budget import OutOfWork
 from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.decision.engines import starts_with_followers
 from clusckpt.oracle.decision.histories import GuardSearch
@@ -36,6 +38,7 @@ from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_model.logs.cluster import capture_seconds
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.register import RuleID
 
 ORDINARY_SHARE: Final = 0.5
 """The budget of the ordinary passes together, relative to that of the full pass."""
@@ -286,3 +289,20 @@ def shared_quick_pass(traces: Sequence[PreparedTrace]) -> dict[str, Report]:
         for report in reports
         if report.kind is VerdictKind.CONFORMS
     }
+
+
+def excused_rules(found: Findings) -> dict[int, frozenset[RuleID]]:
+    """Return, by line, the rules that a conforming trace violates without its assumptions.
+
+    The verdict needs only the first such line, so the ordinary run is followed again.
+    """
+    if found.report.violation or not found.ordinary.violation:
+        return {}
+    violations = [found.ordinary.violation]
+    with suppress(OutOfWork):
+        strict = take_passes(
+            found.trace, lambda _: nullcontext(), is_strict=True, passes=PASSES[:1]
+        )
+        violations += strict.ordinary.violations
+        violations += with_causes(found.trace, strict.ordinary).violations
+    return {wrong.line: wrong.rules for wrong in violations}

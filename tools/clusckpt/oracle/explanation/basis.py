@@ -1,6 +1,6 @@
 """Find what a pass rests on: the rules that the trace tested, and the trees that it never read."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import islice
 from typing import Final
@@ -64,6 +64,9 @@ def verdict_basis(
     rules: Rulebook,
     create: FollowerFactory = follower_for,
     required: frozenset[RuleID] = frozenset(),
+    *,
+    excused: Mapping[int, frozenset[RuleID]] | None = None,
+    needs_values: bool = False,
 ) -> VerdictBasis | None:
     """Return what a conforming trace tested, within a cost limit, or None if it violates a rule.
 
@@ -74,8 +77,11 @@ def verdict_basis(
         rules: the rulebook of a reading that explains them.
         create: creates the follower that accepted them.
         required: until these rules are tested, only the work budget limits the cost.
+        excused: by line, the rules that it violates without an assumption. It tests none of them.
+        needs_values: whether a key that only exists tests no rule.
     """
-    watcher = _BasisWatcher(RuleCoverage(header, lines), rules, required)
+    coverage = RuleCoverage(header, lines, needs_values=needs_values)
+    watcher = _BasisWatcher(coverage, rules, required, excused or {})
     report = report_of(
         follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
     )
@@ -96,7 +102,11 @@ class _BasisWatcher:
     """Collects the basis of a verdict from the first lines of a trace."""
 
     def __init__(
-        self, coverage: RuleCoverage, rules: Rulebook, required: frozenset[RuleID]
+        self,
+        coverage: RuleCoverage,
+        rules: Rulebook,
+        required: frozenset[RuleID],
+        excused: Mapping[int, frozenset[RuleID]],
     ) -> None:
         """Start with no rule tested."""
         self.is_done = self._is_whole = False
@@ -104,6 +114,7 @@ class _BasisWatcher:
         self._coverage = coverage
         self._rules = rules
         self._required = required
+        self._excused = excused
         self._unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
         self._owners: dict[Folded, Folded] = {}
         self._before: ClusterState | None = None
@@ -126,7 +137,8 @@ class _BasisWatcher:
         if self._before is not None:
             self._note_owners(self._before)
             self._note_owners(position.sample())
-        self._coverage.add(line, [(follower, self._rules)])
+        with self._coverage.withholding(self._excused.get(line.number, frozenset())):
+            self._coverage.add(line, [(follower, self._rules)])
         if self._before is not None:
             self._note_restores(self._before, position.sample(), line.number)
         if line.observed is not None:

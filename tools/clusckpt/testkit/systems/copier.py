@@ -11,7 +11,7 @@ from clusckpt.testkit.exclusions import (
     Exclusion,
     as_list,
 )
-from clusckpt.testkit.systems.mistakes import SET_BY_INIT, reject_wrong_method
+from clusckpt.testkit.systems.mistakes import SET_BY_INIT, reject_wrong_method, require_synchronous
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.rpc import serve
 from clusckpt_model.names import SEPARATOR, Folded, fold
@@ -126,7 +126,7 @@ class Copier(ABC):
     def restore(self, node: str, root: str, copy: Any, /) -> object:  # noqa: ANN401 - as above
         """Replace a key and everything below it with a copy. The key's parents may not exist."""
 
-    def create_key(self, node: str, key: str, /) -> None:
+    def create_key(self, node: str, key: str, /) -> Any:  # noqa: ANN401 - ignored
         """Create an empty key. Without this method or `delete_value`, no key starts empty."""
         self.set_value(node, key, "Temporary", 0)
         self.delete_value(node, key, "Temporary")  # type: ignore[attr-defined]
@@ -159,10 +159,11 @@ class Copier(ABC):
         for name, root in self.__roots[resource].items():
             if (resource, name) in self.__copies:
                 try:
-                    self.restore(node, root, self.__copies[resource, name])
+                    result = self.restore(node, root, self.__copies[resource, name])
                 except TypeError:
                     reject_wrong_method(self, "restore", "node", "root", "copy")
                     raise
+                require_synchronous("restore", result)
         self.__running.append(resource)
 
     def offline(self, resource: str) -> None:
@@ -229,9 +230,9 @@ class Copier(ABC):
         parents = {fold(key.rpartition(SEPARATOR)[0]) for key in tree}
         for key, values in tree.items():
             if key and not values and fold(key) not in parents:
-                self.create_key(node, key)
+                require_synchronous("create_key", self.create_key(node, key))
             for name, value in values.items():
-                self.set_value(node, key, name, value)
+                require_synchronous("set_value", self.set_value(node, key, name, value))
 
     def __node(self, resource: str) -> str:
         return self.__owners[self.__resources[resource].group]
@@ -244,7 +245,9 @@ class Copier(ABC):
         node = self.__node(resource)
         for root in roots:
             if self.read_key(node, root) is not None:  # A deleted root keeps its last copy.
-                self.__copies[resource, fold(root)] = self.capture(node, root)
+                copy = self.capture(node, root)
+                require_synchronous("capture", copy)
+                self.__copies[resource, fold(root)] = copy
 
     def __recover(self) -> None:
         for group, node in self.__owners.items():

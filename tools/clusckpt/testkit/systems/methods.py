@@ -159,7 +159,7 @@ def inherits_features(target: Any) -> bool:  # noqa: ANN401 - of the user's clas
     return target.checkpoint_features is target._default_features  # noqa: SLF001 - kept for this
 
 
-def _accepts_its_arguments(target: object, method: str, *, is_watched: bool) -> bool:
+def accepts_its_arguments(target: object, method: str, *, is_watched: bool) -> bool:
     """Return whether an attribute can be called as the method of a feature is.
 
     Under `watch`, the test calls the operations, so they may require further arguments.
@@ -198,7 +198,7 @@ def declared_features(target: Any, *, is_watched: bool = False) -> frozenset[str
         unusable = (
             name
             for name in replaced
-            if not _accepts_its_arguments(target, name, is_watched=is_watched)
+            if not accepts_its_arguments(target, name, is_watched=is_watched)
         )
         return frozenset(features) - {FEATURE_OF[name] for name in unusable}
     place = f"{type(target).__name__}.checkpoint_features"

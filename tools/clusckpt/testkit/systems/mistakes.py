@@ -3,7 +3,7 @@
 Each is also the built-in exception that Python would raise, because a test may expect that.
 """
 
-from inspect import isabstract
+from inspect import isabstract, iscoroutine, iscoroutinefunction
 from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
@@ -16,6 +16,23 @@ class WrongCallable(UnusableInput, TypeError):
 
 class NotInitialized(UnusableInput, AttributeError):
     """A subclass of `Copier` is used before the constructor of its base class has run."""
+
+
+class AsynchronousMethod(UnusableInput):
+    """A method returns a coroutine, so a call of it does none of its work."""
+
+
+def require_synchronous(name: str, found: object) -> None:
+    """Raise `AsynchronousMethod` for an async method, or for the coroutine that one returned."""
+    __tracebackhide__ = True
+    if iscoroutine(found):
+        found.close()  # Otherwise Python warns that it was never awaited.
+    elif not iscoroutinefunction(found):
+        return
+    place = f"{name}()"
+    allowed = "a method that returns when its work is done"
+    advice = "call it from a plain method, for example with asyncio.run()"
+    raise AsynchronousMethod(place, None, "an asynchronous method", allowed, advice)
 
 
 def reject_wrong_factory(factory: Any) -> None:  # noqa: ANN401 - whatever the user passed

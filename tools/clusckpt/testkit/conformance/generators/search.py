@@ -13,7 +13,7 @@ from hypothesis.errors import NoSuchExample
 from clusckpt.testkit.conformance.generators.scenarios.builder import Scenario
 from clusckpt.testkit.conformance.generators.strategies import programs
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.hypothesis_internals import without_local_constants
+from clusckpt.testkit.hypothesis_internals import outside_example, without_local_constants
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.register import RuleID
 
@@ -66,7 +66,7 @@ def search(batch: Batch, broken: ProgramCheck) -> None:
         raise StopSearch
 
     # `find` raises if it finds nothing, which is not an error here.
-    with without_local_constants(), suppress(StopSearch, NoSuchExample):
+    with outside_example(), without_local_constants(), suppress(StopSearch, NoSuchExample):
         find(
             programs(batch.calls, batch.focus, nodes=batch.nodes, platform=batch.platform),
             is_found,
@@ -77,6 +77,7 @@ def search(batch: Batch, broken: ProgramCheck) -> None:
         raise errors[0]
 
 
+@outside_example()
 def simplest_program(batch: Batch) -> Program:
     """Return the simplest program for the focus scenario, with minimal registries."""
     return find(
