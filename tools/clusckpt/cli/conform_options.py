@@ -193,7 +193,8 @@ class ConformOptions:
         _program_option(
             "--shrink/--no-shrink",
             help="Shrink failures, which takes many resets. By default, only the random suite "
-            "does.",
+            "does. With --no-shrink, a program is still shrunk if it is too long to try every "
+            "open choice.",
             show_default=False,
         ),
     ] = None

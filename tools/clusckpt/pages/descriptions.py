@@ -7,7 +7,7 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.files.messages import KEEP_KEY_ADVICE
+from clusckpt.files.messages import KEEP_KEY_ADVICE, printable
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Report
 from clusckpt.oracle.common import Step, input_text, source_of
@@ -115,7 +115,7 @@ def _code_name(code: str | int) -> str:
 
 
 def _with_input(text: str | None) -> str:
-    return "" if text is None else f" with {text!r}"
+    return "" if text is None else f" with '{printable(text)}'"
 
 
 def describe_status(line: TraceLine) -> str:

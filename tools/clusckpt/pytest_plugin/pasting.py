@@ -40,7 +40,8 @@ def pytest_runtest_makereport(
     if not hasattr(report.longrepr, "addsection"):
         return None
     # The test creates the class directly, so it lacks any preparation by `create_system`.
-    if steps and not (tests and isinstance(getattr(machine, "create_system", None), type)):
+    has_calls = any(step.startswith("state.") for step in steps)
+    if has_calls and not (tests and isinstance(getattr(machine, "create_system", None), type)):
         is_rare = NOT_REPRODUCIBLE in notes
         title = "The steps that failed:" if is_rare else "To repeat it with the machine:"
         report.longrepr.addsection(title, "\n".join(steps))  # type: ignore[union-attr]

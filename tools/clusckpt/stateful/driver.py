@@ -32,9 +32,10 @@ from clusckpt.stateful.starts import (
     first_registry,
 )
 from clusckpt.stateful.strategies import roots_of
-from clusckpt.testkit.conformance.execution.calls import extend_run
+from clusckpt.testkit.conformance.execution.calls import extend_run, read_at_end
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt.testkit.conformance.execution.tolerances import tolerant_rulebook
+from clusckpt.testkit.conformance.execution.whole_trees import null_key_notes
 from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT, Walk
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
 from clusckpt.testkit.conformance.programs.sandbox import Sandbox
@@ -48,6 +49,7 @@ from clusckpt.testkit.exclusions import (
 from clusckpt.testkit.hypothesis_internals import (
     can_detect_final_example,
 )
+from clusckpt.testkit.next_steps import NOT_READ_BETWEEN
 from clusckpt.testkit.systems.inherited_features import (
     inherited_feature_advice,
     is_unexpected_creation,
@@ -235,6 +237,8 @@ class Driver(Settings, Operations):
                 self._reset_to_empty(case.cluster)
             else:
                 self.reset(case.cluster)
+            run = self._run
+            run.program = msgspec.structs.replace(run.program, reads_at_end=case.reads_at_end)
         except Exception as error:
             if self._has_rules_of_subclass():  # They need a system.
                 raise
@@ -335,6 +339,8 @@ class Driver(Settings, Operations):
         can_record = CanRecord.of(self._capabilities.observes, is_adapter=bool(self.command))
         lines = [
             failure_message(self._run.trace, violation, can_record),
+            *output_lines("note", [NOT_READ_BETWEEN] if self._run.program.reads_at_end else []),
+            *output_lines("note", null_key_notes(self._run.null_keys)),
             *cluster_notes(self.cluster),
             *helper_notes(self._adapter, type(self)),
             *output_lines("stderr", error_output(self._adapter)),
@@ -374,6 +380,10 @@ class Driver(Settings, Operations):
                     if self._fits_present_cluster(event):
                         self._this_example.is_in_burst = continues_burst(confined, index)
                         self._make_generated_call(event)
+            if self._run.program.reads_at_end and self._can_make_calls():
+                read_at_end(self._adapter, self._capabilities, self._run, self._names)
+                if self._run.has_ended:
+                    self._report_end_of_run()
         except Exception as error:  # noqa: BLE001 - raised again in `teardown`
             if self._failure is None:  # An override may raise after a violation.
                 self._failure = error

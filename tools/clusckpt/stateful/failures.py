@@ -26,6 +26,8 @@ from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Trace, TraceLine
 
+NO_STEPS: Final = "# There are no steps to paste, because they would read after each call."
+
 _MAX_LINES: Final = 16
 _MAX_CHARACTERS: Final = 2000
 _CUT_WIDTH: Final = 100
@@ -55,6 +57,8 @@ class Failure:
 
     def steps(self, machine: str) -> list[str]:
         """Return Python source that reproduces the error."""
+        if self.case.reads_at_end:
+            return [NO_STEPS]
         calls = map(event_text, self.case.events)
         return [f"state = {machine}()", *self.start, *calls, "state.teardown()"]
 
@@ -91,7 +95,7 @@ class Artifacts:
         calls = failure.case.events
         roots = [root.key for r in header.cluster.resources for root in r.registry_checkpoints]
         notes = exclusion_advice(header, calls, roots) if failure.is_shrunk else []
-        if factory:
+        if factory and not failure.case.reads_at_end:
             notes += self._regression_test_notes(failure, factory)
         return notes
 

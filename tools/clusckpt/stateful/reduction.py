@@ -25,12 +25,14 @@ class Case(msgspec.Struct, frozen=True):
     """A cluster, the arguments of `reset_with_large_tree` if it has such a tree, and the calls.
 
     One that `is_empty` starts with empty registries, so that no root has a stored copy.
+    `reads_at_end` is as for a `Program`.
     """
 
     cluster: Cluster
     large_tree: dict[str, Any]
     events: tuple[AnyEvent, ...]
     is_empty: bool = False
+    reads_at_end: bool = False
 
 
 def reduce_case(

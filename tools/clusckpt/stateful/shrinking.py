@@ -18,7 +18,7 @@ from hypothesis.errors import FailedHealthCheck
 from clusckpt.files.messages import counted, printable
 from clusckpt.oracle.decision import ChoicesUntried, Unspecified
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.stateful.failures import Artifacts, Failure
+from clusckpt.stateful.failures import NO_STEPS, Artifacts, Failure
 from clusckpt.stateful.printing import print_uncaptured
 from clusckpt.stateful.reduction import Case, reduce_case
 from clusckpt.testkit.hypothesis_internals import Engine
@@ -271,6 +271,8 @@ class Shrinking:
             if steps and shows_calls_twice:
                 comments = [step for step in steps if step.startswith("#")]
                 steps = [*comments, "# The calls are the numbered steps above."]
+        if failure is not None and failure.case.reads_at_end:
+            steps = [NO_STEPS]
         for line in self.artifacts.short_steps(steps):
             hypothesis.note(line)
         if failure is not None:

@@ -16,6 +16,10 @@ from clusckpt_spec.formats.values import RawValue
 
 NOT_REPRODUCIBLE = "Not reproducible: the implementation behaved differently on a rerun."
 PASTE_TITLE = "To keep it as a pytest test:"
+NOT_READ_BETWEEN = (
+    "the system's data was not read between these calls, only after the last one; "
+    "a test that reads after each call, as watch does, may pass"
+)
 MAX_SHOWN_TEST = 1200
 """A regression test with more characters is only saved."""
 

@@ -128,7 +128,8 @@ class RpcClient:
     def response(self, method: str, parameters: Parameters) -> Response | Fault:
         """Send a request, and return its response or the fault that prevented one."""
         self._number += 1
-        self.process.send(encode_request(self._number, method, parameters))
+        request = encode_request(self._number, method, parameters)
+        self.process.send(request)
         deadline = time.monotonic() + self._timeout_s
         ignored: list[str] = []
         size = 0
@@ -155,6 +156,12 @@ class RpcClient:
                     FaultKind.FLOODS, method, detail, _SCHEMA if reason else _PROTOCOL_ONLY
                 )
         fault = self._no_response(method, line, ignored)
+        if len(request) > _LONG_REQUEST_BYTES and fault.kind is not FaultKind.FLOODS:
+            advice = (
+                f"{fault.advice}; the unanswered request has {len(request):,} bytes, so check "
+                "that the adapter can read such a long line"
+            )
+            fault = Fault(fault.kind, method, fault.detail, advice)
         if reason and fault.kind is FaultKind.GARBAGE:
             advice = (
                 f"{_SCHEMA}; no valid one followed within {self._patience_s:g} s (see --timeout)"
@@ -223,6 +230,8 @@ class RpcClient:
 
 
 _SHOWN_BYTES = 400
+_LONG_REQUEST_BYTES = 1024
+"""The smallest common limit on the length of a line."""
 
 
 def _describe_noise(ignored: list[str]) -> str:

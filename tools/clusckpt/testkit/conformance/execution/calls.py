@@ -17,7 +17,11 @@ from clusckpt.files.trace_line import line_of
 from clusckpt.oracle.decision import Reconsider
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun, Execution
 from clusckpt.testkit.conformance.execution.error_paths import ErrorPath
-from clusckpt.testkit.conformance.execution.observations import decisive_parts, observation_request
+from clusckpt.testkit.conformance.execution.observations import (
+    decisive_parts,
+    observation_request,
+    without_data,
+)
 from clusckpt.testkit.conformance.execution.subkey_cache import SubkeyCache
 from clusckpt.testkit.conformance.execution.subkeys import observe_trees
 from clusckpt.testkit.conformance.execution.whole_trees import observe
@@ -111,7 +115,7 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     try:
         for start in _fallback_starts(confined.start, capabilities):
             if not reset or not (refusal := set_up(system, start, sandbox)):
-                run = judged(Program(start, (), program.case))
+                run = judged(replace(program, start=start, events=()))
                 break
             refused.append(refusal)
         if program.case:
@@ -158,8 +162,10 @@ def _run_error_path(
         # A failed backup may leave a temporary file. The restore shows whether data is lost.
         asked = replace(asked, backup_files=())
 
-    def observe_after(event: AnyEvent, answer: Answer) -> TraceLine:
-        seen = observe(system, capabilities, _observation_after(event, asked))
+    def observe_after(event: AnyEvent, answer: Answer, is_in_burst: bool) -> TraceLine:  # noqa: FBT001
+        seen = Observation()
+        if not is_in_burst:
+            seen = observe(system, capabilities, _observation_after(event, asked), run.null_keys)
         validated = partial(_validated_line, len(run.lines) + 2, event, answer, names=names)
         return _with_valid_keys(validated, seen, run)
 
@@ -184,6 +190,15 @@ def _run_to_the_end(
             break
     if not run.has_ended:
         _follow(run, _recheck_subkeys(system, capabilities, run, names))
+    read_at_end(system, capabilities, run, names)
+
+
+def read_at_end(
+    system: SystemUnderTest, capabilities: Capabilities, run: CheckedRun, names: ClusterNames
+) -> None:
+    """Make the only read of a program that `reads_at_end`. Any other program needs none."""
+    if run.program.reads_at_end and run.lines and not run.has_ended:
+        _follow(run, _read_everything(system, capabilities, run, names))
 
 
 def extend_run(
@@ -201,8 +216,10 @@ def extend_run(
     With `in_burst`, more writes follow, so nothing is observed yet.
     """
     calls = [*calls_without((*capabilities.excluded_inputs, *run.predicates), calls)]
-    run.program = Program(run.program.start, (*run.program.events, *calls))
+    run.program = replace(run.program, events=(*run.program.events, *calls))
     asked = ObserveParams() if in_burst else _request(run, capabilities)
+    if run.program.reads_at_end:
+        asked = without_data(asked)
     _follow(run, _make_calls(system, capabilities, run, calls, asked, names, sparing=sparing))
 
 
@@ -302,7 +319,9 @@ def _make_calls(
         beside = _observation_after(last, asked)
         if sparing:
             beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
-        seen, fault = observe_trees(system, capabilities, run.program, beside, run.subkey_cache)
+        seen, fault = observe_trees(
+            system, capabilities, run.program, beside, run.subkey_cache, null_keys=run.null_keys
+        )
         yield _with_valid_keys(
             partial(_validated_line, number, last, answer, names=names), seen, run
         )
@@ -319,11 +338,17 @@ def _recheck_subkeys(
     is_outdated = run.subkey_cache.is_outdated()
     run.subkey_cache.clear()
     if is_outdated:
-        asked = _request(run, capabilities)
-        seen, fault = observe_trees(system, capabilities, run.program, asked)
-        yield _validated_line(len(run.lines) + 2, events.Observe(), Answer(), seen, names)
-        if fault:
-            raise fault
+        yield from _read_everything(system, capabilities, run, names)
+
+
+def _read_everything(
+    system: SystemUnderTest, capabilities: Capabilities, run: CheckedRun, names: ClusterNames
+) -> Iterator[TraceLine]:
+    asked = _request(run, capabilities)
+    seen, fault = observe_trees(system, capabilities, run.program, asked, null_keys=run.null_keys)
+    yield _validated_line(len(run.lines) + 2, events.Observe(), Answer(), seen, names)
+    if fault:
+        raise fault
 
 
 def call_name(event: AnyEvent) -> str:

@@ -16,6 +16,7 @@ from clusckpt.files.trace_line import has_succeeded
 from clusckpt.oracle.blame import REFUSED_WITH
 from clusckpt.oracle.following import UNDECIDED_ERRORS, FactoredFollower
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
+from clusckpt.testkit.conformance.programs.program import continues_burst
 from clusckpt.testkit.conformance.programs.sandbox import SIBLING_BACKUPS
 from clusckpt.testkit.systems.system import FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.api.status import Status
@@ -29,7 +30,8 @@ SUCCESSES: Final = frozenset({Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING})
 _SOME_FAILURE: Final = 31
 """ERROR_GEN_FAILURE, which the model allows only where it allows every failing status."""
 
-ObserveAfter = Callable[[AnyEvent, Answer], TraceLine]
+ObserveAfter = Callable[[AnyEvent, Answer, bool], TraceLine]
+"""Returns the line of a call. The flag is true if another write follows, so nothing is read."""
 
 
 class _NotTested(Exception):
@@ -44,6 +46,7 @@ class ErrorPath:
         _is_forming: whether every node has stopped, and some have yet to join again.
         _has_refused: whether a call has failed, which may have changed a persistent state.
         _unanswered: a call that may have been refused, but returned no status.
+        _is_in_burst: whether the present call is a write that another one follows.
         _registries: each node's data when it was last observed.
     """
 
@@ -58,14 +61,16 @@ class ErrorPath:
         self._is_forming = False
         self._has_refused = False
         self._unanswered = ""
+        self._is_in_burst = False
         self._registries: dict[str, ObservedTree] = {}
 
     def make_calls(self, calls: Sequence[AnyEvent], names: ClusterNames) -> None:
         """Make the calls that can happen, and leave the cluster with all nodes and its quorum."""
         run = self._run
-        for event in calls:
+        for index, event in enumerate(calls):
             if run.has_ended:
                 break
+            self._is_in_burst = continues_burst(calls, index)
             try:
                 if next(event_faults(event, names), None) or not run.can_happen(event):
                     run.skipped += 1
@@ -113,7 +118,7 @@ class ErrorPath:
         name = type(event).__name__
         run.sent.append(event)
         try:
-            return self._observe(event, self._system.call(event))
+            return self._observe(event, self._system.call(event), self._is_in_burst)
         except SystemFault as error:
             fault = error.fault
             is_skipped = fault.kind is FaultKind.UNSUPPORTED and fault.method != "observe"

@@ -67,6 +67,11 @@ def observation_request(
     )
 
 
+def without_data(asked: ObserveParams) -> ObserveParams:
+    """Return only the part of a request that asks for states and owners."""
+    return ObserveParams(states=asked.states, owners=asked.owners, groups=asked.groups)
+
+
 def _resources(program: Program) -> tuple[str, ...]:
     """Return the initial resources. Those created later cannot be observed from the start."""
     return tuple(resource.name for resource in program.start.cluster.resources)

@@ -4,7 +4,7 @@ A program names every key and value that the model can have. So an answer is com
 a null for each of those names that it lacks, and the rest of the kit needs no second form.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple, NoReturn, TypeVar
 
@@ -18,13 +18,26 @@ from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
 
 VALUES_NOT_CHECKED: Final = "extra values were not checked: declare whole_trees in initialize"
 
+_NULL_ADVICE: Final = "send {} for a key without values, because null means that it does not exist"
+
 T = TypeVar("T")
 
 
+def null_key_notes(keys: Sequence[str]) -> list[str]:
+    """Return the note for a violation whose last answer had null for some keys."""
+    return [f"the last answer had null for {quoted(key)}; {_NULL_ADVICE}" for key in keys[:1]]
+
+
 def observe(
-    system: SystemUnderTest, capabilities: Capabilities, asked: ObserveParams
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    asked: ObserveParams,
+    null_keys: list[str] | None = None,
 ) -> Observation:
-    """Return the requested names and, from an adapter with whole trees, all others below them."""
+    """Return the requested names and, from an adapter with whole trees, all others below them.
+
+    The keys for which such an adapter has answered null replace the contents of `null_keys`.
+    """
     if not capabilities.whole_trees:
         return system.observe(asked)
     request = replace(
@@ -36,6 +49,10 @@ def observe(
         stored={name: {root: {root: ()} for root in roots} for name, roots in asked.stored.items()},
     )
     seen = system.observe(request)
+    if null_keys is not None:
+        copies = (tree for roots in seen.stored.values() for tree in roots.values() if tree)
+        trees = (*seen.registry.values(), *copies)
+        null_keys[:] = [key for tree in trees for key, values in tree.items() if values is None]
     nodes = _by_folded_name(seen.registry)
     resources = _by_folded_name(seen.stored)
     registry = {
@@ -97,7 +114,9 @@ def _completed(answer: ObservedTree, asked: NamedValues, prefix: str) -> Observe
     found = _by_folded_name(answer)
     for existing in [key for key, values in found.items() if values is not None]:
         for ancestor in _ancestors(existing):
-            found.setdefault(Folded(ancestor), {})
+            if found.setdefault(Folded(ancestor), {}) is None and ancestor in spellings:
+                key = quoted(spellings[Folded(ancestor)])
+                _reject(f"the key {key} is null, but the answer has a subkey of it", _NULL_ADVICE)
     tree = {
         key: _completed_key(found.get(folded), asked.get(key, ()))
         for folded, key in spellings.items()

@@ -12,11 +12,16 @@ from clusckpt_spec.formats.events import AnyEvent
 
 
 def generation_programs(
-    start: ResetParams, calls: Collection[type[AnyEvent]], *, is_class: bool
+    start: ResetParams,
+    calls: Collection[type[AnyEvent]],
+    *,
+    is_class: bool,
+    shows_copies: bool = False,
 ) -> Iterator[Program]:
     """Yield the programs that a system has the calls for.
 
-    A class keeps one backup, its last node never stops, and it needs no tolerance.
+    A class keeps one backup, its last node never stops, and it needs no tolerance. With
+    `shows_copies`, the system's stored copies can be observed.
     """
     operations = operations_with(calls)
     if not {"set_value", "online", "offline"} <= operations:
@@ -30,6 +35,7 @@ def generation_programs(
         for name, change in product(restores, changes):
             program = ProgramBuilder(start, operations, None)
             _two_backups(program, *restores[name], deletes=change == "deletion")
+            program.show_capture(shows_copies=shows_copies)
             case = "" if is_class else f"restore {name} after a {change}"
             yield Program(start, tuple(program.calls), case)
     if {"crash", "join"} <= operations and not is_class:
@@ -37,6 +43,7 @@ def generation_programs(
         for name, order in (("first", nodes[::-1]), ("last", nodes)):
             program = ProgramBuilder(start, operations, None)
             _every_node_stops(program, order)
+            program.show_capture(shows_copies=shows_copies)
             case = f"the node that stopped {name} forms the cluster"
             yield Program(start, tuple(program.calls), case)
 
@@ -44,8 +51,8 @@ def generation_programs(
 def _two_backups(
     program: ProgramBuilder, paths: tuple[str, str], restored: str, *, deletes: bool
 ) -> None:
-    for path in paths:
-        program.change_online()
+    for index, path in enumerate(paths):
+        program.change_online(deletes=index == 1)
         program.call("offline", program.name)
         program.back_up(path)
     program.change_online()
@@ -61,6 +68,7 @@ def _every_node_stops(program: ProgramBuilder, joining: tuple[str, ...]) -> None
     program.change_online()
     for node in reversed(program.start.cluster.nodes[1:]):
         program.call("crash", node)
+    program.delete_initial_value()
     program.edit()
     program.call("wait")
     program.call("crash", program.owner)

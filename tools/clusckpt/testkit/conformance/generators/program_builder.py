@@ -7,6 +7,7 @@ the new data exactly where the resource has a checkpoint, and so shows each stor
 
 from collections.abc import Callable, Collection, Iterator, Mapping
 from itertools import count
+from typing import Final
 
 from clusckpt.testkit.conformance.generators.histories import hosts_of
 from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT
@@ -16,6 +17,8 @@ from clusckpt_model.initial import initial_state
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent, BackupClusterDatabase, RestoreClusterDatabase
 from clusckpt_spec.formats.values import WrittenValue
+
+_OVERWRITTEN: Final = "latest"
 
 
 class ProgramBuilder:
@@ -75,11 +78,11 @@ class ProgramBuilder:
         """Another node that can host the resource, or else its owner."""
         return next((node for node in self._hosts if node != self.owner), self.owner)
 
-    def write(self, node: str, key: str) -> None:
-        """Write a value with a new name and new data."""
+    def write(self, node: str, key: str, name: str = "") -> None:
+        """Write new data to a value, which by default has a new name."""
         number = next(self._numbers)
         value = number if self._own_value is None else self._own_value
-        self.call("set_value", node, key, f"v{number}", value)
+        self.call("set_value", node, key, name or f"v{number}", value)
 
     def _generate_keys(self, node: str, container: str) -> None:
         self.call("generate_keys", node, container, f"k{next(self._numbers)}")
@@ -102,15 +105,28 @@ class ProgramBuilder:
         self.call("add_crypto_checkpoint", resource or self.name, container)
 
     def edit(self) -> None:
-        """Put new data into every key and container on the owner."""
+        """Put new data into every key and container on the owner.
+
+        The new name shows a newer copy that is merged over an older one, and the overwritten
+        value shows an older copy that is merged over a newer one.
+        """
         for key in self._keys:
             self.write(self.owner, key)
+            self.write(self.owner, key, _OVERWRITTEN)
         for container in self._containers:
             self._generate_keys(self.owner, container)
 
-    def change_online(self) -> None:
+    def delete_initial_value(self) -> None:
+        """Delete a value that the root has had from the start. Call this at most once."""
+        values = self.start.registry.get(self.owner, {}).get(self.root, {})
+        for name in [*values][:1]:
+            self.call("delete_value", self.owner, self.root, name)
+
+    def change_online(self, *, deletes: bool = False) -> None:
         """Edit while the resource is online, and wait for the capture."""
         self.call("online", self.name)
+        if deletes:
+            self.delete_initial_value()
         self.edit()
         self.call("wait")
 
@@ -131,6 +147,26 @@ class ProgramBuilder:
         else:
             self.call("fail", self.name)
         self.call("online", self.name)
+
+    @property
+    def can_fail_over(self) -> bool:
+        """Whether the owner can crash and join again, while another node takes the group."""
+        return self.can_call("crash") and self.can_call("join") and self.other_node != self.owner
+
+    def show_capture(self, *, shows_copies: bool = False) -> None:
+        """End a program with an online change, and show its capture with every node up again."""
+        self.change_online()
+        if shows_copies:
+            return
+        if self.can_fail_over:
+            self.call("crash", self.owner)
+            self.call("online", self.name)
+            self.call("join", self.owner)
+        elif self.can_call("fail"):
+            self.call("fail", self.name)
+            self.call("online", self.name)
+        else:  # This shows the capture only if a stop saves nothing.
+            self.probe()
 
     def move(self) -> None:
         """Move the group to the other node."""

@@ -2,6 +2,9 @@
 
 Each makes the registries, the stored copy and a backup all differ, and makes the call. A start and
 a restore of the backup then show that nothing was lost, also without a view of the stored copies.
+Only then comes a new change, whose capture could have repaired a damaged copy. It shows that the
+system still captures. A restart can cure that fault, so a running resource gets a second program
+with the change first.
 """
 
 from collections.abc import Collection, Iterator
@@ -50,17 +53,33 @@ class Case(NamedTuple):
         )
 
 
-def refusal_programs(start: ResetParams, calls: Collection[type[AnyEvent]]) -> Iterator[Program]:
-    """Yield the program of each case that a system has the calls for."""
+def refusal_programs(
+    start: ResetParams, calls: Collection[type[AnyEvent]], *, shows_copies: bool = False
+) -> Iterator[Program]:
+    """Yield the programs of each case that a system has the calls for.
+
+    With `shows_copies`, the system's stored copies can be observed.
+    """
+    operations = operations_with(calls)
     for request in requests():
         if type(request.call) not in calls:
             continue
         for case in refused_cases(start, request):
             if _needed_calls(case) <= {*calls}:
-                program = _before_the_call(start, case, operations_with(calls))
-                program.calls.append(request.call)
-                _show_the_data(program, case)
-                yield Program(program.start, tuple(program.calls), case.name)
+                yield from _programs(start, case, operations, shows_copies=shows_copies)
+
+
+def _programs(
+    start: ResetParams, case: Case, operations: Collection[str], *, shows_copies: bool
+) -> Iterator[Program]:
+    program = _after_the_call(start, case, operations)
+    if _show_the_data(program, case):
+        program.show_capture(shows_copies=shows_copies)
+    yield Program(program.start, tuple(program.calls), case.name)
+    if case.state == "online" and state_before(start, case).resource_state("R1") == "Online":
+        program = _after_the_call(start, case, operations)
+        program.show_capture(shows_copies=shows_copies)
+        yield Program(program.start, tuple(program.calls), f"{case.name}, then a change")
 
 
 def refused_cases(start: ResetParams, request: Request) -> Iterator[Case]:
@@ -157,7 +176,7 @@ def _before_the_call(start: ResetParams, case: Case, operations: Collection[str]
     program.start = replace(program.start, registry=registry)
     if case.request.backup:
         program.back_up(case.request.backup)
-    program.change_online()
+    program.change_online(deletes=True)
     if case.state != "online":
         program.call("offline" if case.state == "offline" else "fail", program.name)
         program.edit()
@@ -167,8 +186,11 @@ def _before_the_call(start: ResetParams, case: Case, operations: Collection[str]
     return program
 
 
-def _show_the_data(program: ProgramBuilder, case: Case) -> None:
+def _after_the_call(start: ResetParams, case: Case, operations: Collection[str]) -> ProgramBuilder:
+    """Return a program that makes the call, and then ends the situation."""
     request = case.request
+    program = _before_the_call(start, case, operations)
+    program.calls.append(request.call)
     nodes = program.start.cluster.nodes
     if any(isinstance(call, events.QuorumChange) for call in case.situation.calls):
         program.calls.append(events.QuorumChange("online"))
@@ -178,25 +200,28 @@ def _show_the_data(program: ProgramBuilder, case: Case) -> None:
         # The refusal may have left the group offline or elsewhere, which not every adapter shows.
         program.call("move", program.group, program.owner)
         program.call("online", program.name)
+    return program
+
+
+def _show_the_data(program: ProgramBuilder, case: Case) -> bool:
+    """Show the stored copy and the backup, and return whether the resource then exists."""
+    request = case.request
     program.calls += request.after
-    if case.state == "online":
-        _stop(program)
-    if events.DeleteClusterResource(program.name) not in case.situation.calls:
+    # Prefer a crash, because the save at an orderly stop would repair a damaged copy.
+    fails_over = case.state == "online" and program.can_fail_over
+    if fails_over:
+        program.call("crash", program.owner)
+    elif case.state == "online":
+        program.call("offline", program.name)
+        program.edit()
+    exists = events.DeleteClusterResource(program.name) not in case.situation.calls
+    if exists:
         program.call("online", program.name)
     program.call("join", program.owner)
     if request.backup and program.can_call("back_up") and program.can_call("restore_backup"):
         program.restore(path=request.backup)
         program.call("online", program.name)
-
-
-def _stop(program: ProgramBuilder) -> None:
-    """Prefer a crash, because the save at an orderly stop would repair a damaged copy."""
-    if (
-        program.can_call("crash")
-        and program.can_call("join")
-        and program.other_node != program.owner
-    ):
-        program.call("crash", program.owner)
-    else:
-        program.call("offline", program.name)
-        program.edit()
+        return True
+    if fails_over:  # With more than two nodes, only this says where the group is.
+        program.move()
+    return exists

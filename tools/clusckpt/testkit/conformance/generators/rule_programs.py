@@ -17,7 +17,7 @@ from clusckpt.testkit.systems.methods import LARGE_BUFFER
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import ClusterResourceControl
-from clusckpt_spec.formats.values import WrittenTree
+from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 from clusckpt_spec.register import RuleID
 
 
@@ -32,6 +32,22 @@ def rule_programs(
     if _capture in wanted:
         wanted[_deleted_value] = ("delete_value",)
     return built_programs(wanted, start, operations)
+
+
+def unread_programs(
+    start: ResetParams,
+    operations: Collection[str],
+    selected: Collection[RuleID] = (),
+    own_value: WrittenValue | None = None,
+) -> Iterator[Program]:
+    """Yield the programs for rules 1 to 3 that read only at their end.
+
+    Each comes first with its reads, because a failure is easier to understand and to keep then.
+    """
+    wanted = dict(entry for rule, entry in _UNREAD if rule in selected or not selected)
+    programs = [*built_programs(wanted, start, operations, own_value)]
+    yield from programs
+    yield from (replace(program, reads_at_end=True) for program in programs)
 
 
 def _capture(program: ProgramBuilder) -> None:
@@ -52,7 +68,7 @@ def _capture(program: ProgramBuilder) -> None:
 def _deleted_value(program: ProgramBuilder) -> None:
     """Many tools capture writes, but not deletions. A later write or a save would hide that."""
     program.change_online()
-    program.call("delete_value", program.owner, program.root, "v")
+    program.delete_initial_value()
     program.call("wait")
     if program.can_call("fail"):
         program.call("fail", program.name)
@@ -77,6 +93,13 @@ def _restore(program: ProgramBuilder) -> None:
     for _ in range(2):
         program.change_online()
         program.move()
+
+
+def _move_at_once(program: ProgramBuilder) -> None:
+    """Without a wait, the save at the stop may be all that stores the change."""
+    program.call("online", program.name)
+    program.edit()
+    program.move()
 
 
 def _deletion(program: ProgramBuilder) -> None:
@@ -148,3 +171,11 @@ _PROGRAMS: Final[Mapping[RuleID, tuple[Callable[[ProgramBuilder], None], tuple[s
     RuleID.CRYPTO_CONTAINERS: (_containers, ("generate_keys", "add_crypto_checkpoint", "move")),
 }
 """Each rule's program, with the operations that it needs."""
+
+_UNREAD: Final = (
+    (RuleID.CAPTURE_ONLINE, (ProgramBuilder.show_capture, ())),
+    (RuleID.CAPTURE_ONLINE, (_deleted_value, ("delete_value",))),
+    (RuleID.OFFLINE_OVERWRITTEN, _PROGRAMS[RuleID.OFFLINE_OVERWRITTEN]),
+    (RuleID.RESTORE_BEFORE_ONLINE, (_move_at_once, ("move",))),
+    (RuleID.RESTORE_BEFORE_ONLINE, _PROGRAMS[RuleID.RESTORE_BEFORE_ONLINE]),
+)

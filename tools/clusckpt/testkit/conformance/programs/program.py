@@ -35,11 +35,14 @@ class Program(msgspec.Struct, frozen=True, omit_defaults=True):
     """An initial cluster state and a sequence of calls to make on it.
 
     `case` names a test of an error path, which is judged as `execution.error_paths` describes.
+    With `reads_at_end`, no data is read before the last call has returned, because a read can hide
+    a bug: for example, it may flush a write buffer that a save forgets.
     """
 
     start: ResetParams
     events: tuple[AnyEvent, ...]
     case: str = ""
+    reads_at_end: bool = False
 
     @property
     def header(self) -> Header:

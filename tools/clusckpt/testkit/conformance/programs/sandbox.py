@@ -129,7 +129,7 @@ class Sandbox:
                 "only the keys and containers that --dry-run lists",
                 "use the --key-prefix that the program was saved with, or delete the file",
             )
-        return Program(start, self.calls(program.events), program.case)
+        return replace(program, start=start, events=self.calls(program.events))
 
     def calls(self, calls: Iterable[AnyEvent]) -> tuple[AnyEvent, ...]:
         """Move calls under the prefix, and drop those that could change anything else."""

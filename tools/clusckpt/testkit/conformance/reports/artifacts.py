@@ -13,7 +13,8 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import replay
 from clusckpt.oracle.common import BASE_UNITS, rulebook_for, work_budget
 from clusckpt.oracle.explanation import minimize_trace
-from clusckpt.testkit.conformance.execution.observations import observation_request
+from clusckpt.testkit.conformance.execution.checked_run import calls_of
+from clusckpt.testkit.conformance.execution.observations import observation_request, without_data
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
 from clusckpt.testkit.conformance.suites.result import Finding, Result, shortest_by_rule
 from clusckpt.testkit.conformance.suites.saved_traces import saved_trace
@@ -87,7 +88,8 @@ def replay_script(program: Program, capabilities: Capabilities, rule: str, name:
         rule: the rule that the program breaks.
         name: the file name of the script, for its usage line.
     """
-    asked = msgspec.to_builtins(observation_request(program, capabilities.observes))
+    asked = observation_request(program, capabilities.observes)
+    between = without_data(asked) if program.reads_at_end else asked
     requests: list[object] = [
         ["initialize", {"protocol": ADAPTER_PROTOCOL, "kit": "clusckpt"}],
         ["reset", msgspec.to_builtins(program.start)],
@@ -96,7 +98,9 @@ def replay_script(program: Program, capabilities: Capabilities, rule: str, name:
         parameters = dict(msgspec.to_builtins(event))
         requests.append([parameters.pop("call"), parameters])
         if not continues_burst(program.events, index):
-            requests.append(["observe", asked])
+            requests.append(["observe", msgspec.to_builtins(between)])
+    if program.reads_at_end:
+        requests.append(["observe", msgspec.to_builtins(asked)])
     requests.append(["shutdown", {}])
     lines = ",\n".join(_embedded_json(request) for request in requests)
     return _SCRIPT.format(name=name, rule=rule, requests=f"[{lines}]")
@@ -184,6 +188,6 @@ def _trace_text(result: Result, finding: Finding, _name: str) -> str:
 
 
 def _script_text(result: Result, finding: Finding, name: str) -> str:
-    events = tuple(line.event for line in saved_trace(finding, result).lines)
-    done = Program(finding.execution.program.start, events)
+    events = tuple(calls_of(saved_trace(finding, result).lines))
+    done = msgspec.structs.replace(finding.execution.program, events=events)
     return replay_script(done, result.capabilities, finding.rule, name)

@@ -6,6 +6,8 @@ from dataclasses import replace
 from itertools import count, islice
 from typing import Final
 
+from msgspec import structs
+
 from clusckpt.files.messages import counted
 from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.explanation import coarse_subtraces
@@ -62,7 +64,7 @@ class Shrinker:
 
         def reproduces(program: Program) -> bool:
             nonlocal best
-            execution = run(Program(program.start, program.events, finding.execution.program.case))
+            execution = run(_run_like(finding.execution.program, program))
             rule = broken_rule(execution.violation)
             is_shorter = len(execution.trace.lines) < len(best.execution.trace.lines)
             if rule and (rule is best.rule or (is_shorter and rule in rules)):
@@ -103,7 +105,7 @@ class Shrinker:
 
         def reproduces(program: Program) -> bool:
             nonlocal best
-            execution = run(Program(program.start, program.events, found.program.case))
+            execution = run(_run_like(found.program, program))
             if execution.fault is None or _cause(execution.fault) != _cause(found.fault):
                 return False
             best = replace(
@@ -142,6 +144,11 @@ class Shrinker:
             return reproduces(program)
 
         return still_fails
+
+
+def _run_like(original: Program, smaller: Program) -> Program:
+    """Return a smaller program that is read and judged as the original is."""
+    return structs.replace(original, start=smaller.start, events=smaller.events)
 
 
 _PROMPT_FAULTS: Final = (FaultKind.RAISES, FaultKind.CRASHED, FaultKind.REFUSES)

@@ -70,8 +70,9 @@ CONTAINERS: Final = (
         {RuleID.ADD_CRYPTO, RuleID.GET_CRYPTO},
         lambda s: (
             s.generate_keys("kept", _SHORT)
-            .add_container(_SHORT)
+            # The other name comes first: later, a refusal could also mean "already listed".
             .add_container(_LONG)
+            .add_container(_SHORT)
             .list_containers()
         ),
     ),
