@@ -99,7 +99,9 @@ MODULES = (
     "tests.support.benchmarks.watch",
     "tests.support.campaign",
     "tests.support.causes",
+    "tests.support.checking.bug_scenarios",
     "tests.support.contract_tests",
+    "tests.support.explain.campaign",
     "tests.support.hives",
     "tests.support.hives.against_hivex",
     "tests.support.importers.printed_clusters",
@@ -173,6 +175,11 @@ DOCUMENTS = {
     "0.14.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.14.0/fleet.json": "clusckpt_spec.formats.fleet:FleetSummary",
     "0.14.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.15.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.15.0/cluster.json": "clusckpt_spec.formats.cluster:Cluster",
+    "0.15.0/conformance-named-values.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.15.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.15.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -207,8 +214,9 @@ DATA += [name for name in DOCUMENTS if name.startswith("0.11.0/")]
 DATA += ["0.11.0/cluster.yaml", "0.11.0/trace-named-error.jsonl"]
 DATA += [name for name in DOCUMENTS if name.startswith("0.12.0/")]
 DATA += ["0.12.0/cluster.yaml", "0.12.0/trace-backup.jsonl", "0.12.0/trace-watched.jsonl"]
-DATA += [name for name in DOCUMENTS if name.startswith(("0.13.0/", "0.14.0/"))]
+DATA += [name for name in DOCUMENTS if name.startswith(("0.13.0/", "0.14.0/", "0.15.0/"))]
 DATA += sorted(f"0.13.0/{path.name}" for path in RELEASED.glob("0.13.0/trace*.jsonl"))
+DATA += sorted(f"0.15.0/{path.name}" for path in RELEASED.glob("0.15.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"
