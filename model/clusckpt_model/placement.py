@@ -37,6 +37,11 @@ def is_address(resource: Resource) -> bool:
     return _ADDRESS.search(resource.type or resource.name) is not None
 
 
+def is_network_name(resource_type: str) -> bool:
+    """Return whether a type is that of a network name, which may be a distributed one."""
+    return "network name" in resource_type.lower()
+
+
 def is_availability_group(resource: Resource) -> bool:
     """Return whether SQL Server manages the possible owners and the moves of a resource."""
     return "availability group" in resource.type.lower()
@@ -84,7 +89,7 @@ class GroupPlacement:
             self.providers[name] = self.members.keys() & map(fold, member.dependencies)
         self.addresses = {name for name, member in self.members.items() if is_address(member)}
         for name, member in self.members.items():
-            if member.type.lower() == "network name":
+            if is_network_name(member.type):
                 # What a name depends on is probably an address, whatever it is called.
                 untyped = (other for other in self.providers[name] if not self.members[other].type)
                 self.addresses.update(untyped)

@@ -30,15 +30,15 @@ class InvalidControlCode(ValueError):
 
 
 class ControlObject(IntEnum):
-    """The type of object that a control code applies to."""
+    """The type of object that a control code applies to (clusapi CLUSTER_CONTROL_OBJECT)."""
 
     RESOURCE = 0x01
     RESOURCE_TYPE = 0x02
-    GROUP = 0x04
-    NODE = 0x08
-    NETWORK = 0x10
-    NETWORK_INTERFACE = 0x20
-    CLUSTER = 0x40
+    GROUP = 0x03
+    NODE = 0x04
+    NETWORK = 0x05
+    NETWORK_INTERFACE = 0x06
+    CLUSTER = 0x07
     USER = 0x80
 
 
@@ -80,7 +80,7 @@ def encode_layout(layout: CodeLayout) -> int:
         InvalidControlCode: if the function does not fit its 18 bits.
 
     >>> hex(encode_layout(CodeLayout(ControlObject.GROUP, 1, Access.WRITE, modify=True)))
-    '0x4400006'
+    '0x3400006'
     """
     if not 0 <= layout.function <= _MAX_FUNCTION:
         message = f"function {layout.function} is outside the range 0 to {_MAX_FUNCTION}"

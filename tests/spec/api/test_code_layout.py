@@ -61,7 +61,7 @@ def test_the_operation_code_holds_function_and_access() -> None:
     assert encode_layout(layout) & 0xFFFFF == layout.operation
 
 
-@pytest.mark.parametrize("number", [-1, 0, 0x03000001, 2**32])
+@pytest.mark.parametrize("number", [-1, 0, 0x40000001, 2**32])
 def test_a_number_without_a_published_object_is_refused(number: int) -> None:
     """A number with another width or object is rejected, and the error lists the objects."""
     with pytest.raises(InvalidControlCode) as raised:

@@ -24,6 +24,7 @@ from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.output import errors_field, open_report, write_json
 from clusckpt.design.plans import key_path, physical_key
 from clusckpt.design.review.inputs import ReviewInput, read_design
+from clusckpt.explain import containers
 from clusckpt.explain.answer import Verdict
 from clusckpt.explain.answer import explain as explain_incident
 from clusckpt.explain.diagnosis import Incident
@@ -166,7 +167,6 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
 
     Example: clusckpt explain "It is gone after the failover" --file cluster.txt --file N1.reg
     """
-    names = Names(setting, parse_key_option(key), service, changed_on, running_on, right)
     facts = Facts(
         then=then,
         online=online.fact,
@@ -184,8 +184,16 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     traces = [path for path in files or () if path.is_file() and _is_trace(path)]
     others = [path for path in files or () if path not in traces]
     inputs = read_design(others) if others else None
+    read = inputs.facts if inputs else ()
+    traced = [*map(trace_file, traces)]
+    about_key = containers.about_key(key, read, traced)
+    registry_key = "" if about_key else parse_key_option(key)
+    names = Names(setting, registry_key, service, changed_on, running_on, right)
     incident = read_incident(facts, names, values, inputs, traces)
-    if at_terminal() and not incident.observed:
+    if about_key or not (key or containers.shows_registry_loss(incident, read)):
+        evidence = (*about_key, *containers.losses(incident, read, traced))
+        incident = replace(incident, containers=evidence)
+    if at_terminal() and not (incident.observed or incident.containers):
         named = ask_names(incident)
         answers = ask_facts(read_incident(facts, named, values, inputs, traces)).facts
         # The answers decide what the files show, as which node owns the service now.
@@ -288,7 +296,7 @@ def _description(incident: Incident, text: str | None) -> str:
     Raises:
         typer.BadParameter: No incident is described.
     """
-    if text is None and not incident.facts.lost:
+    if text is None and not (incident.facts.lost or incident.containers):
         text = "" if sys.stdin.isatty() else sys.stdin.read()
         if not text.strip():
             message = (

@@ -99,6 +99,8 @@ _DO_NOTHING: Final = Instruction(
 
 def explain(incident: Incident) -> Answer:
     """Explain an incident. Free text is read only if the confirmed facts do not decide."""
+    if incident.containers:
+        return _about_container(incident)
     diagnosis = diagnose(incident, incident.facts)
     lookalike = None
     confirmed = diagnosis.is_decided or bool(diagnosis.doubts) or not incident.text.strip()
@@ -125,6 +127,30 @@ def explain(incident: Incident) -> Answer:
     if not incident.names.key and answer.verdict is not Verdict.NOTHING_WRONG:
         return replace(answer, question=f"{_WHICH_KEY} {answer.question}".rstrip())
     return answer
+
+
+def _about_container(incident: Incident) -> Answer:
+    lists = Instruction(
+        "Check which resources list the container. Two that share it overwrite each other's keys.",
+        ("Get-ClusterCheckpoint -CryptoCheckpoint | Format-List | Out-String -Width 4096",),
+    )
+    provider = Instruction(
+        "On the node that lacks the keys, check that the provider is installed with the same key "
+        "lengths, and that the Cluster service may write the container. Do not generate new keys "
+        "in it: they would replace the old ones."
+    )
+    return Answer(
+        Verdict.OPEN,
+        False,  # noqa: FBT003 - a field of the JSON output
+        incident.notes,
+        ("Key containers are not diagnosed, so the cause is open.", *incident.containers),
+        "A start puts the stored keys in the container on the owner, in place of that node's own.",
+        None,
+        "Possibly in the stored copy, or in the container on a node where the service has worked.",
+        (lists, _SHOW_EVENTS, provider),
+        "That depends on the cause.",
+        question="If a registry value was lost, which key holds it? (--key)",
+    )
 
 
 def _inferred(incident: Incident, facts: Facts) -> Iterator[str]:

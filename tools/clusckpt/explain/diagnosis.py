@@ -47,6 +47,7 @@ class Incident:
         differing: the other values under the checkpoint's root on which the files disagree.
         notes: what was taken from each file, and what could not be used.
         doubts: the contradictions in the input, each with what to check.
+        containers: the evidence that the incident is about a key container, if it is.
     """
 
     facts: Facts
@@ -58,6 +59,7 @@ class Incident:
     differing: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     doubts: tuple[str, ...] = ()
+    containers: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,13 +6,14 @@ A correction is never applied: the review only checks whether it would collide.
 
 import re
 import unicodedata
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from difflib import get_close_matches
 from functools import lru_cache
 from typing import Final, NamedTuple
 
 from clusckpt.files.messages import listed, quoted
 from clusckpt.files.written_keys import TOP_LEVEL_KEYS, read_key
+from clusckpt_model.containers import TYPE_NOT_SHOWN
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.cluster import View
 
@@ -21,6 +22,7 @@ ANY: Final = "*"
 
 _SEPARATORS: Final = re.compile(r"[/\u00a5\u20a9\u2044\u2215\u2216\u29f5]| [>\u2192] ")
 _QUOTES: Final = re.compile(r"[\"`\u00ab\u00bb\u2018-\u201f]|(?<!\w)'|'(?!\w)")
+_DOUBLED: Final = re.compile(r"\A\\+|\\{2,}")
 _DASHES: Final = re.compile("[\u2010-\u2015\u2212]")
 _INVISIBLE: Final = re.compile("[\u034f\u115f\u1160\u2800\u3164\ufe00-\ufe0f]")
 _LATIN: Final = str.maketrans(
@@ -179,28 +181,85 @@ def doubt_about(key: str) -> Doubt | None:
     return Doubt(tuple(causes), distinct) if causes else None
 
 
+@lru_cache(maxsize=1024)
+def doubt_about_container(given: str) -> Doubt | None:
+    r"""Return the doubt about a valid container, or None if it is ordinary.
+
+    A name may have almost any character, so only the traces of copying count. A provider with a
+    placeholder is corrected to the default of an unknown type, which may be any provider.
+
+    >>> print(doubt_about_container(r"1\\Acme Provider\\Seal").corrections[0])
+    1\Acme Provider\Seal
+    >>> doubt_about_container(r"1\\Seal"), doubt_about_container(r"1\\CORP\svc")
+    (None, None)
+    """
+    steps = (
+        ("an invisible character", _visible),
+        ("quotes", _unquoted),
+        ("a stray space", _trimmed),
+    )
+    causes, cleaned = _applied(steps, given)
+    number, provider, name = cleaned.split(SEPARATOR, 2)
+    spellings = [(provider, name)]
+    if _DOUBLED.search(name):  # Microsoft's examples are strings in C.
+        causes.append("doubled backslashes")
+        halved = cleaned.replace(2 * SEPARATOR, SEPARATOR).partition(SEPARATOR)[2]
+        meant, _, meant_name = halved.partition(SEPARATOR)
+        single = _DOUBLED.sub(lambda _: SEPARATOR, name).lstrip(SEPARATOR)
+        spellings = (
+            [(meant, meant_name), (provider, single)] if meant_name else [(provider, single)]
+        )
+    if _open_part(provider) is not None or _open_part(name) is not None:
+        causes.append("a placeholder")
+    corrections = (_with_open_parts(number, *parts) for parts in spellings)
+    return Doubt(tuple(causes), tuple(dict.fromkeys(corrections))) if causes else None
+
+
+def _with_open_parts(number: str, provider: str, name: str) -> str:
+    if _open_part(provider) is not None:
+        number = str(TYPE_NOT_SHOWN)
+        provider = ""
+    if (start := _open_part(name)) is not None:
+        name = name[:start] + ANY
+    return SEPARATOR.join((number, provider, name or ANY))
+
+
 def _cleaned(key: str) -> tuple[list[str], str]:
     """Remove the characters that copying adds, and return the causes with the result."""
     steps = (
         ("an invisible or look-alike character", _plain_characters),
         ("a forward slash or another separator", lambda text: _SEPARATORS.sub(r"\\", text)),
-        ("quotes", lambda text: _QUOTES.sub("", text.replace("\u2019", "'"))),
+        ("quotes", _unquoted),
         ("a stray space", _trimmed),
         ("stray punctuation or text", lambda text: _AROUND.sub("", _BRACKETED.sub(r"\1", text))),
     )
+    causes, key = _applied(steps, key)
+    return causes, SEPARATOR.join(filter(None, _trimmed(key).split(SEPARATOR))) or ANY
+
+
+def _applied(steps: Iterable[tuple[str, Callable[[str], str]]], text: str) -> tuple[list[str], str]:
+    """Return the causes of the steps that change a text, and the result of all."""
     causes = []
     for cause, step in steps:
-        if (changed := step(key)) != key:
+        if (changed := step(text)) != text:
             causes.append(cause)
-            key = changed
-    return causes, SEPARATOR.join(filter(None, _trimmed(key).split(SEPARATOR))) or ANY
+            text = changed
+    return causes, text
+
+
+def _unquoted(text: str) -> str:
+    return _QUOTES.sub("", text.replace("\u2019", "'"))
+
+
+def _visible(text: str) -> str:
+    letters = (letter for letter in text if unicodedata.category(letter) != "Cf")
+    return _INVISIBLE.sub("", "".join(letters))
 
 
 def _plain_characters(key: str) -> str:
     if key.isascii():
         return key
-    visible = "".join(letter for letter in key if unicodedata.category(letter) != "Cf")
-    plain = unicodedata.normalize("NFKC", _DASHES.sub("-", _INVISIBLE.sub("", visible)))
+    plain = unicodedata.normalize("NFKC", _DASHES.sub("-", _visible(key)))
     return _MIXED_WORD.sub(lambda word: word[0].translate(_LATIN), plain)
 
 

@@ -14,6 +14,7 @@ from clusckpt.files.key_checks import (
     bytes_fault,
     container_fault,
     container_faults,
+    crypto_fault,
     duplicate_faults,
     invalid_name_faults,
     length_fault,
@@ -26,6 +27,7 @@ from clusckpt.files.key_checks import (
 )
 from clusckpt.files.locations import Fault, LocatedFault
 from clusckpt.files.messages import did_you_mean, listed, quoted
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats.cluster import Cluster
@@ -183,6 +185,10 @@ def _log_faults(observation: Observation, names: ClusterNames) -> Iterator[Locat
             allowed = f"an event ID from 0 to {MAX_EVENT_ID}"
             advice = "use the ID shown in the event log, such as 1024"
             yield ("logged", index, "id"), Fault(f"invalid event ID {event.id}", allowed, advice)
+        if event.id == CRYPTO_RESTORE_FAILED and event.about and crypto_fault(event.about):
+            problem = f"the container {quoted(event.about)} without its type and provider"
+            advice = 'write it as in the list of checkpoints, or leave "about" out'
+            yield ("logged", index, "about"), Fault(problem, r"Type\Name\Key", advice)
         if event.resource is not None:
             yield from names.resource.unknown([(("logged", index, "resource"), event.resource)])
 

@@ -1,10 +1,13 @@
-"""The registry keys that keep their names when the others get pseudonyms."""
+"""The registry keys and key containers that keep their names when the others get pseudonyms."""
 
 import re
 from typing import Final
 
 from clusckpt_model.names import Folded, join_path
 from clusckpt_model.registry.views import SHARED_KEYS
+
+NODE_CONTAINERS: Final = frozenset({"IISWASKEY", "IISCONFIGURATIONKEY"})
+"""The folded names of the containers with which IIS encrypts its configuration on each node."""
 
 WELL_KNOWN: Final = re.compile(
     r"""

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from fnmatch import fnmatchcase
 from itertools import combinations
 from typing import Final
 
@@ -12,6 +13,7 @@ from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import NO_KINDS, Action, Change, Kinds, ResourceFacts
 from clusckpt.importers.pasted_text import ELLIPSIS
 from clusckpt.importers.reader import reject_fault
+from clusckpt_model.containers import DEFAULT_PROVIDERS
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
@@ -94,8 +96,23 @@ def resources_after(changes: Iterable[Change]) -> tuple[ResourceFacts, ...]:
             groups[name] = change.group or groups.get(name, "")
         elif change.action is Action.REMOVE_CHECKPOINT and change.certain and name in lists:
             lists[name].remove(change.checkpoint)
-            lists[name].retain((), change.kinds)
+            if change.provider is None:
+                lists[name].retain((), change.kinds)
+            else:
+                for given in containers_of(change.provider, lists[name].facts().crypto_checkpoints):
+                    lists[name].remove(given)
     return tuple(replace(kept.facts(), group=groups[name] or None) for name, kept in lists.items())
+
+
+def containers_of(provider: str, containers: Iterable[str]) -> list[str]:
+    """Return the containers that the name of a provider may select, also as their default."""
+    selected = []
+    for given in containers:
+        name, number, _ = columns_of(given)
+        default = DEFAULT_PROVIDERS.get(int(number[:10]), "")
+        if fnmatchcase(fold(name or default), fold(provider or default)) or name == provider:
+            selected.append(given)
+    return selected
 
 
 def is_same(first: Checkpoint, second: Checkpoint) -> bool:

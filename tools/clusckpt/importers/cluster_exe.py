@@ -76,7 +76,10 @@ _ASSIGNMENT = re.compile(r'\bset ++"?(\w++)=([^\n&]*+)')
 _VARIABLE = re.compile(r"([%!])(\w++)\1")
 _MAX_EXPANSION = 8_191
 """The longest command line of cmd.exe."""
-_EXPORT_ADVICE = r"export the cluster database instead: reg.exe export HKLM\Cluster cluster.reg"
+_EXPORT_ADVICE = (
+    "export the cluster database instead, and keep the file private, because it has encrypted "
+    r"passwords: reg.exe export HKLM\Cluster cluster.reg"
+)
 
 
 def _lines(text: str) -> Iterator[tuple[range, str]]:

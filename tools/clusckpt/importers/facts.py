@@ -262,6 +262,7 @@ class Change:
     `certain` is true if every run makes it. `cluster` is the cluster that the command names, if
     any. A checkpoint has a `group` only if it is added together with that role. A removal with
     `kinds` removes every checkpoint of those kinds. A start names a resource, a group, or neither.
+    A removal with a `provider` removes only its containers: all of them with `kinds`, else one.
 
     `guards` is true for a change that may be skipped, but then so is every later addition.
     """
@@ -277,6 +278,7 @@ class Change:
     text: str = ""
     kinds: Kinds = NO_KINDS
     guards: bool = False
+    provider: str | None = None
 
 
 UNKNOWN_REMOVAL: Final = Change(Action.REMOVE_CHECKPOINT, "")

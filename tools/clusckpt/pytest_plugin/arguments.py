@@ -1,19 +1,37 @@
-"""Convert the arguments of `CheckpointOracle.saw` to the fields of a trace line."""
+"""Convert the arguments of `CheckpointOracle` to the header and the lines of a trace."""
 
 from collections.abc import Iterable, Mapping, Sequence
+from os import PathLike, fspath
 from typing import Final, cast
 
+from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.conversion import plain
 from clusckpt.files.locations import Fault, FileLine
 from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
 from clusckpt.files.trace_line import LINE_CALLS
+from clusckpt.oracle.api import checked_header
+from clusckpt.testkit.systems.small_cluster import SmallCluster
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent, Event
-from clusckpt_spec.formats.trace import Moment, Observation
+from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Moment, Observation
 
 OBSERVATION_FIELDS: Final = Observation.__struct_fields__
 """The keyword arguments that belong to the observation. No event has a field with these names."""
 
 Fields = dict[str, object]
+
+AnyCluster = SmallCluster | Header | Cluster | str | PathLike[str]
+"""Everything that a trace can begin with."""
+
+
+def header_of(cluster: AnyCluster) -> Header:
+    """Return the validated header for a cluster in any form."""
+    if isinstance(cluster, SmallCluster):
+        return cluster.header
+    if isinstance(cluster, str | PathLike):
+        cluster = load_cluster(fspath(cluster))
+    header = Header(TRACE_FORMAT, cluster) if isinstance(cluster, Cluster) else cluster
+    return checked_header("checkpoint_oracle", header)
 
 
 def line_fields(

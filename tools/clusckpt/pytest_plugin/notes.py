@@ -12,6 +12,19 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.trace import Header, Trace
 
+NOTHING_TESTED: Final = (
+    "nothing was tested because no result was recorded; pass saw() a return value "
+    "(returned=...) or an observation (states=..., registry=...)"
+)
+NO_OPERATION: Final = (
+    "nothing was tested because the test called no operation of the watched object; "
+    "call one, such as online(), set_value() or move()"
+)
+_ADVICE: Final = "; to get a verdict, "
+_SHORTER_TEST: Final = (
+    "split the test into shorter ones, or save checkpoint_oracle.text() in a file and run "
+    "clusckpt check --budget 10 on it"
+)
 _TIME_FIELDS: Final = ("skew", "capture_delay", "pending_timeout")
 
 
@@ -20,6 +33,14 @@ class FallbackCluster(NamedTuple):
 
     cluster: SmallCluster
     note: str
+
+
+def advice_for_a_test(why: str, *, is_watched: bool) -> str:
+    """Return why a trace is undecided, without advice that only the author of a log can follow."""
+    problem, _, advice = why.partition(_ADVICE)
+    # pytest has no option for the budget, and `watch` chooses what to record.
+    is_for_logs = advice and (is_watched or "--budget" in advice)
+    return f"{problem}{_ADVICE}{_SHORTER_TEST}" if is_for_logs else why
 
 
 def trace_notes(traces: Sequence[Trace]) -> Iterator[str]:

@@ -10,6 +10,7 @@ from clusckpt.design.advice import coverage, mistakes, providers
 from clusckpt.design.advice.definitions import Advice, Place, example_design
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.repairs.new_names import INSTANCES, KEY_PROVIDERS
+from clusckpt.files.well_known_keys import NODE_CONTAINERS
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 
@@ -219,7 +220,30 @@ NON_EXPORTABLE_KEY = Advice(
     ),
     source='MsCS "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT"; KB311799',
     example=example_design(crypto=(r"1\Acme Hardware Cryptographic Provider\Service",)),
-    roots=r"\\[0-9]+\\(?!MICROSOFT (?!BASE SMART CARD))[^\\]+\\.*",
+    # A checkpoint needs a provider of CryptoAPI, whose types begin at 1. The others here are CNG's.
+    roots=(
+        r"\\0\\.*|\\[0-9]+\\(?!MICROSOFT (?!BASE SMART CARD|PLATFORM CRYPTO|[^\\]*KEY STORAGE))"
+        r"[^\\]+\\.*"
+    ),
+    level="note",
+)
+
+
+# A key container belongs to the node.
+NODE_KEY_CONTAINER = Advice(
+    id="node-key-container",
+    title="The key container belongs to each node's own IIS",
+    reason=(
+        "IIS encrypts its configuration with this container. A restore replaces the node's keys "
+        "with those of another, and the node may then be unable to read its own configuration."
+    ),
+    advice=(
+        "Export the container on every node before the next move. Keep the checkpoint only if all "
+        "nodes are meant to share these keys."
+    ),
+    source="MachineKeys on IIS 7.x",
+    example=example_design(crypto=(r"1\\iisWasKey",)),
+    roots=rf"\\[0-9]+\\[^\\]*+\\(?:{'|'.join(sorted(NODE_CONTAINERS))})",
     level="note",
 )
 
@@ -386,6 +410,7 @@ ALL_ADVICE: Final = (
     coverage.MISSING_CHECKPOINT,
     coverage.MIXED_VERSIONS,
     NODE_IDENTITY_KEY,
+    NODE_KEY_CONTAINER,
     NODE_SPECIFIC_KEY,
     NON_EXPORTABLE_KEY,
     mistakes.OWNER_NOT_POSSIBLE,

@@ -5,9 +5,11 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from clusckpt.design.advice.definitions import Advice, Place, example_design
-from clusckpt.design.collisions.corrections import doubtful_entries
+from clusckpt.design.collisions.corrections import doubtful_containers, doubtful_entries
 from clusckpt.design.collisions.hosts import stranded_resources
 from clusckpt.design.collisions.overlaps import comparison_key
+from clusckpt.design.collisions.roots import Entry
+from clusckpt.files.doubtful_keys import Doubt
 from clusckpt.files.messages import quoted
 from clusckpt_spec.formats.cluster import Cluster
 
@@ -15,7 +17,9 @@ from clusckpt_spec.formats.cluster import Cluster
 def _doubtful_keys(cluster: Cluster) -> Iterator[Place]:
     for resource in cluster.resources:
         entries = (*resource.registry_checkpoints, *resource.required_keys)
-        for entry, doubt in dict(doubtful_entries(entries)).items():
+        doubts: dict[Entry, Doubt] = dict(doubtful_entries(entries))
+        doubts.update(doubtful_containers(resource))
+        for entry, doubt in doubts.items():
             yield Place(resource, entry, comparison_key(entry, cluster.platform), doubt.description)
 
 
@@ -28,7 +32,8 @@ DOUBTFUL_KEY = Advice(
     ),
     advice=(
         "Write the key as the registry editor shows it below HKEY_LOCAL_MACHINE, without "
-        "wildcards or variables."
+        "wildcards or variables. Write a key container as Type\\Provider\\Name, with single "
+        "backslashes."
     ),
     source='win32 SysInfo/structure-of-the-registry; MsCS "Checkpointing"',
     example=example_design("Software/Acme"),

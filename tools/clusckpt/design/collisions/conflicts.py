@@ -9,10 +9,11 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from itertools import islice
 from operator import attrgetter
+from typing import TypeVar
 
 from msgspec import structs
 
-from clusckpt.design.collisions.containers import containers_in_one_folder, possibly_same_containers
+from clusckpt.design.collisions.containers import possibly_same_containers
 from clusckpt.design.collisions.hosts import (
     ANYWHERE,
     combined_reach,
@@ -21,8 +22,6 @@ from clusckpt.design.collisions.hosts import (
 )
 from clusckpt.design.collisions.overlaps import Overlap, overlap_sets, pairs_to_classify
 from clusckpt.design.collisions.pairs import (
-    ONE_KEY_FOLDER,
-    PROVIDER_LEFT_OUT,
     Conflict,
     Pair,
     PairClassifier,
@@ -33,6 +32,8 @@ from clusckpt.design.collisions.roots import entries_of
 from clusckpt.files.messages import quoted
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
+
+_Item = TypeVar("_Item")
 
 _CHECKPOINT_LISTS = {"registry_checkpoints", "crypto_checkpoints"}
 
@@ -150,13 +151,9 @@ def find_conflicts(cluster: Cluster, *, replicates: bool = False) -> Analysis:
     ('A', 'B')
     """
     classifier = PairClassifier(cluster, replicates=replicates)
-    unclear = dict.fromkeys(_bounded(possibly_same_containers(cluster)))
-    related = _bounded(containers_in_one_folder(cluster))
-    related = (pair for pair in related if pair not in unclear and pair[::-1] not in unclear)
     classified = [
         *map(classifier.classify, _bounded(_overlaps(cluster, classifier))),
-        *classifier.undecided_pairs(unclear, PROVIDER_LEFT_OUT),
-        *classifier.undecided_pairs(related, ONE_KEY_FOLDER),
+        *classifier.undecided_pairs(_bounded(possibly_same_containers(cluster))),
     ]
     classified.sort(key=attrgetter("sort_key"))
     undecided = tuple(pair for pair in classified if isinstance(pair, Undecided))
@@ -213,7 +210,7 @@ def _overlaps(cluster: Cluster, classifier: PairClassifier) -> Iterator[Overlap]
         yield from pairs_to_classify(overlap_set, nodes, classifier.rank, classifier.owner)
 
 
-def _bounded(pairs: Iterator[Overlap]) -> Iterator[Overlap]:
+def _bounded(pairs: Iterator[_Item]) -> Iterator[_Item]:
     yield from islice(pairs, MAX_OVERLAPS)
     if next(pairs, None) is not None:
         message = f"more than {MAX_OVERLAPS} pairs of overlapping roots"

@@ -8,21 +8,23 @@ container (A20).
 Windows' software RSA providers keep their containers in one folder, and Microsoft's own code opens
 a container of one under another. The DSS providers have one folder too. So one name under two of
 them is probably one container, although no document says so.
+
+The provider and the container name identify a key (win32 wincrypt/CryptAcquireContextW), and
+PowerShell can print a blank type. So a type alone keeps no pair apart.
 """
 
 import re
 from collections import defaultdict
 from collections.abc import Iterator
 from itertools import combinations, product
-from typing import Final
+from typing import Final, NamedTuple
 
 from clusckpt.design.collisions.overlaps import Overlap
-from clusckpt.design.collisions.roots import CheckpointedRoot, Root, checkpointed_root
-from clusckpt_model.names import SEPARATOR
-from clusckpt_spec.formats.cluster import Cluster, Resource
-
-Entries = list[CheckpointedRoot]
-
+from clusckpt.design.collisions.pairs import ONE_KEY_FOLDER, PROVIDER_LEFT_OUT, TWO_TYPES
+from clusckpt.design.collisions.roots import CheckpointedRoot, checkpointed_root
+from clusckpt_model.containers import DEFAULT_PROVIDERS, TYPE_NOT_SHOWN
+from clusckpt_model.names import SEPARATOR, Folded, fold
+from clusckpt_spec.formats.cluster import Cluster
 
 RSA_PROVIDER: Final = (
     r"(?:(?:1|12|24)\\|[0-9]++\\MICROSOFT (?:(?:BASE|ENHANCED) CRYPTOGRAPHIC PROVIDER V1\.0|"
@@ -31,63 +33,73 @@ RSA_PROVIDER: Final = (
 """The start of a folded root, which omits a default provider. A smart card keeps its own keys."""
 
 _FOLDERS: Final = re.compile(
-    rf"(?:(?P<rsa>{RSA_PROVIDER})|(?:3|13|18)\\|[0-9]++\\MICROSOFT (?:BASE DSS|DH SCHANNEL|"
-    r"(?:BASE|ENHANCED) DSS AND DIFFIE-HELLMAN) CRYPTOGRAPHIC PROVIDER)\\(?P<name>.+)",
-    re.DOTALL,
+    rf"(?P<rsa>{RSA_PROVIDER})|(?P<dss>(?:3|13|18)\\|[0-9]++\\MICROSOFT (?:BASE DSS|DH SCHANNEL|"
+    r"(?:BASE|ENHANCED) DSS AND DIFFIE-HELLMAN) CRYPTOGRAPHIC PROVIDER)"
 )
+_DEFAULTS: Final = {str(number): fold(name) for number, name in DEFAULT_PROVIDERS.items()}
 
 
-def containers_in_one_folder(cluster: Cluster) -> Iterator[Overlap]:
-    """Yield pairs of containers of two resources that differ only in a provider of one family."""
-    alike: dict[tuple[bool, str], dict[Root, Entries]] = defaultdict(lambda: defaultdict(list))
-    for resource in cluster.resources:
-        for entry in {entry.root: entry for entry, _ in _distinct_containers(resource)}.values():
-            if match := _FOLDERS.fullmatch(entry.root.folded[0]):
-                alike[bool(match["rsa"]), match["name"]][entry.root].append(entry)
-    for by_root in alike.values():
-        for first, second in combinations(by_root.values(), 2):
-            yield from ((a, b) for a, b in product(first, second) if a.resource != b.resource)
+class Provider(NamedTuple):
+    """The type of a container without leading zeros, and its folded provider name, if given."""
+
+    type: str
+    name: str
+
+    @property
+    def resolved(self) -> str:
+        """The name, or else that of the documented default, if the type has one."""
+        return self.name or _DEFAULTS.get(self.type, "")
+
+    @property
+    def folder(self) -> str | None:
+        """The family of Windows providers that share a folder, if it is in one."""
+        match = _FOLDERS.fullmatch(SEPARATOR.join(self))
+        return match and match.lastgroup
+
+    def is_same(self, other: "Provider") -> bool:
+        """Return whether the model takes two providers for one."""
+        return (self.type, self.resolved) == (other.type, other.resolved)
+
+    def why_maybe_same(self, other: "Provider") -> str:
+        """Return why one name under two providers may be one container, or an empty string."""
+        if self.is_same(other):
+            return ""
+        has_default = not (self.name and other.name)
+        if self.type == other.type and has_default:
+            return PROVIDER_LEFT_OUT
+        if self.folder and self.folder == other.folder:
+            return ONE_KEY_FOLDER
+        has_unknown_type = str(TYPE_NOT_SHOWN) in {self.type, other.type}
+        has_one_name = self.resolved and self.resolved == other.resolved
+        return TWO_TYPES if has_one_name or (has_unknown_type and has_default) else ""
 
 
-def possibly_same_containers(cluster: Cluster) -> Iterator[Overlap]:
-    """Yield pairs of containers of two resources that differ only in an omitted provider."""
-    for without, named in _group_by_type_and_key(cluster):
-        for entry in without:
-            for other in named:
-                if other.resource != entry.resource and other.root != entry.root:
-                    yield entry, other
+def split_container(given: str) -> tuple[Provider, Folded]:
+    r"""Return the provider and the folded name of a container (A21).
 
-
-def container_parts(root: Root) -> tuple[str, str, str]:
-    r"""Split a folded container name into provider type, provider and key name (A21).
-
-    >>> from clusckpt_model.names import fold
-    >>> from clusckpt_model.state import CheckpointKind
-    >>> container_parts(Root(CheckpointKind.CRYPTO, (fold(r"1\\MyKey"),)))
-    ('1', '', 'MYKEY')
+    >>> split_container(r"01\\MyKey")
+    (Provider(type='1', name=''), 'MYKEY')
     """
-    kind, _, rest = root.folded[0].partition(SEPARATOR)
-    provider, _, key = rest.partition(SEPARATOR)
-    return kind, provider, key
+    number, _, rest = fold(given).partition(SEPARATOR)
+    provider, _, name = rest.partition(SEPARATOR)
+    return Provider(number.lstrip("0") or "0", provider), Folded(name)
 
 
-def _group_by_type_and_key(cluster: Cluster) -> Iterator[tuple[Entries, Entries]]:
-    """Yield the containers of each type and key name, as (without provider, with provider)."""
-    alike: dict[tuple[str, str], tuple[Entries, Entries]] = {}
+def possibly_same_containers(cluster: Cluster) -> Iterator[tuple[Overlap, str]]:
+    """Yield each pair of two resources' containers that may be one, with the reason."""
+    by_name: dict[Folded, dict[Provider, dict[str, CheckpointedRoot]]] = defaultdict(dict)
     for resource in cluster.resources:
-        for entry, names_provider in _distinct_containers(resource):
-            kind, _, key = container_parts(entry.root)
-            without, named = alike.setdefault((kind, key), ([], []))
-            (named if names_provider else without).append(entry)
-    yield from alike.values()
-
-
-def _distinct_containers(resource: Resource) -> Iterator[tuple[CheckpointedRoot, bool]]:
-    """Yield each distinct pair of a container and whether its name includes the provider."""
-    seen: set[tuple[Root, bool]] = set()
-    for given in resource.crypto_checkpoints:
-        entry = checkpointed_root(resource, given)
-        identity = entry.root, any(given.split(SEPARATOR)[1:2])
-        if identity not in seen:
-            seen.add(identity)
-            yield entry, identity[1]
+        for given in resource.crypto_checkpoints:
+            provider, name = split_container(given)
+            holders = by_name[name].setdefault(provider, {})
+            holders.setdefault(resource.name, checkpointed_root(resource, given))
+    for by_provider in by_name.values():
+        # A resource can list a container both with and without its default provider.
+        seen = set()
+        for first, second in combinations(sorted(by_provider, key=lambda p: p.name), 2):
+            if reason := first.why_maybe_same(second):
+                for pair in product(by_provider[first].values(), by_provider[second].values()):
+                    roots = frozenset((entry.resource, entry.root) for entry in pair)
+                    if pair[0].resource != pair[1].resource and roots not in seen:
+                        seen.add(roots)
+                        yield pair, reason

@@ -6,12 +6,14 @@ from dataclasses import dataclass
 from itertools import accumulate, islice
 from typing import NamedTuple
 
+from clusckpt.design.collisions.containers import split_container
 from clusckpt.design.collisions.hosts import Reach, reach_of_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import comparison_key
-from clusckpt.files.doubtful_keys import ANY, Doubt, SourceDoubt, doubt_about
+from clusckpt.files.doubtful_keys import ANY, Doubt, SourceDoubt, doubt_about, doubt_about_container
 from clusckpt.files.messages import listed, quoted
 from clusckpt.files.registry_links import follow_links
 from clusckpt.files.written_keys import are_plain
+from clusckpt_model.containers import container_id
 from clusckpt_model.names import SEPARATOR, InvalidPath, fold, join_path, parse_path
 from clusckpt_spec.formats.cluster import Cluster, Platform, RegistryCheckpoint, Resource
 
@@ -54,6 +56,7 @@ class _DoubtfulKey(NamedTuple):
     advice: str = ""
     is_likely: bool = True
     is_start: bool = True  # Of the fragments of a key, only the first is searched as the whole key.
+    is_container: bool = False  # If so, the key of `entry` is the name of the container.
 
 
 def doubtful_entries(
@@ -62,6 +65,13 @@ def doubtful_entries(
     """Yield each doubtful key of a list, with the doubt."""
     if not are_plain(entries):
         yield from ((entry, doubt) for entry in entries if (doubt := doubt_about(entry.key)))
+
+
+def doubtful_containers(resource: Resource) -> Iterator[tuple[str, Doubt]]:
+    """Yield each doubtful container of a resource, with the doubt."""
+    for given in resource.crypto_checkpoints:
+        if doubt := doubt_about_container(given):
+            yield given, doubt
 
 
 def possible_collisions(
@@ -74,10 +84,16 @@ def possible_collisions(
         for entry, doubt in doubtful_entries(resource.registry_checkpoints)
     ]
     doubtful += _split_or_joined(cluster, from_source)
+    doubtful += (
+        (resource, _DoubtfulKey(RegistryCheckpoint(given), doubt.corrections, is_container=True))
+        for resource in cluster.resources
+        for given, doubt in doubtful_containers(resource)
+    )
     if not doubtful:
         return ()
     reach = reach_of_resources(with_current_owners(cluster), replicates=replicates)
-    index = _KeyIndex(cluster, doubtful)
+    keys = _KeyIndex(cluster, [entry for entry in doubtful if not entry[1].is_container])
+    containers = _ContainerIndex(cluster)
     # Thousands of instances can have the same key, so those with the same hosts share one search.
     alike: dict[tuple[_DoubtfulKey, Reach], list[str]] = {}
     for resource, doubt in doubtful:
@@ -85,6 +101,7 @@ def possible_collisions(
     collisions = []
     for (doubt, own), names in alike.items():
         reported = set(names) if len(names) == 1 else set()
+        index = containers if doubt.is_container else keys
         for correction, overlapping, as_written in index.searches(doubt):
             meeting = (
                 name
@@ -176,6 +193,38 @@ class _KeyIndex:
             yield from dict.fromkeys((key[:-1], fold(correction)[:-1]))
         else:
             yield key + SEPARATOR
+
+
+class _ContainerIndex:
+    """The containers of a design and their corrections, sorted by name for prefix search."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._sorted = sorted(
+            (name, provider, container_id(given), resource.name)
+            for resource in cluster.resources
+            for given in resource.crypto_checkpoints
+            for provider, name in map(split_container, _spellings(given))
+        )
+
+    def searches(self, doubt: _DoubtfulKey) -> Iterator[tuple[str, Iterator[str], bool]]:
+        """Yield the corrections, and the resources with a container that each may be."""
+        for correction in doubt.corrections:
+            yield correction, self._holders(correction, container_id(doubt.entry.key)), False
+
+    def _holders(self, correction: str, written: str) -> Iterator[str]:
+        provider, name = split_container(correction)
+        first = name.removesuffix(ANY)
+        beyond = first + ("\U0010ffff" if name.endswith(ANY) else "\0")
+        span = (bisect_left(self._sorted, (text,)) for text in (first, beyond))
+        for _, other, other_written, resource in self._sorted[slice(*span)]:
+            is_alike = provider.is_same(other) or provider.why_maybe_same(other)
+            if is_alike and other_written != written:  # An equal one has a finding already.
+                yield resource
+
+
+def _spellings(container: str) -> tuple[str, ...]:
+    doubt = doubt_about_container(container)
+    return container, *(doubt.corrections if doubt else ())
 
 
 def _physical(entry: RegistryCheckpoint, platform: Platform) -> str:

@@ -89,6 +89,11 @@ ONE_KEY_FOLDER = (
     "container; give the containers different names"
 )
 
+TWO_TYPES = (
+    "the provider types differ or are not shown, but a provider and a name are enough to identify "
+    "a container; give the containers different names, or state each provider and its type"
+)
+
 AVAILABILITY_GROUP = (
     "only the possible owners of an availability group keep them apart, and SQL Server rewrites "
     "that list; give one resource another key, or, if no node has a replica for both, review a "
@@ -152,9 +157,9 @@ class PairClassifier:
             return Separated(first, second)
         return self._undecided(first, second)
 
-    def undecided_pairs(self, pairs: Iterable[Overlap], reason: str) -> Iterator[Undecided]:
+    def undecided_pairs(self, pairs: Iterable[tuple[Overlap, str]]) -> Iterator[Undecided]:
         """Yield an `Undecided` for each pair of possibly equal roots that may share a node."""
-        for pair in pairs:
+        for pair, reason in pairs:
             first, second = self._order_by_name(pair)
             if not self._hosts_of_both(first, second).nowhere:
                 yield Undecided(first, second, reason)

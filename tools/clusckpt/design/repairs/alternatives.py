@@ -5,6 +5,7 @@ from typing import Final
 
 from clusckpt.design.collisions import Cause
 from clusckpt.design.repairs.changes import MIN_NODES
+from clusckpt_model.state import CheckpointKind
 
 MAX_NAMES: Final = 4
 """The maximum number of names in a sentence; a longer list is shown as a count."""
@@ -56,9 +57,12 @@ def one_checkpoint(cause: Cause) -> Iterator[str]:
         names = names_or_count(
             dict.fromkeys(pair.first.group for pair in cause.conflicts), "groups"
         )
+        is_container = cause.conflicts[0].first.root.kind is CheckpointKind.CRYPTO
+        caution = " Never remove the checkpoint of a network name." if is_container else ""
         yield (
             f"One checkpoint: the resources in {names} always run on the same node, so one of "
             "them can checkpoint the key for all. Choose the resource that the others depend on."
+            f"{caution}"
         )
 
 

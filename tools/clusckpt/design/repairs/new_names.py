@@ -24,11 +24,12 @@ from itertools import count
 from typing import Final
 
 from clusckpt.design.collisions import Cause, CheckpointedRoot
-from clusckpt.design.collisions.containers import container_parts
+from clusckpt.design.collisions.containers import split_container
 from clusckpt.design.collisions.overlaps import MAX_PAIRS, comparison_key
 from clusckpt.design.collisions.roots import Entry, Root, canonical_root, checkpoint_of, entries_of
 from clusckpt.design.repairs.changes import RenamedRoot, cheapest_changes
-from clusckpt_model.containers import TYPE_NOT_SHOWN, container_id
+from clusckpt.files.well_known_keys import NODE_CONTAINERS
+from clusckpt_model.containers import TYPE_NOT_SHOWN
 from clusckpt_model.names import (
     SEPARATOR,
     Folded,
@@ -39,6 +40,7 @@ from clusckpt_model.names import (
     join_path,
     parse_path,
 )
+from clusckpt_model.placement import is_network_name
 from clusckpt_model.registry import ALTERNATE, CURRENT_CONTROL_SET, MAX_KEY_NAME_LENGTH, canonical
 from clusckpt_model.state import Checkpoint, CheckpointKind
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource, View
@@ -137,7 +139,7 @@ class NameAllocator:
             for entry in resource.registry_checkpoints
         )
         self._containers = {
-            _type_and_key(given)
+            split_container(given)[1]
             for resource in cluster.resources
             for given in resource.crypto_checkpoints
         }
@@ -204,20 +206,24 @@ class NameAllocator:
         )
 
     def _renamed_container(self, resource: str, given: str) -> str:
-        """Return the first container name that is unused under every provider of its type (A20)."""
+        """Return the first container name that is unused under every provider and type (A20)."""
         if given.startswith(f"{TYPE_NOT_SHOWN}{SEPARATOR}"):
             message = (
                 f"{given} of {resource} cannot be renamed: the input does not show its provider "
                 "type, which is required to add a checkpoint"
             )
             raise CannotRename(message)
+        if SEPARATOR in split_container(given)[1]:
+            message = (
+                f"{given} of {resource} cannot be renamed: the container's name has a backslash, "
+                "and no source says that a cluster accepts that (A21)"
+            )
+            raise CannotRename(message)
         before, _, key = given.rpartition(SEPARATOR)
-        for name in candidate_names(key, resource):
-            after = f"{before}{SEPARATOR}{name}"
-            if _type_and_key(after) not in self._containers:
-                break
-        self._containers.add(_type_and_key(after))
-        return after
+        names = candidate_names(key, resource)
+        name = next(name for name in names if fold(name) not in self._containers)
+        self._containers.add(fold(name))
+        return f"{before}{SEPARATOR}{name}"
 
 
 def candidate_names(name: str, resource: str) -> Iterator[str]:
@@ -250,9 +256,16 @@ def _check_renamable(resource: str, root: Path, level: int) -> None:
         raise CannotRename(message)
 
 
-def _type_and_key(given: str) -> tuple[str, str]:
-    kind, _, key = container_parts(Root(CheckpointKind.CRYPTO, (container_id(given),)))
-    return kind, key
+def _why_protected(resource: Resource, entry: CheckpointedRoot) -> str:
+    """Return why a container must keep its name and its checkpoint, or an empty string."""
+    if entry.root.kind is not CheckpointKind.CRYPTO:
+        return ""
+    subject = f"{entry.given} of {resource.name} cannot be renamed"
+    if split_container(entry.given)[1] in NODE_CONTAINERS:
+        return f"{subject}: IIS encrypts its configuration with the container of this name"
+    if is_network_name(resource.type):
+        return f"{subject}: it protects the password of the network name's account"
+    return ""
 
 
 ResourceRoot = tuple[Folded, Root]
@@ -271,11 +284,21 @@ def renames(
 ) -> tuple[tuple[RenamedRoot, ...], bool]:
     """Return renames that remove all conflicts of a cause, and whether they are proved minimal.
 
-    The roots in `kept` are not renamed. No conflict may be between two of them.
+    The roots in `kept` are not renamed. No conflict may be between two of them. Nor is a container
+    renamed that Windows owns.
 
     Raises:
         CannotRename: a root that must be renamed cannot be.
     """
+    for conflict in cause.conflicts:
+        entries = (conflict.first, conflict.second)
+        reasons = {
+            entry: _why_protected(resources[fold(entry.resource)], entry) for entry in entries
+        }
+        protected = {_resource_root(entry) for entry in entries if reasons[entry]}
+        kept = kept | protected if protected else kept
+        if all(_resource_root(entry) in kept for entry in entries):
+            raise CannotRename(max(reasons.values()))
     minimal = _minimal_renames(cause, kept)
     to_rename = _greedy_renames(cause, kept) if minimal is None else minimal
     renamed: list[RenamedRoot] = []

@@ -24,7 +24,9 @@ from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
 from clusckpt.design.plans import OwnerOf, PlanStep, physical_key
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt.files.messages import escaped
+from clusckpt.files.pseudonyms import PUBLISHED_TYPES
 from clusckpt.importers.pasted_text import is_printable
+from clusckpt_model.containers import container_id
 from clusckpt_model.names import SEPARATOR, Folded, fold, join_path, parse_path
 from clusckpt_model.placement import GroupPlacement, place_groups
 from clusckpt_model.state import CheckpointKind
@@ -274,6 +276,16 @@ def _start(index: DesignIndex, resource: str) -> Iterator[ScopedStep]:
         yield resource_scope, PlanStep(start, reason, RuleID.RESTORE_BEFORE_ONLINE)
 
 
+def network_name_caution(resource: Resource) -> str:
+    """Return what to check before a container of a resource of unknown type is renamed."""
+    if fold(resource.type) in PUBLISHED_TYPES:
+        return ""
+    return (
+        f"Do not apply this repair if {_quoted(resource.name)} is a network name, whose container "
+        "protects the password of its account. "
+    )
+
+
 def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
     """Yield the steps that create the key or container for the new checkpoint."""
     resource = _quoted(change.resource)
@@ -284,13 +296,17 @@ def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
     everywhere = "on every node that can run it" + (f" ({nodes})" if nodes else "")
     if change.kind is CheckpointKind.CRYPTO:
         container = _quoted(change.after.split(SEPARATOR, 2)[2])
+        use = f"create and use the machine container {container}, with exportable keys"
+        others = (given for other in index.cluster.resources for given in other.crypto_checkpoints)
+        if container_id(change.after) in map(container_id, others):  # as in an undo
+            use = f"use the existing machine container {container}; new keys would destroy its own"
         yield PlanStep(
             # The application encrypts its data again, so the new keys are as good as the old.
             events.CryptGenKey(owner, change.after, f"keys of {change.resource}"),
             "The container must exist and have exportable keys before it can be checkpointed.",
             RuleID.ADD_CRYPTO,
-            f"Configure the application of {resource} to create and use the machine container "
-            f"{container}, with exportable keys. Change the setting {everywhere}.",
+            f"{network_name_caution(listed)}Configure the application of {resource} to {use}. "
+            f"Change the setting {everywhere}.",
         )
         return
     before, after = (

@@ -22,7 +22,13 @@ from clusckpt.design.repairs.changes import (
     why_owners_are_fixed,
 )
 from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
-from clusckpt.design.repairs.planning import BACKUP, DesignIndex, narrowing_plan, renaming_plan
+from clusckpt.design.repairs.planning import (
+    BACKUP,
+    DesignIndex,
+    narrowing_plan,
+    network_name_caution,
+    renaming_plan,
+)
 from clusckpt.design.repairs.verification import violation
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
@@ -291,6 +297,9 @@ _MANUAL_WORK: Final = {
 
 def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
     """Yield sentences that describe the impact of a repair, for planning the maintenance."""
+    rekeyed = {change.resource for change in repair.renamed if change.kind is CheckpointKind.CRYPTO}
+    changed_resources = (resource for resource in cluster.resources if resource.name in rekeyed)
+    yield from filter(None, (network_name_caution(entry).rstrip() for entry in changed_resources))
     if any(step.manual == BACKUP for step in repair.plan):
         yield BACKUP_FIRST
     offline = {fold(change.resource): change.resource for change in repair.renamed}

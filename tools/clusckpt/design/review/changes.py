@@ -15,15 +15,20 @@ from typing import Final, NamedTuple
 
 from clusckpt.design.review.partial_objects import PartialResource, Source
 from clusckpt.files.messages import quoted
-from clusckpt.importers.checkpoint_list import resources_after
+from clusckpt.importers.checkpoint_list import columns_of, containers_of, resources_after
 from clusckpt.importers.facts import ADDITIONS, Action, Change, ResourceFacts
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import is_network_name
+from clusckpt_model.state import CheckpointKind
 
 MAX_ANALYSES: Final = 20
 """The limit on the intermediate states that are analysed. After it, no removal counts."""
 
 _OWNERS = "possible owners"
+_UNLISTED: Final = ""
+"""The container of a network name, if no file lists it."""
 _REMOVALS = {action for action in Action if action.name.startswith("REMOVE")} | {Action.SET_OWNERS}
 _CHANGES = ADDITIONS | _REMOVALS
 
@@ -78,7 +83,7 @@ class _Scripts:
         """Return the files that act on the same thing as a change."""
         if change.action is Action.REMOVE_GROUP:  # It can affect any resource.
             return self._changing_files
-        if change.checkpoint:
+        if change.checkpoint and change.provider is None:
             return self._files_by_checkpoint[_checkpoint_id(change)]
         return self._files_by_resource[fold(change.resource)]
 
@@ -89,7 +94,8 @@ class ChangeApplier:
 
     `collisions` returns the groups of each pair that may collide in the current `resources`.
     `temporary` gets the pairs that collide only in the middle of a script. An empty one stands for
-    the states that were not analysed.
+    the states that were not analysed. `lost_containers` has, for each network name, the containers
+    that a command may remove and no later one adds.
     """
 
     resources: dict[Folded, PartialResource]
@@ -99,6 +105,7 @@ class ChangeApplier:
     collisions: Callable[[], Iterable[frozenset[Folded]]]
     uncounted: list[Uncounted] = field(default_factory=list)
     temporary: set[frozenset[Folded]] = field(default_factory=set)
+    lost_containers: dict[Folded, set[str]] = field(default_factory=dict)
     _held: dict[Folded, str] = field(default_factory=dict)
     _pairs: list[frozenset[Folded]] | None = None
     _analyses: int = 0
@@ -183,9 +190,11 @@ class ChangeApplier:
                 )
             case Action.ADD_CHECKPOINT:
                 self._add(*resources_after([change]))
-            case Action.REMOVE_CHECKPOINT if resource and change.certain:
-                resource.remove(change.checkpoint)
-                resource.remove_all(change.kinds)
+                if isinstance(change.checkpoint, str):
+                    lost = self.lost_containers.get(fold(change.resource), set())
+                    lost -= {container_id(change.checkpoint), _UNLISTED}
+            case Action.REMOVE_CHECKPOINT if resource:
+                self._remove_checkpoints(resource, change)
             case Action.ADD_ROLE if installed:
                 pass
             case Action.ADD_ROLE | Action.ADD_RESOURCE:
@@ -202,6 +211,30 @@ class ChangeApplier:
                     == fold(change.group)
                 ]
                 self._remove(members, certain=change.certain)
+
+    def _remove_checkpoints(self, resource: PartialResource, change: Change) -> None:
+        listed = resource.containers()
+        is_every = CheckpointKind.CRYPTO in change.kinds and change.provider is None
+        selected = [*listed] if is_every else []
+        if change.provider is not None:
+            selected = containers_of(change.provider, listed)
+        if is_network_name(resource.get_text("type")):
+            lost = self.lost_containers.setdefault(fold(resource.name), set())
+            lost.update(map(container_id, selected), [_UNLISTED] if is_every and not listed else [])
+        if not change.certain:
+            return
+        for checkpoint in (change.checkpoint, *selected):
+            resource.remove(checkpoint)
+        if change.provider is None:
+            resource.remove_all(change.kinds)
+            return
+        # PowerShell may or may not show a default provider by its name.
+        is_named = all(fold(columns_of(given)[0]) == fold(change.provider) for given in selected)
+        reject_if(
+            not is_named or (len(selected) > 1 and not change.kinds),
+            f"the provider {quoted(change.provider)} does not show which of the containers of "
+            f"{quoted(resource.name)} the command removes",
+        )
 
     def _create(self, resource: PartialResource | None, change: Change) -> None:
         """Add a resource that can run on every node, unless the design already has it."""

@@ -55,6 +55,16 @@ EDIT_BEFORE_START = AdviceText(
     advice="Edit the key before adding the checkpoint, or while the resource is online.",
     source='MsCS "Checkpointing"; KB174070',
 )
+NAME_WITHOUT_CONTAINER = AdviceText(
+    id="name-without-container",
+    title="A script removes the key container of a network name",
+    reason=(
+        "The container protects the password of the name's account, and its checkpoint takes the "
+        "keys to the next owner. Get-ClusterCheckpoint lists it together with the registry keys."
+    ),
+    advice="Select only registry keys, with Get-ClusterCheckpoint -RegistryCheckpoint.",
+    source='"Clustered Points of Failure"',
+)
 KEY_RECREATED = AdviceText(
     id="key-recreated",
     title="A script deletes or recreates a checkpointed key",
@@ -81,6 +91,7 @@ EVIDENCE_ADVICE: Final = (
     FAILED_SAVE,
     PENDING_OVERWRITE,
     EDIT_BEFORE_START,
+    NAME_WITHOUT_CONTAINER,
     KEY_RECREATED,
     TEMPORARY_COLLISION,
     FAILOVER_CHANGE,
@@ -93,6 +104,7 @@ ALERTS: Final[dict[str, str]] = {
     PENDING_OVERWRITE.id: "the next online overwrites settings",
     FAILOVER_CHANGE.id: "the next failover changes settings",
     EDIT_BEFORE_START.id: "a start overwrites an edit",
+    NAME_WITHOUT_CONTAINER.id: "a script removes the container of a network name",
     KEY_RECREATED.id: "a script recreates a checkpointed key",
     TEMPORARY_COLLISION.id: "keys can collide while a script runs",
     Gap.MISSING: "a checkpoint is missing",
@@ -120,6 +132,7 @@ def evidence_warnings(
         FAILED_SAVE: [_place(s) for s in sightings if s.kind is SightingKind.NOT_SAVED],
         PENDING_OVERWRITE: [*_pending_overwrites(given)],
         EDIT_BEFORE_START: [*_overwritten_edits(given)],
+        NAME_WITHOUT_CONTAINER: [*given.without_container],
         KEY_RECREATED: [*_recreated_roots(given)],
         TEMPORARY_COLLISION: [
             " and ".join(f"group {name}" for name in pair)

@@ -202,6 +202,9 @@ def _places_of_hidden_keys(cluster: Cluster, keys: Container[ListedKey]) -> Iter
         for entry in dict.fromkeys((*resource.registry_checkpoints, *resource.required_keys)):
             if (fold(resource.name), fold(entry.key)) in keys:
                 yield Place(resource, entry, fold(entry.key), "(in its real spelling)")
+        for given in resource.crypto_checkpoints:
+            if (fold(resource.name), fold(given)) in keys:
+                yield Place(resource, given, fold(given), "(in its real spelling)")
 
 
 def find_advice(

@@ -58,7 +58,8 @@ class ReviewInput:
     `movable` names the resources for which it matters where they run, if an unreadable part may
     change that. `uncounted` holds the removals of scripts that were not counted. `script_notes`
     count the lines of scripts that need no report. `temporary` has the groups of each collision
-    that exists only in the middle of a script. `hashes` has the SHA-256 of each file that was read.
+    that exists only in the middle of a script. `without_container` has the network names whose
+    container a script removes. `hashes` has the SHA-256 of each file that was read.
 
     If the cluster's output is given with a design or a script, `cluster` is the union of the
     `versions`, and `differences` are those between them. `with_reported_owners` names the groups
@@ -86,6 +87,7 @@ class ReviewInput:
     script_notes: tuple[str, ...] = ()
     hashes: Mapping[str, str] = field(default_factory=dict, compare=False, kw_only=True)
     temporary: tuple[tuple[str, ...], ...] = ()
+    without_container: tuple[str, ...] = field(default=(), kw_only=True)
     differences: tuple[Difference, ...] = ()
     versions: Versions | None = None
     with_reported_owners: frozenset[Folded] = frozenset()
@@ -103,6 +105,7 @@ class ReviewInput:
             ),
             uncounted=(),
             temporary=(),
+            without_container=(),
         )
 
     def of_designed_cluster(self, versions: Versions) -> "ReviewInput":
@@ -300,6 +303,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         uncounted=tuple(merging.uncounted),
         script_notes=tuple(notes),
         temporary=tuple(merging.temporary),
+        without_container=tuple(merging.without_container),
         differences=differences,
         versions=versions.converted(with_links_resolved) if versions else None,
         with_reported_owners=_with_reported_owners(merging, differences),

@@ -100,6 +100,7 @@ class DesignMerger:
         uncounted: the script changes that might have repaired a collision, but were not counted.
         temporary: the group names of each pair that may collide only in the middle of a script. An
             empty tuple means that some intermediate states were not analysed.
+        without_container: the network names that a script may leave without their container.
         whole: the kinds of checkpoint that some file lists completely for all its resources. It is
             empty if the files disagree about the name of the cluster.
         _first_file: the path of the first merged file that lists a resource, by folded resource
@@ -131,6 +132,7 @@ class DesignMerger:
         self.accepted: dict[tuple[str, int], None] = {}
         self.uncounted: list[Uncounted] = []
         self.temporary: list[tuple[str, ...]] = []
+        self.without_container: list[str] = []
         self.whole = NO_KINDS.union(*(facts.whole for facts in all_facts))
         self._first_file: dict[Folded, str] = {}
         # Add files that list the nodes first: they describe a whole cluster, so their spelling
@@ -142,7 +144,9 @@ class DesignMerger:
         self._files = files
         self.omitted_roles = omitted_roles(all_facts, self._group_name)
         self._output = ClusterOutput(all_facts)
-        self._edits_checkpoints = any(c.checkpoint or c.kinds for f in all_facts for c in f.changes)
+        self._edits_checkpoints = any(
+            c.checkpoint or c.kinds or c.provider for f in all_facts for c in f.changes
+        )
         self.unreadable[:0] = [
             entry
             for path, facts in files.items()
@@ -190,12 +194,18 @@ class DesignMerger:
         unknown = dict[Unreadable, None]()
         for path, change, reason in applier.apply(changes):
             is_call = change.action is Action.CALL
-            effect = Effect.CHECKPOINTS if is_call or change.checkpoint else Effect.PLACEMENT
+            is_edit = change.checkpoint or change.action is Action.REMOVE_CHECKPOINT
+            effect = Effect.CHECKPOINTS if is_call or is_edit else Effect.PLACEMENT
             part = Unread(change.line, change.text, reason, effect=effect)
             calls_file = is_call and change.resource.lower().endswith((*SCRIPT_SUFFIXES,))
             unknown |= dict.fromkeys(self._unless_accepted(path, part, calls_file=calls_file))
         self.unreadable += unknown
         self.uncounted = applier.uncounted
+        self.without_container = [
+            resource.name
+            for name, resource in self.resources.items()
+            if applier.lost_containers.get(name)
+        ]
         names = {
             fold(name): name
             for name in (

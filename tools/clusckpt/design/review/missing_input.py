@@ -21,7 +21,12 @@ from clusckpt.design.collisions.conflicts import (
 )
 from clusckpt.design.collisions.hosts import stranded_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import has_32bit_keys
-from clusckpt.design.collisions.pairs import AVAILABILITY_GROUP, ONE_KEY_FOLDER, PROVIDER_LEFT_OUT
+from clusckpt.design.collisions.pairs import (
+    AVAILABILITY_GROUP,
+    ONE_KEY_FOLDER,
+    PROVIDER_LEFT_OUT,
+    TWO_TYPES,
+)
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.missing_format import ADD_FORMAT
@@ -116,6 +121,10 @@ def _resource_in_32bit_view(resource: Resource, given: ReviewInput) -> Resource:
 
 
 EXPORT_DATABASE: Final = r"reg.exe export HKLM\Cluster cluster.reg"
+EXPORT_CAUTION: Final = (
+    r"An export of HKLM\Cluster has the encrypted passwords of the cluster's accounts, and reading "
+    "them may raise a security alert. Keep the file private, or use the collector script instead."
+)
 _ADD_CHECKPOINTS: Final = (
     r"; list them, for example registry_checkpoints: [{key: Software\Acme}], and remove not_known"
 )
@@ -207,6 +216,7 @@ def deciding_command(given: ReviewInput, pair: Undecided) -> str:
         AVAILABILITY_GROUP,
         ONE_KEY_FOLDER,
         PROVIDER_LEFT_OUT,
+        TWO_TYPES,
         VIEW_NOT_KNOWN,
     }
     if unpublished or given.hand_written:

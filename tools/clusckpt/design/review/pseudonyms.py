@@ -11,6 +11,7 @@ from clusckpt.design.advice import places_of_advice
 from clusckpt.design.advice.catalog import LONG_PATH
 from clusckpt.design.advice.mistakes import DOUBTFUL_KEY
 from clusckpt.design.collisions.corrections import PossibleCollision
+from clusckpt.design.collisions.roots import Entry
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
@@ -104,13 +105,16 @@ def with_pseudonyms(
         temporary=tuple(
             tuple(stand_ins.group(group) for group in pair) for pair in given.temporary
         ),
+        without_container=tuple(
+            stand_ins.of("resources", name) for name in given.without_container
+        ),
         node_of_file={
             hide.file(restore.live): stand_ins.node(given.node_of_file[restore.live])
             for restore in given.restores
             if restore.live in given.node_of_file
         },
         listed=frozenset(
-            hide.checkpoint(resource.name, entry.key)
+            hide.checkpoint(resource.name, entry)
             for resource in given.cluster.resources
             for entry in resource.registry_checkpoints
             if (fold(resource.name), fold(entry.key)) in given.listed
@@ -137,8 +141,10 @@ class _Pseudonyms:
     def file(self, path: str) -> str:
         return self.files.setdefault(path, f"export {len(self.files) + 1}")
 
-    def checkpoint(self, resource: str, key: str) -> ListedKey:
-        return fold(self.stand_ins.of("resources", resource)), fold(self.stand_ins.key(key))
+    def checkpoint(self, resource: str, entry: Entry) -> ListedKey:
+        hide = self.stand_ins
+        name = hide.container(entry) if isinstance(entry, str) else hide.key(entry.key)
+        return fold(hide.of("resources", resource)), fold(name)
 
     def spelling_advice(self, given: ReviewInput) -> dict[str, frozenset[ListedKey]]:
         doubts = (doubt for facts in given.facts for doubt in facts.doubts)
@@ -146,7 +152,7 @@ class _Pseudonyms:
         places = with_source_doubts(found, given.cluster, doubts)
         return {
             advice.id: frozenset(
-                self.checkpoint(place.resource.name, place.checkpoint)
+                self.checkpoint(place.resource.name, place.entry)
                 for place in places.get(advice.id, ())
             )
             for advice in _ABOUT_SPELLING
@@ -211,7 +217,7 @@ class _Pseudonyms:
             tuple(self.stand_ins.of("resources", name) for name in names)
             for names in (doubt.resources, doubt.others)
         )
-        key, correction = map(self.stand_ins.key, (doubt.key, doubt.correction))
+        key, correction = map(self.stand_ins.checkpoint, (doubt.key, doubt.correction))
         return replace(doubt, resources=resources, key=key, correction=correction, others=others)
 
     def sighting(self, seen: Sighting) -> Sighting:

@@ -36,6 +36,9 @@ from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import (
     ASSUMPTION,
+    EXPORT_CAUTION,
+    EXPORT_DATABASE,
+    deciding_command,
     find_missing,
     owner_dependent_pairs,
     view_dependent_pairs,
@@ -212,6 +215,9 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
     not_proved = {name for entry in not_known for name in entry.resources}
     affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
     with_repairs = options.with_repairs and given.versions is None
+    commands = {entry.command for entry in not_known}
+    commands.update(deciding_command(given, pair) for pair in undecided[:MAX_NAMES])
+    about_export = [EXPORT_CAUTION] if EXPORT_DATABASE in commands else []
     review = Review(
         given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, affected))),
         options=options,
@@ -224,7 +230,7 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
         ),
         assumptions=tuple(_assumptions(given, analysis)),
         not_known=not_known,
-        cautions=tuple(unknown_owners(undecided)),
+        cautions=(*unknown_owners(undecided), *about_export),
     )
     return review, analysis
 

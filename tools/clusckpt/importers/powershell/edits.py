@@ -47,6 +47,7 @@ CHANGES_CHECKPOINT: Final = re.compile(
 )
 """Text that changes a checkpoint if it runs."""
 _NO_NAME = " (new role)"
+_NOT_ONE_KEY = "the command does not name exactly one key"
 _NOT_SELECTING = {"force", "confirm", "verbose", "erroraction", "ea"}
 _LISTING = Signature("resourcename checkpointname", "registrycheckpoint cryptocheckpoint")
 _MAY_NAME_KEY = re.compile(r"\s(?:-ch|@\w)", re.IGNORECASE)
@@ -58,7 +59,7 @@ class CheckpointEdit:
 
     `group` is the role that the command creates. `skippable` is true with -Confirm, and if the
     target cluster or the pipeline input is not known. A removal with `kinds` removes every
-    checkpoint of those kinds.
+    checkpoint of those kinds. `provider` is as for a `Change`.
     """
 
     adds: bool
@@ -69,6 +70,7 @@ class CheckpointEdit:
     skippable: bool = False
     unclear: str = ""
     kinds: Kinds = NO_KINDS
+    provider: str | None = None
 
     def change(self) -> Change:
         """Return the edit as a change to a design."""
@@ -76,7 +78,7 @@ class CheckpointEdit:
         checkpoint = self.checkpoint or ""
         certain = not self.skippable
         change = Change(action, self.resource, checkpoint, self.group, (), self.cluster, certain)
-        return replace(change, kinds=self.kinds)
+        return replace(change, kinds=self.kinds, provider=self.provider)
 
 
 def edits_of(script: Script, command: Node, evaluator: Evaluator) -> list[CheckpointEdit]:
@@ -150,12 +152,16 @@ def _edits(command: Node, evaluator: Evaluator) -> Iterator[CheckpointEdit]:
         if selected and "checkpointname" not in bound:
             kinds = frozenset(kind for kind in CheckpointKind if f"{kind}checkpoint" in bound)
             yield replace(edit, resource=resource, kinds=kinds or ALL_KINDS)
+        elif cmdlet == ADD:
+            yield replace(edit, resource=resource, checkpoint=_added(bound, evaluator))
         else:
-            yield replace(edit, resource=resource, checkpoint=_checkpoint(cmdlet, bound, evaluator))
+            yield _removal(
+                replace(edit, resource=resource), bound, evaluator, is_piped=bool(selected)
+            )
     elif "checkpointkey" in bound:
         name = role_name(command, bound, evaluator)
         for key in evaluator.texts(bound["checkpointkey"]):
-            yield replace(edit, resource=name, checkpoint=_registry_checkpoint(key), group=name)
+            yield replace(edit, resource=name, checkpoint=_literal_checkpoint(key), group=name)
         if name.endswith(_NO_NAME):
             yield replace(edit, unclear="the role has no name, so it may be added several times")
 
@@ -191,18 +197,31 @@ def _selected(removal: Node, evaluator: Evaluator) -> tuple[Node, dict[str, Argu
     return None if key.keys() & bound.keys() else (listing, bound | key)
 
 
-def _checkpoint(cmdlet: str, bound: Mapping[str, Argument], evaluator: Evaluator) -> Checkpoint:
-    crypto = [evaluator.text(bound.get(name, "")) for name in _CRYPTO]
-    if all(crypto) and "registrycheckpoint" not in bound:
-        return parse_checkpoint("\\".join(crypto), CheckpointKind.CRYPTO)
-    key = evaluator.text(bound.get("registrycheckpoint" if cmdlet == ADD else "checkpointname", ""))
-    reject_if(
-        not key or any(crypto) or "cryptocheckpoint" in bound,
-        "the command does not name exactly one key",
-    )
-    return _registry_checkpoint(key)
+def _added(bound: Mapping[str, Argument], evaluator: Evaluator) -> Checkpoint:
+    number, provider, name = (evaluator.text(bound.get(part, "")) for part in _CRYPTO)
+    key = evaluator.text(bound.get("registrycheckpoint", ""))
+    if number and name and not key:  # Without a provider, the default one is used.
+        return _literal_checkpoint(f"{number}\\{provider}\\{name}", CheckpointKind.CRYPTO)
+    reject_if(not key or number or provider or name, _NOT_ONE_KEY)
+    return _literal_checkpoint(key)
 
 
-def _registry_checkpoint(key: str) -> Checkpoint:
+def _removal(
+    edit: CheckpointEdit, bound: Mapping[str, Argument], evaluator: Evaluator, *, is_piped: bool
+) -> CheckpointEdit:
+    """The name of a registry checkpoint is its key, and that of a container is its provider."""
+    name = evaluator.text(bound.get("checkpointname", ""))
+    is_container = "cryptocheckpoint" in bound
+    reject_if(not name and not (is_piped and is_container), _NOT_ONE_KEY)
+    if "registrycheckpoint" in bound or "\\" in name:
+        reject_if(is_container, _NOT_ONE_KEY)
+        return replace(edit, checkpoint=_literal_checkpoint(name))
+    reject_if(PLACEHOLDER.search(name), f"the key has a placeholder: {quoted(name)}")
+    kinds = frozenset({CheckpointKind.CRYPTO}) if is_piped else NO_KINDS
+    checkpoint = None if is_container else _literal_checkpoint(name)
+    return replace(edit, checkpoint=checkpoint, kinds=kinds, provider=name)
+
+
+def _literal_checkpoint(key: str, kind: CheckpointKind = CheckpointKind.REGISTRY) -> Checkpoint:
     reject_if(PLACEHOLDER.search(key), f"the key has a placeholder: {quoted(key)}")
-    return parse_checkpoint(key, CheckpointKind.REGISTRY)
+    return parse_checkpoint(key, kind)

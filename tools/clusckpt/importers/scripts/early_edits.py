@@ -30,7 +30,10 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 if TYPE_CHECKING:
     from tree_sitter import Node
 
-_WRITES = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|reg")
+_WRITES = re.compile(r"(?:set|new|remove|clear|rename)-item(?:property)?|reg|certutil")
+_CA_SETTING = re.compile(r"[-/](?:set|del)reg\s++['\"]?+(?!chain|enroll|template)", re.IGNORECASE)
+"""Matches the edits of `certutil` that go to the key of the certification authority."""
+_CA_KEY = r"System\CurrentControlSet\Services\CertSvc\Configuration"
 _RECREATES = re.compile(
     r"new-item\s.*-fo|remove-item\s|reg\s+delete\s(?!.*\s/v)",
     re.IGNORECASE | re.DOTALL,
@@ -88,6 +91,9 @@ def _recreates(command: Node) -> bool:
 
 def _written_keys(command: Node, evaluator: Evaluator) -> Iterator[str]:
     """Yield the first argument of a command that is a key of HKEY_LOCAL_MACHINE."""
+    if name_of(command) == "certutil":
+        yield from [_CA_KEY] if _CA_SETTING.search(arguments_of(command)) else []
+        return
     arguments = []
     for word in words_of(command):
         with suppress(UnclearInput, RecursionError):

@@ -234,7 +234,7 @@ class _ScriptReader:
             self.report(line, reason if str(unclear) == reason else f"{reason}: {unclear}", effect)
         if name in SIGNATURES:
             for edit in edits_of(script, command, evaluator):
-                if edit.checkpoint or edit.kinds:
+                if edit.checkpoint or edit.kinds or edit.provider:
                     changes.append(edit.change())
                 else:
                     verb = "adds" if edit.adds else "removes"

@@ -67,6 +67,13 @@ reports only the last error ([MS-CMRP] 3.2.4.6).
 """
 
 _DENIED_OR_FULL: Final = OUTSIDE_ERRORS["ERROR_ACCESS_DENIED"], OUTSIDE_ERRORS["ERROR_DISK_FULL"]
+_ABOUT_CONTAINER: Final = (
+    *NEVER_REFUSALS,
+    Status.NTE_BAD_KEYSET,
+    Status.NTE_BAD_KEY,
+    Status.ERROR_ALREADY_EXISTS,
+)
+"""The statuses of a crypto addition that say something about the cluster. The model checks them."""
 
 
 class Meaning(NamedTuple):
@@ -109,13 +116,15 @@ def is_database_refusal(line: TraceLine) -> bool:
         # The quorum disk is not that of the backup, and Microsoft says to retry with `force`.
         has_other_disk = status == Status.ERROR_QUORUM_DISK_NOT_FOUND and not event.force
         return has_other_disk or status in _DENIED_OR_FULL
-    if status not in _DENIED_OR_FULL:
-        return False
     if isinstance(event, events.ClusterResourceControl):
+        code = control_code(event.code)
+        # A provider can fail in many ways, for example if it is not installed.
+        is_from_provider = "ADD_CRYPTO" in code.name and status not in {None, *_ABOUT_CONTAINER}
         # If the line states the cause, the model allows the error, which is evidence (A37, A38).
         states_cause = event.access != "All" or event.server != "read/write"
-        return control_code(event.code).needs_all_access and not states_cause
-    return isinstance(event, events.BackupClusterDatabase)
+        is_outside = status in _DENIED_OR_FULL or is_from_provider
+        return is_outside and code.needs_all_access and not states_cause
+    return status in _DENIED_OR_FULL and isinstance(event, events.BackupClusterDatabase)
 
 
 @dataclass(slots=True)

@@ -1,0 +1,89 @@
+"""Recognize an incident that is about a key container, which `explain` does not diagnose."""
+
+from collections.abc import Iterator, Sequence
+from itertools import islice
+
+from clusckpt.explain.diagnosis import Incident
+from clusckpt.explain.traces import MAX_LINES
+from clusckpt.files.key_checks import crypto_fault
+from clusckpt.files.trace_file import TraceFile
+from clusckpt.importers.facts import Facts as FileFacts
+from clusckpt.importers.facts import SightingKind
+from clusckpt.oracle.common import rulebook_for
+from clusckpt.oracle.decision import full_report
+from clusckpt.oracle.preparation import prepare
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import SEPARATOR, fold
+from clusckpt_model.rules import Part
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
+from clusckpt_spec.formats.events import CryptGenKey
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+
+
+def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile]) -> list[str]:
+    """Return why `--key` is a container, which it may name in full or by its last part."""
+    listed = [entry for facts in files for entry in facts.resources]
+    holders = [*listed, *(entry for trace in traces for entry in trace.header.cluster.resources)]
+    evidence = [
+        f"{holder.name} has a checkpoint on the key container {given}."
+        for holder in holders
+        for given in holder.crypto_checkpoints
+        if container_id(key) in {container_id(given), fold(given.split(SEPARATOR, 2)[2])}
+    ]
+    sightings = (entry for facts in files for entry in facts.sightings)
+    named = {fold(entry.about) for entry in sightings if entry.event == CRYPTO_RESTORE_FAILED}
+    if key and fold(key) in named:
+        evidence.append(f"Event {CRYPTO_RESTORE_FAILED} names {key} as a key container.")
+    if not (evidence or crypto_fault(key)):
+        evidence.append(f"{key} is the name of a key container.")
+    return [*dict.fromkeys(evidence)]
+
+
+def losses(
+    incident: Incident, files: Sequence[FileFacts], traces: Sequence[TraceFile]
+) -> list[str]:
+    """Return what the files show of lost keys. An event about another role does not count."""
+    members = {fold(member.name) for member in incident.topology.members}
+    evidence = [
+        f"Event {entry.event} shows that the keys of {entry.resource or 'a resource'} were not "
+        f"restored to the container {entry.about or 'that it names'}."
+        for facts in files
+        for entry in facts.sightings
+        if entry.event == CRYPTO_RESTORE_FAILED
+        if not (incident.names.service and entry.resource) or fold(entry.resource) in members
+    ]
+    return [*dict.fromkeys((*evidence, *(text for trace in traces for text in _in_trace(trace))))]
+
+
+def shows_registry_loss(incident: Incident, files: Sequence[FileFacts]) -> bool:
+    """Return whether the files can show a lost registry value too."""
+    has_failure = any(
+        entry.kind is not SightingKind.SAVED and entry.event != CRYPTO_RESTORE_FAILED
+        for facts in files
+        for entry in facts.sightings
+    )
+    has_exports = any(facts.keys or facts.registries for facts in files)
+    return bool(incident.observed) or has_failure or has_exports
+
+
+def _in_trace(trace: TraceFile) -> Iterator[str]:
+    lines = [*islice(trace.lines, MAX_LINES)]
+    generated = {}
+    for line in lines:
+        if isinstance(line.event, CryptGenKey):
+            generated[fold(line.event.node), container_id(line.event.container)] = line.event.keys
+        if line.observed is None:
+            continue
+        if any(entry.id == CRYPTO_RESTORE_FAILED for entry in line.observed.logged or ()):
+            yield f"Line {line.number} of the trace logs a failed restore of a key container."
+        for node, containers in line.observed.containers.items():
+            for name, keys in containers.items():
+                place = fold(node), container_id(name)
+                if generated.get(place, keys) != keys:
+                    del generated[place]
+                    yield f"At line {line.number} of the trace, {name} on {node} has lost its keys."
+    if any(line.observed and line.observed.containers for line in lines):
+        rules = rulebook_for(trace.header, WINDOWS_OBSERVED)
+        wrong = full_report(prepare(trace.header, lines, rules)).violation
+        if wrong and wrong.mismatch and wrong.mismatch.part is Part.CONTAINER:
+            yield f"Line {wrong.line} of the trace violates {wrong.rule}: {wrong.comparison}."
