@@ -223,6 +223,15 @@ class GroupPlacement:
         """Return the nodes from which a member does not keep its group away."""
         return all_hosts((self.owners[name], self.targets))
 
+    def idle_nodes(self, name: Folded) -> frozenset[Folded]:
+        """Return the nodes on which the model starts an optional member that may stay offline.
+
+        It may lack the node as a possible owner, or one of its own dependencies may.
+        """
+        if name not in self.optional:
+            return NO_NODES
+        return self.limit(name).at_least - self.hosts(name).at_least
+
 
 def place_groups(cluster: Cluster) -> dict[Folded, GroupPlacement]:
     """Return where each non-empty group can run, by its folded name.
@@ -245,6 +254,26 @@ def place_groups(cluster: Cluster) -> dict[Folded, GroupPlacement]:
     return {group: GroupPlacement(members[group], owners.get(group), nodes) for group in members}
 
 
+def _placed_by_model(cluster: Cluster) -> Iterable[GroupPlacement]:
+    completed = tuple(
+        replace(resource, possible_owners=resource.possible_owners or cluster.nodes)
+        for resource in cluster.resources
+    )
+    return place_groups(replace(cluster, resources=completed)).values()
+
+
+def idle_members(cluster: Cluster) -> dict[Resource, frozenset[Folded]]:
+    """Return each resource that the model starts where it is idle, and those nodes."""
+    if all(resource.dependency_sets is None for resource in cluster.resources):
+        return {}
+    return {
+        resource: nodes
+        for group in _placed_by_model(cluster)
+        for name, resource in group.members.items()
+        if (nodes := group.idle_nodes(name))
+    }
+
+
 def without_dependency_sets(cluster: Cluster) -> Cluster:
     """Return a design with the same placement for the model's steps, which know only "and".
 
@@ -254,12 +283,8 @@ def without_dependency_sets(cluster: Cluster) -> Cluster:
     """
     if all(resource.dependency_sets is None for resource in cluster.resources):
         return cluster
-    completed = tuple(
-        replace(resource, possible_owners=resource.possible_owners or cluster.nodes)
-        for resource in cluster.resources
-    )
     widened: dict[Folded, tuple[str, ...]] = {}
-    for group in place_groups(replace(cluster, resources=completed)).values():
+    for group in _placed_by_model(cluster):
         # Some members may run on an owner that is no target. They need their alternatives there.
         needed_on_owner = reachable(group.able_to_run_now, group.providers)
         for name in group.optional:

@@ -134,6 +134,16 @@ def transfers(log: Log, checkpoint: Checkpoint, *, has_snapshots: bool) -> Itera
         capture.includes(transferred(log, checkpoint.path, node, checkpoint))
         yield capture.sets(checkpoint.has_copy).clears(*checkpoint.deadlines)
 
+        if log.rules.harmless_captures and not checkpoint.is_container:
+            # A root without a copy may get one without a change, because that replaces no data.
+            lacks_copy = [checkpoint.listed.is_set, checkpoint.has_copy.is_unset]
+            is_readable = [here, resource.state.is_(ONLINE), checkpoint.severed.is_unset, exists]
+            first = Action(resource.own(events.CaptureCheckpoint(*names)))
+            first.needs("capture", [*lacks_copy, *is_readable, has_room])
+            first.includes(transferred(log, checkpoint.path, node, checkpoint))
+            first.sets(checkpoint.has_copy).sets(checkpoint.restored)
+            yield first.clears(*checkpoint.deadlines)
+
         failure = Action().needs("capture", ~exists, checkpoint.severed.is_set, ~has_room)
         failure.needs("capture", [here, checkpoint.due.is_below(OPTIONAL)])
         yield failure.sets(checkpoint.due, OPTIONAL)

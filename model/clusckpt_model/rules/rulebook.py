@@ -58,6 +58,8 @@ class Rulebook:
             implementations. For example, they may capture at any time while a resource is online,
             or leave an unmonitored key container unsaved.
         captures_any_time: allows the first of those freedoms alone.
+        harmless_captures: allows two captures for an online resource, which lose nothing: that of
+            a registry root without a copy, and a logged one of a tree that equals its copy.
         may_skip_early_restores: makes each restore at a move (A30) and each eager replication
             (A31) optional, as an open choice is. A shared tree is still always replicated.
     """
@@ -77,6 +79,7 @@ class Rulebook:
     of_product: bool = False
     captures_any_time: bool = False
     may_skip_early_restores: bool = False
+    harmless_captures: bool = False
 
     def chooses(self, ambiguity: AmbiguityID, choice: str) -> bool:
         """Return whether the reading makes a choice. New code uses the predicates of `Reading`."""

@@ -123,6 +123,11 @@ def capture_checkpoint(
         for entry in resendable(rules, state, name)
         if rules.names(event.checkpoint, entry)
     ]
+    captures += [
+        (Transition(state), RuleID.CAPTURE_ONLINE)
+        for entry, is_stored in _harmless(rules, state, name)
+        if is_stored and rules.names(event.checkpoint, entry)
+    ]
     return frozenset(
         outcome(Status.ERROR_SUCCESS, transition, rule) for transition, rule in (*captures, *saves)
     )
@@ -146,7 +151,22 @@ def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
     if (rules.of_product or rules.captures_any_time) and resource.state is ResourceState.ONLINE:
         names |= _out_of_date(state, name)
         names |= {entry.name for entry in resendable(rules, state, name)}
+    if any((name, root) not in state.copies for root in resource.checkpoints):
+        names |= {entry.name for entry, is_stored in _harmless(rules, state, name) if not is_stored}
     return [entry for entry in sorted_checkpoints(resource) if entry.name in names]
+
+
+def _harmless(
+    rules: Rulebook, state: ClusterState, name: Folded
+) -> Iterator[tuple[Checkpoint, bool]]:
+    """Yield each root whose capture would replace no data, and whether it has a stored copy."""
+    resource = state.resources[name]
+    if rules.harmless_captures and resource.state is ResourceState.ONLINE:
+        for entry in resource.checkpoints.values():
+            tree = monitored_copy(state, name, entry) if entry.root else None
+            copy = state.copies.get((name, entry.name))
+            if tree is not None and copy in (None, tree):
+                yield entry, copy is not None
 
 
 def _out_of_date(state: ClusterState, name: Folded) -> frozenset[CheckpointName]:

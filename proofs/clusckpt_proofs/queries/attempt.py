@@ -32,7 +32,7 @@ from clusckpt_proofs.queries.replay import (
     violating_names,
 )
 from clusckpt_proofs.queries.results import QueryResult, QueryVerdict
-from clusckpt_proofs.queries.search import default_scopes
+from clusckpt_proofs.queries.search import TINY_SCOPES, default_scopes
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import Scope
@@ -120,6 +120,7 @@ class Attempt:
 
     subject = "No cluster of any size"
     extent = "It holds for any number of nodes, resources and keys."
+    advice = " To search another size, use --scope."
 
     def __init__(self, task: Task) -> None:
         """Prepare the proof. The solver is not called until `result` is."""
@@ -161,7 +162,11 @@ class Attempt:
     def _schedule(self, formula: Term) -> Iterator[tuple[Place, int]]:
         """Yield the places to search, each with a depth, and list them in `_places`."""
         self._places = [Place(self.task, bounds, formula) for bounds in self._scopes()]
-        return ((place, depth) for depth in (SHALLOW, DEEP, UNLIMITED) for place in self._places)
+        for place in self._places:
+            if (place.bounds.nodes, place.bounds.resources, place.bounds.keys) in TINY_SCOPES:
+                yield place, DEEP
+        for depth in (SHALLOW, DEEP, UNLIMITED):
+            yield from ((place, depth) for place in self._places)
 
     def _example(self, terms: Sequence[Term], action: Action) -> FiniteRun | None:
         scopes = Scope(1, 1, 1, 4), Scope(1, 1, 2, 4), *(b.scope for b in self._scopes())
@@ -271,6 +276,7 @@ class Attempt:
         (action, _, example) = failure
         if not failure.refuted:
             return result(QueryVerdict.UNKNOWN, f"The solver timed out. {searched}")
+        searched += self.advice
         if action is None or example is None:
             where = f"after {action.name}" if action else "in an initial state"
             return result(

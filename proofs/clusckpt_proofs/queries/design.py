@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 from itertools import chain
 from pathlib import Path
@@ -45,11 +45,16 @@ class Member:
     doubtful_roots: tuple[str, ...] = ()
     """If the registry view of its checkpoints is unknown, their roots in both views."""
     has_unlisted_roots: bool = False
-    starts_only_on: frozenset[Folded] | None = None
-    """For an alternative, the nodes on which a counterexample may start it.
+    real_hosts: Hosts | None = None
+    """For an alternative, the nodes on which it can start.
 
     Its `owners` and `hosts` also have every target, because it moves with its group.
     """
+
+    @property
+    def starts_only_on(self) -> frozenset[Folded] | None:
+        """For an alternative, the nodes on which a counterexample may start it."""
+        return self.real_hosts.at_most if self.real_hosts else None
 
     @property
     def has_a_place(self) -> bool:
@@ -164,6 +169,23 @@ class Design:
         return answer
 
     @cached_property
+    def has_alternatives(self) -> bool:
+        """Whether the system lets a resource run where it is idle; see `without_idle_nodes`."""
+        return any(member.real_hosts for member in self.members)
+
+    @cached_property
+    def without_idle_nodes(self) -> "Design":
+        """The design that `alone` and `possible` are about in the formula of a query."""
+        groups = place_groups(self.cluster)
+        members = (
+            replace(m, hosts=m.real_hosts, owners=groups[fold(m.group)].owners[fold(m.name)])
+            if m.real_hosts
+            else m
+            for m in self.members
+        )
+        return replace(self, members=tuple(members))
+
+    @cached_property
     def _keys(self) -> dict[Folded, dict[str, None]]:
         """The roots that each name can mean: as the file writes it, or as the registry has it."""
         roots = {folded_path(root): root for root in self.whole.roots}
@@ -215,6 +237,12 @@ class Design:
                 "stay as in the file, even if a resource is deleted."
             ),
         ]
+        if self.has_alternatives:
+            sentences.append(
+                'With an "or" dependency, a group is assumed to run wherever one of the '
+                "alternatives can, which is our inference. Each alternative runs only on its own "
+                "nodes, and `possible` and `alone` are about those."
+            )
         if len(self.members) > self.selected:
             sentences.append(
                 "Other resources are assumed to be as in the file: they can act, and inner "
@@ -315,7 +343,7 @@ def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member
             tuple(dict.fromkeys(map(spelled, resource.registry_checkpoints))),
             tuple(root for entry in doubtful for root in in_any_view(entry)),
             "registry_checkpoints" in resource.not_known,
-            placed.hosts(name).at_most if name in placed.optional else None,
+            placed.hosts(name) if name in placed.optional else None,
         )
 
 

@@ -80,6 +80,7 @@ class _PartPlace(Place):
         task = attempt.task
         self.part = part
         self._attempt = attempt
+        self.design = attempt.design
         self.written = written
         facts = SearchFacts(cast("State", task.system.before), attempt.design, part)
         formula = facts.translated(written, has_parameters=bool(task.query.variables))
@@ -151,8 +152,12 @@ class _DesignViolation(Violation):
         read = state_symbols(self.place.written)
         has_data = any(SYMBOLS[name].range == "data" for name in read)
         shown = (read | {"owner", *(["registry"] if has_data else [])}) - {"under"}
+        if self.place.design.has_alternatives:  # The system's own tables include idle nodes.
+            shown -= {"possible", "alone"}
         _, *lines = describe(self.run, shown)
-        heading = "state of the resources that matter (false and absent entries are omitted):"
+        heading = (
+            "state of the resources that matter (false, absent and unrelated entries are omitted):"
+        )
         variables = variable_lines(self.place.task.query, self.whole.violating_names or ())
         return heading, *self.whole.with_names(lines), *variables
 
@@ -162,6 +167,7 @@ class DesignAttempt(Attempt):
 
     subject = "No run of this design"
     extent = "It holds in every run of this design, with any registry contents."
+    advice = ""
     _places: list[_PartPlace]
 
     def __init__(

@@ -42,6 +42,8 @@ from clusckpt_spec.system.terms import Term
 HOSTS: Final = "design_hosts"
 _SELECTED: Final = z3.Function("design_selected", unbounded().resource, z3.BoolSort())
 _MOVES_ALONG: Final = z3.Function("design_moves_along", unbounded().resource, z3.BoolSort())
+_STARTS: Final = z3.Function("design_starts", unbounded().resource, unbounded().node, z3.BoolSort())
+_ALONE: Final = z3.Function("design_alone", unbounded().resource, z3.BoolSort())
 FIRST_OWNER: Final = z3.Function("design_first_owner", unbounded().resource, unbounded().node)
 
 NUMBER: Final = z3.Function("design_number", unbounded().resource, z3.IntSort())
@@ -121,9 +123,12 @@ class DesignTerms:
         for name in sorted(names_in(formula)):
             constant = self._constant(name.sort, design.meanings(name)[0])
             formula = z3.substitute(formula, (name.term, constant))
-        if self._replicates:
-            r = z3.Var(0, s.sorts.resource)
-            n = z3.Var(1, s.sorts.node)
+        r = z3.Var(0, s.sorts.resource)
+        n = z3.Var(1, s.sorts.node)
+        if design.has_alternatives:
+            real = (s.possible, self._can_start(r, n)), (s.alone, self._is_really_alone(r))
+            formula = z3.substitute_funs(formula, *real)
+        elif self._replicates:
             formula = z3.substitute_funs(formula, (s.possible, _hosts(s, r, n)))
         has_others = len(design.members) > design.selected or design.has_unlisted_resources
         if not (has_parameters and has_others):
@@ -131,6 +136,42 @@ class DesignTerms:
         parameters, body = opened(formula)
         selected = [_SELECTED(r) for r in parameters if r.sort() == s.sorts.resource]
         return ForAll(parameters, Implies(And(selected), body))
+
+    def classes(self, r: Term, of: Callable[[Member], _Value]) -> Iterator[tuple[Term, _Value]]:
+        """Group the members by `of`. For each group, yield "`r` is in it" and the value of `of`."""
+        return ((r == constant, of(member)) for member, constant in self.resources.items())
+
+    def _unknown(self, _predicate: z3.FuncDeclRef, guess: Term, /, *_arguments: Term) -> Term:
+        """Return what the file leaves open. A search may guess, because its run is replayed."""
+        return guess
+
+    def _can_start(self, r: Term, n: Term) -> Term:
+        """Return `possible` for a query. The system gives an alternative its idle nodes too."""
+        can_host = _hosts(self.s, r, n)
+        limits = []
+        for has, hosts in self.classes(r, lambda member: member.real_hosts):
+            if hosts:
+                maybe = And(self._among(n, hosts.at_most), self._unknown(_STARTS, can_host, r, n))
+                limits.append(Implies(has, Or(self._among(n, hosts.at_least), maybe)))
+        return And(can_host, *limits)
+
+    def _is_really_alone(self, r: Term) -> Term:
+        """Return `alone` for a query. The invariants need the system's own, with idle nodes."""
+        real = self.design.without_idle_nodes
+
+        def answers(member: Member) -> tuple[bool | None, bool | None]:
+            return (
+                self.design.is_alone(member, replicates=self._replicates),
+                real.is_alone(real.by_name[fold(member.name)], replicates=self._replicates),
+            )
+
+        alone = self.s.alone(r)
+        for has, (in_system, really) in self.classes(r, answers):
+            if really and not in_system:
+                alone = Or(has, alone)
+            elif really != in_system:
+                alone = Or(And(has, self._unknown(_ALONE, alone, r)), alone)
+        return alone
 
     def _where(self, hosts: Hosts, owners: Hosts, r: Term, n: Term) -> Term:
         """Return the bounds on whether a node can host a resource, and is a possible owner."""
@@ -166,6 +207,9 @@ class ProofFacts(DesignTerms):
 
     The roots are numbered in sorted order, so those at or below one root are an interval.
     """
+
+    def _unknown(self, predicate: z3.FuncDeclRef, _guess: Term, /, *arguments: Term) -> Term:
+        return predicate(*arguments)
 
     def _hosts_of(self, member: Member) -> Hosts:
         """Return a member's hosts. None is certain if its group may have unlisted resources."""

@@ -125,7 +125,7 @@ def describe(run: FiniteRun, symbols: frozenset[str]) -> Iterator[str]:
     """
     hidden = {name for name, symbol in SYMBOLS.items() if symbol.role is Role.HISTORY} - symbols
     states = execute(run.program, run.start, run.steps)
-    yield "state (false and absent entries are omitted):"
+    yield "state (false, absent and unrelated entries are omitted):"
     yield from (f"     {fact}" for fact in facts(run.program, run.start, symbols))
     for number, instance in enumerate(run.steps, 1):
         sentence = SENTENCES[instance[0]].format_map(argument_names(run.program, instance))

@@ -13,6 +13,9 @@ from clusckpt_spec.system.terms import Term
 SMALL_SCOPE_STEPS: Final = 14
 """The default depth of a small scope. Microsoft's scenario for rule 6 takes 11 steps."""
 
+TINY_SCOPES: Final = ((1, 1, 1), (1, 2, 1))
+"""The nodes, resources and keys of the scopes in which even a deep search is quick."""
+
 _SMALL: Final = 4
 """The largest product of nodes, resources and keys that counts as a small scope."""
 
@@ -22,7 +25,7 @@ def default_scopes(formula: Term, steps: int | None) -> list[Bounds]:
     counted = _variables(Reader().read(formula)) if is_finite(formula) else Counter()
     needed = [max(1, min(counted[sort], MAX_SIZE)) for sort in ("Node", "Resource", "Key")]
     usual = [(1, 1, 1), (2, 2, 1), (2, 2, 2)]
-    scopes = {*usual} | {
+    scopes = {*usual, *TINY_SCOPES} | {
         (max(nodes, needed[0]), max(resources, needed[1]), max(keys, needed[2]))
         for nodes, resources, keys in usual
     }

@@ -216,9 +216,12 @@ class WholeDesign:
                 return any(lies_under(root, key) for root in self._roots[name])
             case "possible", name, node if replicates(self._reading):
                 return node in self._placed[name].limit(name).at_least  # Its copies reach them all.
-            case "possible" | "hosts", name, node:
-                group = self._placed[name]
-                return node in group.targets.at_least | group.hosts(name).at_least
+            case "possible", name, node:  # An idle alternative moves with its group.
+                return node in self._placed[name].targets.at_least or self._rigid(
+                    "hosts", arguments
+                )
+            case "hosts", name, node:
+                return node in self._placed[name].hosts(name).at_least
             case "alone", name:
                 return not any(self._collide(name, other) for other in self._roots if other != name)
         return {"absent": ABSENT, "empty": EMPTY}[symbol]
@@ -229,11 +232,14 @@ class WholeDesign:
         return not any(states.isdisjoint(self._now("status", names)) for names in sets)
 
     def _collide(self, name: Folded, other: Folded) -> bool:
-        return any(overlap(a, b) for a in self._roots[name] for b in self._roots[other]) and any(
-            self._rigid("hosts", (runner, node)) and self._rigid("possible", (writer, node))
-            for runner, writer in ((name, other), (other, name))
-            for node in self._elements["Node"]
-        )
+        if not any(overlap(a, b) for a in self._roots[name] for b in self._roots[other]):
+            return False
+        for runner, writer in ((name, other), (other, name)):
+            group = self._placed[writer]
+            written = group.owners[writer] if replicates(self._reading) else group.hosts(writer)
+            if self._placed[runner].hosts(runner).at_least & written.at_least:
+                return True
+        return False
 
     def _first_entry(self, symbol: str, arguments: tuple[Element, ...]) -> Element:
         match symbol, *arguments:

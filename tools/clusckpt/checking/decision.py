@@ -1,17 +1,34 @@
-"""Get the oracle's decision for a report, and describe what a pass assumes."""
+"""Get the oracle's decision for a report, with what a pass assumes and what it has tested."""
 
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 from dataclasses import replace
-from typing import cast, get_args
+from typing import Final, cast, get_args
 
 from msgspec import structs
 
 from clusckpt.checking.options import CheckOptions
-from clusckpt.oracle import VerdictKind, with_open_choices
+from clusckpt.oracle import Judgement, VerdictKind, with_open_choices
 from clusckpt.oracle.common import incomplete_settings
-from clusckpt.oracle.decision import BudgetedLines, Decision, causes, decide
+from clusckpt.oracle.decision import (
+    BudgetedLines,
+    Decision,
+    Findings,
+    causes,
+    decide,
+    ordinary_violations,
+)
+from clusckpt.oracle.explanation import REFUTABLE_BY, VerdictBasis, verdict_basis
+from clusckpt.oracle.preparation import Alternatives
 from clusckpt.pages.descriptions import log_assumptions
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, OwnChoice
+from clusckpt_spec.register import RuleID
+
+_ABOUT_DATA: Final = frozenset(
+    rule for rule, results in REFUTABLE_BY.items() if {"registry", "stored"} & {*results}
+)
 
 
 def decision_for(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decision:
@@ -25,6 +42,52 @@ def with_assumptions(done: Decision) -> Decision:
         return done
     found = (*done.assumptions, *_assumptions(done))
     return replace(done, assumptions=tuple(sorted(found, key=lambda record: record.line)))
+
+
+def without_idle_doubts(judgement: Judgement, alternatives: Alternatives) -> Judgement:
+    """Return the verdict, or an undecided one if it may rest on an idle alternative."""
+    reports = {name: alternatives.idle.judged(found) for name, found in judgement.reports.items()}
+    return judgement if reports == judgement.reports else Judgement(reports, judgement.deciding)
+
+
+def basis_of(
+    found: Findings,
+    budget: Callable[[], AbstractContextManager[object]],
+    required: frozenset[RuleID],
+    *,
+    needs_values: bool = False,
+) -> VerdictBasis | None:
+    """Return what a trace tested, or None if it violates a rule. Each search gets a `budget`.
+
+    A line earns nothing for a rule that it would violate without an assumption. Nor does it earn
+    anything for data that only a harmless capture explains, because no rule requires one.
+    """
+    trace = found.trace
+    excused: dict[int, frozenset[RuleID]] = {}
+    if found.ordinary.violation and not found.report.violation:
+        with budget():
+            violations = (found.ordinary.violation, *ordinary_violations(trace))
+        excused = {wrong.line: wrong.rules for wrong in violations}
+
+    def basis_under(rules: Rulebook) -> VerdictBasis | None:
+        with budget():
+            return verdict_basis(
+                trace.header,
+                found.lines,
+                rules,
+                found.follower,
+                required,
+                excused=excused,
+                needs_values=needs_values,
+            )
+
+    plain = replace(trace.rules, harmless_captures=False)
+    if (basis := basis_under(plain)) or found.report.violation:
+        return basis
+    with budget():
+        for wrong in ordinary_violations(trace.under(plain)):
+            excused[wrong.line] = _ABOUT_DATA
+    return basis_under(trace.rules)
 
 
 def with_missed_choices(

@@ -3,12 +3,18 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from msgspec import structs
 
 from clusckpt.checking import additions
-from clusckpt.checking.decision import decision_for, with_missed_choices
+from clusckpt.checking.decision import (
+    basis_of,
+    decision_for,
+    with_missed_choices,
+    without_idle_doubts,
+)
 from clusckpt.checking.header_reading import other_reading, rejection_note, suggestion
 from clusckpt.checking.lagging_copies import lag_advice
 from clusckpt.checking.log_advice import state_advice, undecided_advice
@@ -30,10 +36,9 @@ from clusckpt.oracle.decision import (
     Decision,
     causes,
     crash_after_stop,
-    excused_rules,
     longer_time,
 )
-from clusckpt.oracle.explanation import header_hint, verdict_basis
+from clusckpt.oracle.explanation import header_hint
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt_spec.readings import MS_CMRP
@@ -43,6 +48,9 @@ ADDITION_SHARE: Final = 0.25
 
 REQUESTED_SHARE: Final = 100
 """The same, for a part that the user asked for."""
+
+MAX_BASIS_SEARCHES: Final = 4
+"""How many searches `basis_of` can make, each with its own share."""
 
 REQUIRED_RULES_SHARE: Final = 2
 """The same, for finding the required rules. That can replay all that the verdict took."""
@@ -71,11 +79,11 @@ def check_trace(
     trace = replace(trace, header=alternatives.header, lines=alternatives.lines(trace.lines))
     notes = []
     with failed_outputs() as errors:
-        check = _Check(trace, options, searching)
+        check = _Check(trace, options, searching, alternatives)
         if named is MS_CMRP and not check.done.has_passed:
             notes.append(suggestion(named))
         elif named and not check.done.has_passed:
-            second = _Check(trace, replace(options, default=named), searching)
+            second = _Check(trace, replace(options, default=named), searching, alternatives)
             if second.done.has_passed:
                 notes.append(rejection_note(named, check.done))
                 check = second
@@ -87,7 +95,13 @@ def check_trace(
 class _Check:
     """Decides a trace, and on request adds the parts of a report that follow the verdict."""
 
-    def __init__(self, trace: TraceFile, options: CheckOptions, searching: Progress | None) -> None:
+    def __init__(
+        self,
+        trace: TraceFile,
+        options: CheckOptions,
+        searching: Progress | None,
+        alternatives: Alternatives,
+    ) -> None:
         done = None
         if trace.cuts:
             from clusckpt.checking.cut_lines import decide_with_cuts  # noqa: PLC0415 - rarely needed
@@ -99,6 +113,8 @@ class _Check:
         done = done or decision_for(trace.header, lines, options)
         if (header := with_missed_choices(trace.header, lines, done, options)) != trace.header:
             trace, done = replace(trace, header=header), decision_for(header, lines, options)
+        if (judgement := without_idle_doubts(done.judgement, alternatives)) is not done.judgement:
+            done = replace(done, judgement=judgement, assumptions=())
         self.done: Decision = done
         self._trace = trace
         self._lines = lines
@@ -151,18 +167,9 @@ class _Check:
                 checked = replace(checked, evidence=additions.collect_evidence(checked))
         if done.has_passed and done.deciding.report.kind is VerdictKind.CONFORMS:
             share = REQUIRED_RULES_SHARE if options.required else ADDITION_SHARE
-            found = done.deciding
-            excused = None
-            with self._part("find the lines that need an assumption", share=share):
-                excused = excused_rules(found)
-            with self._part("list the tested rules", share=share):
-                basis = verdict_basis(
-                    trace.header,
-                    found.lines,
-                    checked.rules,
-                    found.follower,
-                    options.required,
-                    excused=excused,
+            with self._part("list the tested rules", share=MAX_BASIS_SEARCHES * share):
+                basis = basis_of(
+                    done.deciding, partial(self._lines.budget, share), options.required
                 )
                 checked = replace(checked, basis=basis)
         if options.status_only:

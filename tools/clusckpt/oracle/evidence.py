@@ -89,6 +89,5 @@ def record_ambiguities(
 
 
 def _verdict(trace: PreparedTrace, rules: Rulebook) -> VerdictKind:
-    if is_from_system(trace.header):
-        rules = replace(rules, of_product=True)
+    rules = replace(rules, of_product=is_from_system(trace.header), harmless_captures=True)
     return full_report(trace.under(rules)).kind

@@ -6,12 +6,14 @@ from msgspec.structs import replace
 
 from clusckpt.design.advice.definitions import Advice, Place, example_design
 from clusckpt.design.collisions.corrections import doubtful_containers, doubtful_entries
-from clusckpt.design.collisions.hosts import stranded_resources
+from clusckpt.design.collisions.hosts import hosts_of_resources, stranded_resources
 from clusckpt.design.collisions.overlaps import comparison_key
-from clusckpt.design.collisions.roots import Entry
+from clusckpt.design.collisions.roots import Entry, roots_of
 from clusckpt.files.doubtful_keys import Doubt
-from clusckpt.files.messages import quoted
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt.files.messages import listed, quoted
+from clusckpt_model.names import fold
+from clusckpt_model.placement import idle_members
+from clusckpt_spec.formats.cluster import Cluster, Resource
 
 
 def _doubtful_keys(cluster: Cluster) -> Iterator[Place]:
@@ -46,6 +48,54 @@ def _impossible_owners(cluster: Cluster) -> Iterator[Place]:
         detail = f"owns its group {quoted(resource.group)} but is not one of its possible owners"
         yield Place(resource, owner, "", detail)
 
+
+def _idle_beside_another(cluster: Cluster) -> Iterator[Place]:
+    idle = idle_members(cluster)
+    hosts = hosts_of_resources(cluster) if idle else {}
+    for resource, nodes in idle.items():
+        for own in roots_of(resource, cluster.platform):
+            sharing = [
+                other.name
+                for other in cluster.resources
+                if other.name != resource.name and nodes & hosts[fold(other.name)].at_least
+                for entry in roots_of(other, cluster.platform)
+                if entry.root.covers(own.root) or own.root.covers(entry.root)
+            ]
+            if sharing:
+                detail = f"is used by {listed(dict.fromkeys(sharing))} where this resource is idle"
+                yield Place(resource, own.given, fold(own.text), detail)
+
+
+_TWINS = example_design(r"Software\Acme", instances=("A", "B"))
+
+IDLE_ALTERNATIVE = Advice(
+    id="idle-alternative",
+    title="The checkpoint of an alternative must be added in its own site",
+    reason=(
+        "Adding a checkpoint copies the key from the node that owns the group. Where this "
+        "resource stays offline, the key has the data of another resource, which its next start "
+        "would then restore in its own site."
+    ),
+    advice="Add the checkpoint only while the group is on a node where this resource can run.",
+    source="KB174070",
+    example=replace(
+        _TWINS,
+        groups=_TWINS.groups[:1],
+        resources=(
+            replace(_TWINS.resources[0], possible_owners=("N1",)),
+            replace(_TWINS.resources[1], group="A group", possible_owners=("N2",)),
+            Resource(
+                "App",
+                "A group",
+                possible_owners=("N1", "N2"),
+                dependencies=("A", "B"),
+                dependency_sets=(("A", "B"),),
+            ),
+        ),
+    ),
+    find=_idle_beside_another,
+    level="note",
+)
 
 _ON_N1 = example_design()
 

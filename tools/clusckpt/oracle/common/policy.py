@@ -162,6 +162,7 @@ def varied(base: Rulebook, chosen: Reading) -> Rulebook:
     return replace(
         rulebook(replace(chosen, name=base.reading.name)),
         of_product=base.of_product,
+        harmless_captures=base.harmless_captures,
         may_skip_early_restores=base.may_skip_early_restores or is_early,
     )
 
@@ -169,8 +170,8 @@ def varied(base: Rulebook, chosen: Reading) -> Rulebook:
 def rulebook_for(header: Header, reading: Reading) -> Rulebook:
     """Return the rulebook with which a reading applies to the trace that has this header."""
     if header.conform is None:
-        return rulebook(reading)
-    base = tolerant_rulebook(reading)
+        return replace(rulebook(reading), harmless_captures=True)
+    base = replace(tolerant_rulebook(reading), harmless_captures=True)
     chosen = base.reading
     for own_choice in header.conform.own_choices.get(reading.name, ()):
         ambiguity, choice = own_choice.split()

@@ -21,7 +21,7 @@ from clusckpt.oracle.decision.open_choices import (
     failure_of,
 )
 from clusckpt.oracle.decision.own_choices import OwnChoices
-from clusckpt.oracle.decision.passes import Findings, excused_rules, full_report
+from clusckpt.oracle.decision.passes import Findings, full_report, ordinary_violations
 from clusckpt.oracle.decision.result import Decision
 from clusckpt.oracle.decision.whole_trace import BudgetedLines, decide
 
@@ -39,9 +39,9 @@ __all__ = [
     "count_checkpoints",
     "crash_after_stop",
     "decide",
-    "excused_rules",
     "failure_of",
     "full_report",
     "judge_prepared",
     "longer_time",
+    "ordinary_violations",
 ]

@@ -34,11 +34,10 @@ from clusckpt.oracle.preparation.accepted_run import accepted_lines
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
-from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.logs.cluster import capture_seconds
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
-from clusckpt_spec.register import RuleID
 
 ORDINARY_SHARE: Final = 0.5
 """The budget of the ordinary passes together, relative to that of the full pass."""
@@ -291,18 +290,14 @@ def shared_quick_pass(traces: Sequence[PreparedTrace]) -> dict[str, Report]:
     }
 
 
-def excused_rules(found: Findings) -> dict[int, frozenset[RuleID]]:
-    """Return, by line, the rules that a conforming trace violates without its assumptions.
+def ordinary_violations(trace: PreparedTrace) -> list[Violation]:
+    """Return the violations of the ordinary run, with and without the rules of their causes.
 
-    The verdict needs only the first such line, so the ordinary run is followed again.
+    A verdict needs only the first, so this follows the run again.
     """
-    if found.report.violation or not found.ordinary.violation:
-        return {}
-    violations = [found.ordinary.violation]
+    violations: list[Violation] = []
     with suppress(OutOfWork):
-        strict = take_passes(
-            found.trace, lambda _: nullcontext(), is_strict=True, passes=PASSES[:1]
-        )
+        strict = take_passes(trace, lambda _: nullcontext(), is_strict=True, passes=PASSES[:1])
         violations += strict.ordinary.violations
-        violations += with_causes(found.trace, strict.ordinary).violations
-    return {wrong.line: wrong.rules for wrong in violations}
+        violations += with_causes(trace, strict.ordinary).violations
+    return violations

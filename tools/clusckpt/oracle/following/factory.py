@@ -42,9 +42,8 @@ def follower_for(header: Header, rules: Rulebook, *, keep_going: bool = False) -
 
 def is_standard(rules: Rulebook) -> bool:
     """Return whether a rulebook has only the clauses of its reading."""
-    return replace(rules, of_product=False, may_skip_early_restores=False) == rulebook(
-        rules.reading
-    )
+    plain = replace(rules, of_product=False, may_skip_early_restores=False, harmless_captures=False)
+    return plain == rulebook(rules.reading)
 
 
 def follower_for_any_rules(

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from clusckpt.oracle.common.calls import call_failed
+from clusckpt.oracle.preparation.idle_checkpoints import IdleCheckpoints
 from clusckpt_model.logs.cluster import OFFLINE, ONLINE, PARTLY_ONLINE
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import place_groups, sets_of_alternatives, without_dependency_sets
@@ -19,12 +20,17 @@ from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 
 class Alternatives:
-    """Rewrites a trace for the model. `header` has the same placement and no dependency sets."""
+    """Rewrites a trace for the model. `header` has the same placement and no dependency sets.
+
+    Every verdict on the rewritten lines must go through `idle`.
+    """
 
     def __init__(self, header: Header) -> None:
         """Find the alternatives that a header states."""
         cluster = header.cluster
         self.header = replace(header, cluster=without_dependency_sets(cluster))
+        # A class or an adapter is tested on the widened design itself.
+        self.idle = IdleCheckpoints(self.header.cluster if header.conform else cluster)
         self._dependents = [*filter(sets_of_alternatives, cluster.resources)]
         self._groups = {fold(resource.group) for resource in self._dependents}
         self._optional: dict[Folded, Resource] = {}
@@ -43,6 +49,7 @@ class Alternatives:
         """Return a line without the states of idle alternatives, or a failed start of one."""
         if not self._optional:
             return line
+        self.idle.note(line)
         match line.event:
             case OnlineClusterResource(name) if fold(name) in self._optional and call_failed(line):
                 line = replace(line, event=Observe(), returned=None)

@@ -9,10 +9,13 @@ from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames, reference_faults
 from clusckpt.files.locations import FileLine
+from clusckpt.files.messages import describe, listed
+from clusckpt.files.written_keys import read_key
 from clusckpt.testkit.systems.small_cluster import EXAMPLES
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, Path, fold, join_path
+from clusckpt_model.placement import idle_members
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -84,6 +87,25 @@ def described(keywords: Mapping[str, object]) -> Cluster:
     first = None if possible else next(iter(nodes), None)
     placed = tuple(Group(name, owners.get(folded, first)) for folded, name in names.items())
     return Cluster(CLUSTER_FORMAT, nodes, placed, resources)
+
+
+def design_warnings(cluster: Cluster) -> list[str]:
+    """Return where the model does more for a design than a real cluster would."""
+    keys = (entry.key for resource in cluster.resources for entry in resource.registry_checkpoints)
+    messages = hive_warnings(keys)
+    idle = [r.name for r in idle_members(cluster) if r.registry_checkpoints or r.crypto_checkpoints]
+    if idle:
+        messages.append(
+            f"the model restores the checkpoints of the alternative {listed(idle)} on every node "
+            "of its group, even where a real cluster leaves it offline"
+        )
+    return messages
+
+
+def hive_warnings(keys: Iterable[str]) -> list[str]:
+    """Return a review's message for the first key that is not in HKEY_LOCAL_MACHINE, if any."""
+    faults = (read_key(key).fault for key in keys if key.upper().startswith("HK"))
+    return [describe(*fault[:3]) for fault in faults if fault][:1]
 
 
 def registry_roots(cluster: Cluster) -> list[Path]:

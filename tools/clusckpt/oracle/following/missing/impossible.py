@@ -70,6 +70,7 @@ class TraceFacts:
             or rules.reading.may_monitor_recreated_root
             or rules.of_product
             or rules.captures_any_time
+            or rules.harmless_captures
             or self._can_change("copies", "quorum", besides=(events.RestoreClusterDatabase,))
         )
 

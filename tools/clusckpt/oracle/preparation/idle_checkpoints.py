@@ -1,0 +1,119 @@
+"""Withhold a verdict that may rest on the restore of an alternative where it is idle.
+
+The model starts an alternative on every node of its group, and so restores its checkpoints there.
+A real cluster does not. That can only matter if somebody else uses the key on such a node.
+"""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+
+from clusckpt.files.messages import quoted
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt_model.containers import container_id
+from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, overlap
+from clusckpt_model.placement import idle_members
+from clusckpt_model.registry import key_path
+from clusckpt_model.rules import Part
+from clusckpt_model.state import CheckpointName
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats.cluster import Cluster, View
+from clusckpt_spec.formats.events import ClusterResourceControl
+from clusckpt_spec.formats.trace import TraceLine
+
+_Checkpoint = tuple[Folded, FoldedPath]
+"""A resource and a root. The path of a container is its ID below an empty component."""
+
+
+class IdleCheckpoints:
+    """Collects the doubtful checkpoints of one trace, line by line."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        """Start with the checkpoints of a design that still has its dependency sets."""
+        self._platform = cluster.platform
+        idle = idle_members(cluster)
+        self._idle_nodes = {fold(resource.name): nodes for resource, nodes in idle.items()}
+        self._names = {fold(resource.name): resource.name for resource in idle}
+        self._listed: dict[_Checkpoint, str] = {}  # each as it is written
+        self._used: set[tuple[Folded, FoldedPath]] = set()  # by node
+        for resource in cluster.resources if idle else ():
+            for entry in resource.registry_checkpoints:
+                self._listed[fold(resource.name), self._path(entry.key, entry.view)] = entry.key
+            for given in resource.crypto_checkpoints:
+                self._listed[fold(resource.name), _container(given)] = given
+
+    def _path(self, key: str, view: View = "native") -> FoldedPath:
+        return key_path(key, view, self._platform)
+
+    def note(self, line: TraceLine) -> None:
+        """Record the keys that a line uses, and a checkpoint that it may add."""
+        if not self._idle_nodes:
+            return
+        with suppress(InvalidPath):  # A control code may have any input.
+            self._used.update(self._uses(line))
+            event = line.event
+            if isinstance(event, ClusterResourceControl) and event.input:
+                code = control_code(event.code).name
+                view: View = "32" if code.endswith("32BIT") else "native"
+                path = (
+                    _container(event.input) if "CRYPTO" in code else self._path(event.input, view)
+                )
+                if code.startswith("ADD"):
+                    self._listed[fold(event.resource), path] = event.input
+
+    def _uses(self, line: TraceLine) -> Iterator[tuple[Folded, FoldedPath]]:
+        event = line.event
+        node = fold(getattr(event, "node", None) or "")
+        if key := getattr(event, "key", None):
+            yield node, self._path(key, getattr(event, "view", "native"))
+        if container := getattr(event, "container", None):
+            yield node, _container(container)
+        if seen := line.observed:
+            yield from ((fold(n), key_path(key)) for n in seen.registry for key in seen.registry[n])
+            for name, containers in seen.containers.items():
+                yield from ((fold(name), _container(given)) for given in containers)
+
+    def _doubtful(self) -> Iterator[tuple[_Checkpoint, list[FoldedPath]]]:
+        """Yield each doubtful checkpoint, with the roots whose data it may affect."""
+        for name, root in self._listed:
+            if nodes := self._idle_nodes.get(name):
+                others = [
+                    path for other, path in self._listed if other != name and overlap(root, path)
+                ]
+                if others or any(node in nodes and overlap(root, key) for node, key in self._used):
+                    yield (name, root), [root, *others]
+
+    def judged(self, report: Report) -> Report:
+        """Return the report, or an undecided one if a doubtful checkpoint can explain it."""
+        doubtful = dict(self._doubtful())
+        if not doubtful or report.kind is VerdictKind.UNDECIDED:
+            return report
+        roots = [root for affected in doubtful.values() for root in affected]
+        if others := [found for found in report.violations if not _is_about(found, roots)]:
+            return replace(report, violations=tuple(others))
+        checkpoint = next(iter(doubtful))
+        reason = (
+            f"the model restores {quoted(self._listed[checkpoint])} of the alternative "
+            f"{quoted(self._names[checkpoint[0]])} even where that stays offline, and the key is "
+            "in use there or shared; check the log of each site with a header for that site alone"
+        )
+        return Report(report.reading, VerdictKind.UNDECIDED, report.explained, (), reason)
+
+
+def _container(given: str) -> FoldedPath:
+    return Folded(""), container_id(given)
+
+
+def _is_about(violation: Violation, roots: list[FoldedPath]) -> bool:
+    """Return whether a violation may be about the data under some roots."""
+    mismatch = violation.mismatch
+    if mismatch is None:  # The status of a write shows whether its target exists.
+        return violation.event.startswith("Reg") or not violation.is_about_status
+    match mismatch.part, mismatch.where:
+        case Part.CONTAINER, str(given):
+            return _container(given) in roots
+        case Part.COPY, CheckpointName(folded=given):
+            return any(overlap(key_path(given), root) for root in roots)
+        case Part.REGISTRY, tuple(path):
+            return any(overlap(path, root) for root in roots)
+    return False
