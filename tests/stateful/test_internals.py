@@ -145,6 +145,48 @@ def test_every_private_name_resolves():
     assert Shrinker.explain.__qualname__ == "Shrinker.explain"
 
 
+def test_the_end_of_an_example_is_reported():
+    """`cleanup` resolves, and runs while the exception of the example is being handled."""
+    failures = []
+
+    @settings(phases=[Phase.generate])
+    @hypothesis.given(hypothesis.strategies.booleans())
+    def example(fails):
+        internals.after_example(lambda has_failed: failures.append((fails, has_failed)))
+        assert not fails
+
+    with pytest.raises(AssertionError):
+        example()
+
+    assert set(failures) == {(False, False), (True, True)}
+
+
+def test_an_example_can_be_hidden():
+    """`_current_build_context` resolves."""
+    seen = []
+
+    @hypothesis.given(hypothesis.strategies.none())
+    def example(_):
+        with internals.outside_example():
+            seen.append(hypothesis.currently_in_test_context())
+        seen.append(hypothesis.currently_in_test_context())
+
+    example()
+
+    assert seen == [False, True]
+
+
+@pytest.mark.parametrize("name", ["cleanup", "_current_build_context"])
+def test_a_missing_name_for_examples_raises_nothing(monkeypatch, name):
+    """Only the support for `@given` is lost."""
+    finished = []
+    monkeypatch.delattr(hypothesis.control, name)
+    with internals.outside_example():
+        internals.after_example(lambda has_failed: finished.append(has_failed))  # noqa: PLW0108
+
+    assert not finished
+
+
 def test_programs_do_not_depend_on_imported_modules(monkeypatch):
     """Hypothesis would mix the literals of local modules into its draws."""
 

@@ -257,6 +257,9 @@ CheckpointOracle().watch(ReferenceCluster).set_value("N1", "App", "Data", b"1")
 
 class Machine(CheckpointMachine):
     create_system = ReferenceCluster
+    left_out = ["QuorumChange"]
+
+from clusckpt.pytest_plugin import CheckpointOrakel
 """
 
 
@@ -279,4 +282,5 @@ def test_mypy_finds_only_the_mistakes_in_a_users_program(unpacked, tmp_path):
         ("6", "[attr-defined]"),
         ("7", "[arg-type]"),
         ("12", "[attr-defined]"),
+        ("19", "[attr-defined]"),
     ], finished.stdout

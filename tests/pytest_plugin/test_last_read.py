@@ -1,0 +1,170 @@
+"""The last read of `watch`: at the end of a test, of an example of Hypothesis, or of a block."""
+# ruff: noqa: D101
+
+from contextlib import closing, suppress
+
+import pytest
+from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import strategies as st
+
+from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
+from tests.support.plain_cluster import PlainCluster
+
+pytest_plugins = ["pytester"]
+
+KEY, PATH = "Software\\Acme", ("software", "acme")
+LARGE = 5
+FEW = settings(max_examples=8, suppress_health_check=list(HealthCheck), derandomize=True)
+
+
+class Mine(PlainCluster):
+    has_exited = False
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.has_exited = True
+        self.keys["N1"].clear()
+
+
+@pytest.fixture
+def oracle():
+    with closing(CheckpointOracle()) as created:
+        created.is_fixture = True
+        yield created
+
+
+def written(system, port=2):
+    system.online("SQL")
+    system.set_value("N1", KEY, "Port", port)
+    return system
+
+
+def move_loses_a_large_port(system, port):
+    system.quirk = "no restore at a move" if port >= LARGE else ""
+    system.move("G", "N2")
+
+
+def violation_is_caught(system, port):
+    with suppress(RuleBroken):
+        move_loses_a_large_port(system, port)
+
+
+def example_is_discarded(system, port):
+    violation_is_caught(system, port)
+    assume(port < LARGE)
+
+
+def only_the_last_read_shows_it(system, port):
+    if port >= LARGE:
+        system.keys["N1"][PATH]["port"] = 0
+
+
+@pytest.mark.parametrize(
+    "act",
+    [
+        move_loses_a_large_port,
+        violation_is_caught,
+        example_is_discarded,
+        only_the_last_read_shows_it,
+    ],
+)
+def test_hypothesis_shrinks_to_an_example_that_fails(oracle, act):
+    ports = []
+
+    @settings(FEW, phases=["generate", "shrink"], report_multiple_bugs=False)
+    @given(st.integers(3, 7))
+    def example(port):
+        ports.append(port)
+        act(written(oracle.watch(Mine), port), port)
+
+    with pytest.raises(RuleBroken):
+        example()
+
+    assert ports[-1] == LARGE
+
+
+def test_examples_of_a_correct_class_conform(oracle):
+    @FEW
+    @given(st.integers(2, 4))
+    def example(port):
+        violation_is_caught(written(oracle.watch(Mine), port), port)
+
+    example()
+
+    assert [kind.value for kind, _ in oracle.verdicts()] == ["conforms"] * 3
+
+
+def test_damage_before_the_end_of_a_block_is_found(oracle):
+    system = written(oracle.watch(Mine))
+    with pytest.raises(RuleBroken) as raised, system:
+        only_the_last_read_shows_it(system, LARGE)
+
+    assert system.has_exited
+    assert not hasattr(raised.value, "__notes__")
+
+
+def test_an_operation_after_a_block_is_checked(oracle):
+    class Reusable(Mine):
+        def __exit__(self, *_):
+            pass
+
+    with oracle.watch(Reusable) as system:
+        written(system)
+
+    with pytest.raises(RuleBroken):
+        move_loses_a_large_port(system, LARGE)
+
+
+TEAR_DOWN = r"""
+import unittest
+import pytest
+from tests.support.plain_cluster import PlainCluster
+
+class Closable(PlainCluster):
+    def close(self):
+        pass
+
+class Test(unittest.TestCase):
+    @pytest.fixture(autouse=True)
+    def _oracle(self, checkpoint_oracle):
+        self.oracle = checkpoint_oracle
+
+    def start(self, kind):
+        self.system = self.oracle.watch(kind)
+        self.system.online("SQL")
+
+    def tearDown(self):
+        self.system.keys["N1"].clear()
+
+    def test_open(self):
+        self.start(Closable)
+
+    def test_closed(self):
+        self.start(Closable)
+        self.system.close()
+
+    def test_open_without_the_method(self):
+        self.start(PlainCluster)
+
+    def test_closed_without_the_method(self):
+        self.start(PlainCluster)
+        self.oracle.check()
+        self.oracle.close()
+"""
+
+
+def test_a_failed_last_read_names_a_call_that_helps(pytester):
+    pytester.makepyfile(TEAR_DOWN)
+    ran = pytester.inline_run("-W", "error", "--tb=short")
+    passed, _, failed = ran.listoutcomes()
+    with_method, without_method = (report.longreprtext for report in failed)
+
+    assert [report.head_line for report in passed] == [
+        "Test.test_closed",
+        "Test.test_closed_without_the_method",
+    ]
+    assert "Only the read that watch makes at the end of the test failed" in with_method
+    assert "call close() on the object" in with_method
+    assert "call checkpoint_oracle.check() and then checkpoint_oracle.close()" in without_method
