@@ -30,6 +30,7 @@ EXAMPLES = {
     "missing-checkpoint": set(),
     "mixed-versions": set(),
     "node-identity-key": set(),
+    "node-key-container": set(),
     "node-specific-key": set(),
     "non-exportable-key": set(),
     "owner-not-possible": set(),

@@ -10,13 +10,17 @@ import clusckpt
 from clusckpt.cli.options import ReviewFormat
 from clusckpt.design.review import findings, read_design
 from tests.support.commands import run
+from tests.support.design.review.containers import may_be_one
 from tests.support.design.review.design_and_output import GROUPS, NODES, plans_in, script_of
 from tests.support.design.review.partial_inputs import (
+    WHOLE_FORMS,
+    cluster_with_containers,
     collisions,
     inexact_design,
     installer,
     partial_output,
     true_cluster,
+    whole_files,
     without_some_disks,
     written_files,
 )
@@ -26,11 +30,11 @@ from tests.support.selection import repeated
 MAX_DRAWS = 5000
 
 
-def cases(folder, seed):
+def cases(folder, seed, draw=true_cluster):
     """Yield files, the design in them, and the true cluster before and after the installer."""
     random = Random(seed)  # noqa: S311 - repeatable
     for _ in range(MAX_DRAWS):
-        actual = true_cluster(random)
+        actual = draw(random)
         beside = random.choice(["design", "installer", "both"])
         designed = {} if beside == "installer" else inexact_design(random, actual)
         script, after = ("", actual) if beside == "design" else installer(random, actual)
@@ -38,9 +42,10 @@ def cases(folder, seed):
         yield files, designed, actual, after
 
 
+@pytest.mark.parametrize("draw", [true_cluster, cluster_with_containers])
 @pytest.mark.parametrize(("seed", "count"), [(2, 40), repeated(1, 1000)])
-def test_no_format_has_an_internal_error(tmp_path, seed, count):
-    for (files, *_), form in zip(islice(cases(tmp_path, seed), count), cycle(ReviewFormat)):
+def test_no_format_has_an_internal_error(tmp_path, draw, seed, count):
+    for (files, *_), form in zip(islice(cases(tmp_path, seed, draw), count), cycle(ReviewFormat)):
         done = run("review", *files, "--format", form.value)
 
         assert done.returncode in {0, 1, 3}, done.stderr
@@ -79,6 +84,32 @@ def test_a_pass_of_a_cluster_that_collides_names_the_false_fact(tmp_path, monkey
             assert any(re.search(p, " ".join(review.assumptions)) for p in patterns), patterns
 
     assert hidden >= 5
+
+
+def resource_pairs(entries):
+    """Return the resources of each pair of roots, in the order of `collisions`."""
+    return {tuple(sorted(root.resource for root in entry.roots)) for entry in entries}
+
+
+@pytest.mark.parametrize("form", [*WHOLE_FORMS, "script"])
+@pytest.mark.parametrize(("seed", "count"), [(0, 60), repeated(1, 500)])
+def test_a_review_of_containers_agrees_with_brute_force(tmp_path, monkeypatch, form, seed, count):
+    """Each collision is found or undecided, and a pair is undecided only if the files allow one."""
+    monkeypatch.setattr(findings, "MAX_REPAIRS", 0)
+    random = Random(seed)  # noqa: S311 - repeatable
+    statuses = set()
+    for _ in range(count):
+        actual = cluster_with_containers(random)
+        review = clusckpt.review(whole_files(random, tmp_path, actual, form))
+        found = resource_pairs(pair for finding in review.findings for pair in finding.conflicts)
+        reported = found | resource_pairs(review.undecided)
+        statuses.add(review.status)
+
+        assert found <= collisions(actual) <= reported <= collisions(actual, may_be_one), actual
+        assert (review.status == 0) == (not reported), actual
+        assert not review.unreadable
+
+    assert statuses == {0, 1, 3}
 
 
 def applied(folder, script, actual):

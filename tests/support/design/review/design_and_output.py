@@ -9,6 +9,7 @@ SAMPLES = Path(__file__).parents[3] / "data" / "real-cluster"
 NODES = ["N1", "N2", "N3", "N4"]
 GROUPS = {"GA": "N1", "GB": "N2", "GC": "N3"}
 PROMPT = "PS C:\\> \n"
+CHECKPOINT_COLUMNS = ["Resource", "Name", "Type", "Key"]
 LEFT_OUT = SAMPLES.parent / "left-out"
 
 
@@ -34,16 +35,30 @@ def plans_in(script):
     return "" if plans.startswith("@()") else plans
 
 
+def registry_keys(entry):
+    """Return the checkpoints of a resource that are registry keys."""
+    return [key for key in entry["keys"] if isinstance(key, str)]
+
+
+def containers(entry):
+    """Return the checkpoints of a resource that are key containers."""
+    return [key for key in entry["keys"] if not isinstance(key, str)]
+
+
 def design_text(resources, groups=GROUPS):
-    """Return a design. Each resource is a name with its "group", "owners" and "keys"."""
+    """Return a design. Each resource is a name with its "group", "owners" and "keys".
+
+    A key is a string, or a `Container`.
+    """
     members = [
         {
             "name": name,
             "group": entry["group"],
             "type": "Generic Service",
             "possible_owners": entry["owners"],
-            "registry_checkpoints": [{"key": key} for key in entry["keys"]],
+            "registry_checkpoints": [{"key": key} for key in registry_keys(entry)],
         }
+        | ({"crypto_checkpoints": [*map(str, containers(entry))]} if containers(entry) else {})
         for name, entry in resources.items()
     ]
     groups = [{"name": name, "owner": GROUPS[name]} for name in groups]
@@ -52,10 +67,54 @@ def design_text(resources, groups=GROUPS):
     )
 
 
+def export_text(resources):
+    """Return the same resources as the collector script exports them."""
+    items = resources.items()
+    export = {
+        "Nodes": [{"Cluster": "LAB", "Name": node, "State": "Up"} for node in NODES],
+        "Groups": [
+            {"Name": name, "OwnerNode": owner, "PreferredOwners": []}
+            for name, owner in GROUPS.items()
+        ],
+        "Resources": [
+            {
+                "Name": name,
+                "ResourceType": "Generic Service",
+                "OwnerGroup": entry["group"],
+                "PossibleOwners": entry["owners"],
+            }
+            for name, entry in items
+        ],
+        "Dependencies": [{"Resource": name, "DependencyExpression": ""} for name in resources],
+        "RegistryCheckpoints": [
+            {"Resource": name, "Name": key} for name, entry in items for key in registry_keys(entry)
+        ],
+        "CryptoCheckpoints": [
+            dict(zip(CHECKPOINT_COLUMNS, (name, *container.columns), strict=True))
+            for name, entry in items
+            for container in containers(entry)
+        ],
+    }
+    return json.dumps(export)
+
+
+def checkpoint_listing(command, items):
+    """Return a table of checkpoints, or a list if the Name of one is blank."""
+    keys = [(name, key) for name, entry in items for key in registry_keys(entry)]
+    rows = [(name, *key.columns) for name, entry in items for key in containers(entry)]
+    if all(provider for _, provider, *_ in rows):
+        columns = CHECKPOINT_COLUMNS if rows else CHECKPOINT_COLUMNS[:2]
+        return table(command, columns, [*keys, *rows])
+    objects = (zip(CHECKPOINT_COLUMNS, row, strict=False) for row in (*keys, *rows))
+    text = "\n".join("".join(f"{name:8} : {cell}\n" for name, cell in row) for row in objects)
+    return f"PS C:\\> {command} | Format-List *\n\n{text}\n"
+
+
 def table(command, columns, rows):
     """Return a command at its prompt, with the table that it prints."""
     lines = [columns, ["-" * len(name) for name in columns], *rows] if rows else []
-    text = "".join("".join(f"{cell:19} " for cell in line).rstrip() + "\n" for line in lines)
+    width = max([19, *(len(cell) for row in rows for cell in row)])
+    text = "".join("".join(f"{cell:{width}} " for cell in line).rstrip() + "\n" for line in lines)
     return f"PS C:\\> {command}\n\n{text}\n"
 
 
@@ -69,7 +128,6 @@ def tables(resources, group=""):
     items = [(name, entry) for name, entry in resources.items() if group in {"", entry["group"]}]
     members = [(name, "Offline", entry["group"], "Generic Service") for name, entry in items]
     owners = [(name, f"{{{', '.join(entry['owners'])}}}") for name, entry in items]
-    keys = [(name, key) for name, entry in items for key in entry["keys"]]
     groups = [(name, owner, "Offline") for name, owner in GROUPS.items() if group in {"", name}]
     nodes = [(node, "Up", "Node") for node in NODES]
     get_groups = f"Get-ClusterGroup {group}".strip()
@@ -81,5 +139,5 @@ def tables(resources, group=""):
         "groups": table(get_groups, ["Name", "OwnerNode", "State"], groups),
         "resources": table(get_members, ["Name", "State", "OwnerGroup", "ResourceType"], members),
         "owners": table(get_owners, ["ClusterObject", "OwnerNodes"], owners),
-        "checkpoints": table(get_keys, ["Resource", "Name"], keys),
+        "checkpoints": checkpoint_listing(get_keys, items),
     }

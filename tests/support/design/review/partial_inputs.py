@@ -4,20 +4,36 @@ A cluster has the form of `design_and_output`. Nothing here imports the review's
 """
 
 from copy import deepcopy
-from itertools import combinations
+from itertools import combinations, product
 
-from tests.support.design.review.design_and_output import GROUPS, NODES, PROMPT, design_text, tables
+from tests.support.design.review.containers import addition, random_container, removal, storage
+from tests.support.design.review.design_and_output import (
+    GROUPS,
+    NODES,
+    PROMPT,
+    containers,
+    design_text,
+    export_text,
+    output_text,
+    registry_keys,
+    tables,
+)
 
 KEYS = ["Software\\A", "Software\\B", "Software\\C"]
 
 
-def collisions(resources):
+def is_one(first, second):
+    """Return whether two checkpoints are on one registry key or one container."""
+    return storage(first) == storage(second)
+
+
+def collisions(resources, same=is_one):
     """Return each two resources that have the same key, and a node that both groups can use."""
     found = set()
     for (a, first), (b, second) in combinations(resources.items(), 2):
         members = [r for r in resources.values() if r["group"] in {first["group"], second["group"]}]
         can_meet = any(all(node in member["owners"] for member in members) for node in NODES)
-        if can_meet and {*first["keys"]} & {*second["keys"]}:
+        if can_meet and any(same(*keys) for keys in product(first["keys"], second["keys"])):
             found.add((a, b))
     return found
 
@@ -35,6 +51,18 @@ def true_cluster(random):
         resources[f"App{group}"] = {"group": group, "owners": NODES, "keys": [random.choice(KEYS)]}
         if random.random() < 0.7:
             resources[f"Disk{group}"] = disk(random, group)
+    return resources
+
+
+def cluster_with_containers(random):
+    """Return a cluster in which each service has containers, and some have a registry key too."""
+    resources = true_cluster(random)
+    for group in GROUPS:
+        keys = resources[f"App{group}"]["keys"]
+        drawn = [random_container(random) for _ in range(random.choice([1, 1, 2]))]
+        if random.random() < 0.6:
+            keys.clear()
+        keys[:0] = {storage(container): container for container in drawn}.values()
     return resources
 
 
@@ -81,14 +109,53 @@ def installer(random, resources):
     match random.choice(["add", "add", "remove", "owners"]):
         case "add":
             key = random.choice([key for key in KEYS if key not in service["keys"]])
+            if containers(service):
+                key = random_container(random)
             service["keys"].append(key)
-            command = f"Add-ClusterCheckpoint -ResourceName {name} -RegistryCheckpoint '{key}'"
+            command = addition(name, key)
+        case "remove" if not registry_keys(service):
+            service["keys"].clear()
+            listing = f"Get-ClusterCheckpoint -ResourceName {name} -CryptoCheckpoint"
+            command = f"{listing} | Remove-ClusterCheckpoint -Force"
         case "remove":
             command = f'cluster.exe res {name} /removecheckpoints:"{service["keys"].pop()}"'
         case _:
             service["owners"] = disk(random, group)["owners"]
             command = f"Set-ClusterOwnerNode -Resource {name} -Owners {','.join(service['owners'])}"
     return f"{command}\n", after
+
+
+WHOLE_FORMS = {
+    "design": ("design.json", design_text),
+    "JSON": ("export.json", export_text),
+    "output": ("cluster.txt", output_text),
+}
+
+
+def whole_files(random, folder, resources, form):
+    """Write files that show all of a cluster, in one of `WHOLE_FORMS` or with a "script".
+
+    The script adds the checkpoints of one service. Beside a design, it first removes a container
+    that would collide.
+    """
+    before = deepcopy(resources)
+    texts = {}
+    if form == "script":
+        form = random.choice([*WHOLE_FORMS])
+        adding, holding = (f"App{group}" for group in random.sample([*GROUPS], 2))
+        keys, before[adding]["keys"] = before[adding]["keys"], []
+        commands = [addition(adding, key) for key in keys]
+        moved = keys[0]._replace(hidden="")
+        providers = {container.provider for container in containers(before[holding])}
+        if form == "design" and moved.provider not in providers:
+            before[holding]["keys"].append(moved)
+            commands.insert(0, removal(random, holding, moved))
+        texts["install.ps1"] = "\n".join(commands) + "\n"
+    name, text_of = WHOLE_FORMS[form]
+    texts = {name: text_of(before), **texts}
+    for name, text in texts.items():
+        (folder / name).write_text(text, encoding="utf-8")
+    return [folder / name for name in texts]
 
 
 def written_files(folder, designed, output="", script=""):
