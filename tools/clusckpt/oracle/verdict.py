@@ -51,6 +51,8 @@ class Mismatch:
     expected: RegistryKey | None = field(default=None, compare=False, repr=False)
 
 
+DATA_PARTS: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)
+
 NO_COPY: Final = "no copy"
 """The text that describes a missing stored copy."""
 
@@ -139,6 +141,11 @@ class Violation:
         return frozenset(
             (self.rule, *self.suspects, *([self.or_else.rule] if self.or_else else []))
         )
+
+    @property
+    def is_about_data(self) -> bool:
+        """Whether a key, a key container or a stored copy is wrong."""
+        return self.mismatch is not None and self.mismatch.part in DATA_PARTS
 
     @property
     def first_cause_rules(self) -> tuple[RuleID, ...]:

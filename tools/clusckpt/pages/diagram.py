@@ -1,19 +1,17 @@
-"""The data model of a space-time diagram, and detection of captures, restores and data loss.
+"""The data model of a space-time diagram, and the detection of lost data.
 
 A diagram has one lane for each node, one lane for the quorum, and one row for each step. It has no
 coordinates; `layout` and `svg` compute those.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import TypeGuard
 
 from clusckpt.oracle import Violation
-from clusckpt.oracle.common import Candidate
 from clusckpt.pages.snapshots import (
     NOTHING,
-    NOWHERE,
     Blank,
     Cell,
     LegendEntry,
@@ -49,39 +47,10 @@ class DataMove:
     place: Place
 
 
-def detect_moves(
-    before: Snapshot, after: Snapshot, event: AnyEvent, possible: Sequence[Candidate]
-) -> tuple[DataMove, ...]:
-    """Return the data movements that certainly happened during a step.
-
-    Args:
-        before: the snapshot before the step.
-        after: the snapshot after the step.
-        event: the event of the step.
-        possible: the states that remain possible after it.
-
-    >>> from clusckpt_spec.formats.events import CaptureDelayPasses
-    >>> detect_moves({}, {}, CaptureDelayPasses(), [])
-    ()
-    """
-    roots = dict.fromkeys(place.root for place in after if place.kind == "copy" and place.root)
-    detected: list[DataMove] = []
-    for root in roots:
-        owner = after.get(Place("owner", root.resource))
-        if isinstance(owner, str):
-            node = Folded(owner)
-            detected += _captures(before, after, root, node)
-            detected += _restores(before, after, root, node, (event, possible))
-    # A capture can follow from a restore on its node. A save before a move is on another node.
-    restored = {move.node for move in detected if move.kind is MoveKind.RESTORE}
-    detected.sort(key=lambda move: move.kind is MoveKind.CAPTURE and move.node in restored)
-    return (*detected, *_losses(before, after, event))
-
-
 def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapshot:
     """Return the snapshot `after`, with uncertain contents replaced by their last known value.
 
-    The next step is compared with this snapshot, so a movement is drawn at the step where it
+    The next step is compared with this snapshot, so a loss is drawn at the step where it
     becomes certain. Trees stay uncertain after a write by an application.
 
     >>> from clusckpt.pages.snapshots import NOTHING, UNKNOWN
@@ -101,51 +70,7 @@ def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapsho
     return {**after, **kept}
 
 
-def _captures(before: Snapshot, after: Snapshot, root: Root, owner: Folded) -> Iterator[DataMove]:
-    place = Place("copy", NOWHERE, root)
-    tree = Place("tree", owner, root)
-    copy = after[place]
-    previous = before.get(place, NOTHING)
-    if _is_content(copy) and previous != copy and after.get(tree) == copy and _is_known(previous):
-        yield DataMove(MoveKind.CAPTURE, root, owner, copy, place)
-
-
-def _restores(
-    before: Snapshot,
-    after: Snapshot,
-    root: Root,
-    owner: Folded,
-    step: tuple[AnyEvent, Sequence[Candidate]],
-) -> Iterator[DataMove]:
-    event, possible = step
-    place = Place("tree", owner, root)
-    copy = after[Place("copy", NOWHERE, root)]
-    local = after.get(place)
-    if not _is_content(copy) or local != copy or before.get(Place("copy", NOWHERE, root)) != copy:
-        return
-    previous = before.get(place, NOTHING)
-    replaced = _is_known(previous) and previous != local and not is_write(event)
-    if replaced or _restored_in_this_step(root, before, possible):
-        yield DataMove(MoveKind.RESTORE, root, owner, copy, place)
-
-
-def _restored_in_this_step(root: Root, before: Snapshot, possible: Sequence[Candidate]) -> bool:
-    """Return whether this step restored the checkpoint in every possible state."""
-    restored = all(_has_restored(candidate, root) for candidate in possible) and bool(possible)
-    stopped = before.get(Place("state", root.resource)) in ("Offline", "Failed")
-    owners = {candidate.state.owner_of(root.resource) for candidate in possible if restored}
-    moved = owners != {before.get(Place("owner", root.resource))}
-    return restored and (stopped or moved)
-
-
-def _has_restored(candidate: Candidate, root: Root) -> bool:
-    resource = candidate.state.resources.get(root.resource)
-    if resource is None or root.name in resource.failed:
-        return False
-    return root.name in resource.restored
-
-
-def _losses(before: Snapshot, after: Snapshot, event: AnyEvent) -> Iterator[DataMove]:
+def losses(before: Snapshot, after: Snapshot, event: AnyEvent) -> Iterator[DataMove]:
     """Yield the contents that were overwritten or deleted and of which no copy remains.
 
     A write by an application is not a loss, and neither is a capture that replaces an older stored
@@ -237,10 +162,6 @@ class DiagramStep:
     why_blank: str = ""
     duration: str = ""
     overlaps: tuple[int, int] = (0, 0)
-
-    def is_expected(self, move: DrawnMove) -> bool:
-        """Return whether neither the target of a move nor its stored copy violates the rules."""
-        return self.wrong.keys().isdisjoint((move.place, Place("copy", root=move.root)))
 
 
 @dataclass(frozen=True, slots=True)

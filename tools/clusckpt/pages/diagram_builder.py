@@ -1,10 +1,11 @@
 """Build the space-time diagram of a trace by replaying it through the oracle."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
 from clusckpt.files.messages import shortened
+from clusckpt.oracle import Violation
 from clusckpt.oracle.common import (
     Step,
     precedes,
@@ -15,9 +16,11 @@ from clusckpt.oracle.following import (
     follower_for,
 )
 from clusckpt.pages.descriptions import describe_duration, describe_status, describe_step
-from clusckpt.pages.diagram import Diagram, DiagramStep, DrawnMove, carry_forward, detect_moves
+from clusckpt.pages.diagram import DataMove, Diagram, DiagramStep, DrawnMove, carry_forward, losses
 from clusckpt.pages.snapshots import (
     MAX_STATES,
+    NOWHERE,
+    UNCERTAIN,
     UNKNOWN,
     Blank,
     Cell,
@@ -30,9 +33,11 @@ from clusckpt.pages.snapshots import (
     scope_of,
     take_snapshot,
 )
+from clusckpt.pages.transfers import Transfers
+from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
-from clusckpt_model.names import Folded
-from clusckpt_model.rules import Rulebook
+from clusckpt_model.names import Folded, FoldedPath, lies_under
+from clusckpt_model.rules import Part, Rulebook
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -41,6 +46,9 @@ MAX_STEPS: Final = 200
 
 MAX_ROOTS: Final = 16
 """The maximum number of checkpoints in a diagram."""
+
+MAX_EXPECTED: Final = 2
+"""How many of the allowed trees fit below a wrong cell."""
 
 STEPS_AFTER: Final = 20
 """The number of steps kept from the first violation onward when a trace is truncated."""
@@ -147,7 +155,10 @@ class DiagramBuilder:
         self.names |= {name: node.name for name, node in state.nodes.items()}
         self.roots: dict[Root, str] = {}
         self.roots_left_out = 0
+        self._paths: dict[Root, FoldedPath] = {}
         self._record_names([state])
+        self._states = [state]
+        self._transfers: dict[Root, Transfers] = {}
         self.before: Snapshot = take_snapshot([state], scope)
 
     def step(self, number: int, replayed: ReplayedLine) -> DiagramStep:
@@ -163,6 +174,7 @@ class DiagramBuilder:
         )
         blank = _why_blank(replayed)
         if blank:
+            self._transfers_in(replayed)
             return replace(plain, why_blank=blank, violation=replayed.violation)
         states = [candidate.state for candidate in replayed.possible]
         self._record_names(states)
@@ -208,10 +220,32 @@ class DiagramBuilder:
             for place, cell in allowed.items()
             if UNKNOWN not in (cell, after.get(place, UNKNOWN)) and cell != after[place]
         }
-        return self.cells(wrong)
+        marked = self.cells(wrong)
+        for place in self._places_of(replayed.violation):
+            # The snapshots do not differ if several trees are allowed, or one is partly observed.
+            if place in after and self._drawn(place) not in marked:
+                states = [entry.state for entry in replayed.allowed] or [replayed.violation.nearest]
+                cells = (take_snapshot([s], self.scope).get(place) for s in states if s)
+                labels = dict.fromkeys(self._shown(place, cell) for cell in cells if cell)
+                marked[self._drawn(place)] = " or ".join([*labels][:MAX_EXPECTED]) or UNCERTAIN
+        return marked
+
+    def _places_of(self, violation: Violation) -> Iterator[Place]:
+        """Yield the cells that show the key, the container or the copy that is wrong."""
+        if (mismatch := violation.mismatch) is None:
+            return
+        for root, given in self.roots.items():
+            match mismatch.part, mismatch.where:
+                case Part.COPY, name if (mismatch.subject, name) == (root.resource, root.name):
+                    yield Place("copy", NOWHERE, root)
+                case Part.CONTAINER, name if name == container_id(given):
+                    yield Place("tree", mismatch.subject, root)
+                case Part.REGISTRY, tuple(path) if lies_under(self._paths[root], path):
+                    yield Place("tree", mismatch.subject, root)
 
     def _moves(self, after: Snapshot, replayed: ReplayedLine) -> tuple[DrawnMove, ...]:
         """Return the data movements of the roots that are drawn."""
+        event = replayed.line.event
         return tuple(
             DrawnMove(
                 kind=move.kind,
@@ -221,9 +255,22 @@ class DiagramBuilder:
                 place=self._drawn(move.place),
                 tree=self._drawn(Place("tree", move.node, move.root)),
             )
-            for move in detect_moves(self.before, after, replayed.line.event, replayed.possible)
+            for move in (*self._transfers_in(replayed), *losses(self.before, after, event))
             if move.root in self.roots
         )
+
+    def _transfers_in(self, replayed: ReplayedLine) -> list[DataMove]:
+        """Follow each root through a line. A sample of the states proves no transfer."""
+        allowed = [] if replayed.is_sample else [entry.state for entry in replayed.allowed]
+        moves = []
+        for root in self.roots:
+            if root not in self._transfers:
+                self._transfers[root] = Transfers(root, self._states)
+            moves += self._transfers[root].follow(replayed.line.event, allowed)
+        self._states = [] if replayed.is_sample else [entry.state for entry in replayed.possible]
+        if replayed.violation:  # The oracle goes on from what was observed, which no run explains.
+            self._transfers.clear()
+        return moves
 
     def _record_names(self, states: Sequence[ClusterState]) -> None:
         """Record the resource names and checkpoints that appear in the states."""
@@ -240,6 +287,7 @@ class DiagramBuilder:
                     root = Root(name, checkpoint.name)
                     if root in self.roots or len(self.roots) < MAX_ROOTS:
                         self.roots.setdefault(root, checkpoint.given)
+                        self._paths[root] = checkpoint.folded_root or (NOWHERE,)
                     else:
                         left_out.add(root)
         self.roots_left_out = max(self.roots_left_out, len(left_out))

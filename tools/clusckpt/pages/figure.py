@@ -8,7 +8,7 @@ from clusckpt.files.messages import counted
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.layout import root_numbers
 from clusckpt.pages.snapshots import Root
-from clusckpt.pages.svg import COLOURS, PATTERNS, Arrow, Chart, chart
+from clusckpt.pages.svg import COLOURS, PATTERNS, Chart, chart
 
 STYLE: Final = "diagram.css"
 SCRIPT: Final = "diagram.js"
@@ -40,10 +40,6 @@ class Figure:
 
     colours = COLOURS
     patterns = PATTERNS
-
-    def is_expected(self, arrow: Arrow) -> bool:
-        """Return whether to label a transfer as one that the rules expect, and no line records."""
-        return self.is_recorded and arrow.is_allowed
 
 
 def figure(name: str, diagram: Diagram, marked: int = 0, *, is_recorded: bool = True) -> Figure:

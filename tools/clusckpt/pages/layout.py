@@ -13,6 +13,9 @@ from clusckpt_model.names import Folded
 TEXT_WIDTH: Final = 336
 """The width of the column that describes the steps."""
 
+NARROW_CUT: Final = 152
+"""By how much `diagram.css` narrows that column on a small screen."""
+
 COLUMN: Final = 86
 PAD: Final = 8
 GAP: Final = 12
@@ -69,10 +72,14 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
     """
     node_lanes: list[Lane] = []
     trees = first_of_name(diagram.roots).values()
+    # The first key is then near the steps, where a small screen shows it.
+    resources = sorted(
+        diagram.scope.resources, key=lambda name: all(root.resource != name for root in trees)
+    )
     for node in diagram.scope.nodes:
         places = [
             place
-            for resource in diagram.scope.resources
+            for resource in resources
             if resource in diagram.names
             for place in (
                 *([Place("state", resource)] if _may_own(diagram, node, resource) else []),

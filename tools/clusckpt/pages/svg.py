@@ -5,16 +5,21 @@ top. The template `diagram.svg.j2` turns the result into SVG.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from clusckpt.pages.diagram import Cells, Diagram, DiagramStep, DrawnMove, MoveKind
-from clusckpt.pages.layout import HEADING, TEXT_WIDTH, Column, Lane, lanes, width
+from clusckpt.pages.layout import HEADING, NARROW_CUT, TEXT_WIDTH, Column, Lane, lanes, width
 from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place
 from clusckpt.pages.text_wrap import wrap_text
 
 LINE: Final = 16
 """The height of a line of text."""
+
+NARROW_LINE: Final = 13
+NARROW_SIZE: Final = 12
+NARROW_START: Final = 24
+"""The line height, font size and indent of a step's text on a small screen."""
 
 TEXT_START: Final = 44
 TEXT_LINES: Final = 5
@@ -69,10 +74,7 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class Arrow:
-    """A capture or restore. It runs from `x1` to `x2` at height `y`, then down to `end`.
-
-    `is_allowed` is false if it starts or ends at observed contents that violate the rules.
-    """
+    """A capture or restore. It runs from `x1` to `x2` at height `y`, then down to `end`."""
 
     kind: str
     x1: float
@@ -80,7 +82,6 @@ class Arrow:
     y: float
     end: float
     label: str
-    is_allowed: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +95,10 @@ class Mark:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A row of the chart. `step` is None for the initial state."""
+    """A row of the chart. `step` is None for the initial state.
+
+    SVG cannot wrap text again, so `narrow_text` has the lines for a small screen.
+    """
 
     y: float
     height: float
@@ -104,6 +108,7 @@ class Row:
     bars: tuple[Bar, ...] = ()
     arrows: tuple[Arrow, ...] = ()
     marks: tuple[Mark, ...] = ()
+    narrow_text: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -159,7 +164,22 @@ def chart(diagram: Diagram) -> Chart:
         row = _row(step, step.cells, above, columns, numbers, room=room)
         rows.append(row)
         above = _as_previous(row, step.cells)
-    return Chart(width(columns), above.end, HEADING, columns, tuple(rows), tuple(_spans(rows)))
+    spans = tuple(_spans(rows))
+    end = min((span.x - 3 for span in spans), default=TEXT_WIDTH)
+    rows = [_with_narrow_text(row, end - NARROW_CUT - NARROW_START) for row in rows]
+    return Chart(width(columns), above.end, HEADING, columns, tuple(rows), spans)
+
+
+def _with_narrow_text(row: Row, room: float) -> Row:
+    """Add as much of a step's sentence as fits. The panel of the selected step has the rest."""
+    if row.step is None:
+        return row
+    last = ["✖ violation"] if row.step.violation else []
+    count = int((row.height - 8) // NARROW_LINE) - len(last)
+    lines = wrap_text(row.step.sentence, room, count, NARROW_SIZE)
+    if row.step.answer and len(lines) < count:
+        lines += wrap_text(f"→ {row.step.answer}", room, 1, NARROW_SIZE)
+    return replace(row, narrow_text=(*lines, *last))
 
 
 def _spans(rows: Sequence[Row]) -> Iterator[Span]:
@@ -208,7 +228,7 @@ def _row(
         step,
         blocks=tuple(_blocks(cells, step, above, columns, (top, numbers))),
         bars=tuple(_bars(cells, step, columns)),
-        arrows=tuple(_arrows(crossing, step, columns, y, top)),
+        arrows=tuple(_arrows(crossing, columns, y, top)),
         marks=tuple(_marks(cells, columns)),
     )
 
@@ -218,8 +238,8 @@ def _text(step: DiagramStep | None, room: int) -> Iterator[str]:
         yield "Initial state"
         return
     yield from wrap_text(step.sentence, room, TEXT_LINES)
-    if result := ", ".join(filter(None, (step.answer, step.duration))):
-        yield from wrap_text(f"→ {result}", room, 2 if step.duration else 1)
+    for result in filter(None, (step.answer, step.duration)):
+        yield from wrap_text(f"→ {result}", room, 1)
     if step.violation is not None:
         yield f"✖ {step.violation.rule}"
 
@@ -271,23 +291,20 @@ def _marks(cells: Cells, columns: Sequence[Lane]) -> Iterator[Mark]:
 
 
 def _arrows(
-    moved: Sequence[DrawnMove],
-    step: DiagramStep | None,
-    columns: Sequence[Lane],
-    y: float,
-    top: float,
+    moved: Sequence[DrawnMove], columns: Sequence[Lane], y: float, top: float
 ) -> Iterator[Arrow]:
     middles = {column.place: column.x for column in _columns(columns)}
+    # Otherwise the tail of a restore would hide the head of a capture.
+    shift = ARROW / 2 if len({move.kind for move in moved}) > 1 else 0
     for index, move in enumerate(moved):
         node = middles.get(move.tree)
         quorum = middles.get(Place("copy", NOWHERE, move.root))
         if node is not None and quorum is not None:
-            ends = (node, quorum) if move.kind is MoveKind.CAPTURE else (quorum, node)
+            is_capture = move.kind is MoveKind.CAPTURE
+            ends = (node, quorum + shift) if is_capture else (quorum - shift, node)
             height = y + 20 + ARROW * index
             label = f"{move.kind.value} {move.label}"
-            yield Arrow(
-                move.kind.value, *ends, height, top, label, step is None or step.is_expected(move)
-            )
+            yield Arrow(move.kind.value, *ends, height, top, label)
 
 
 def _columns(columns: Sequence[Lane]) -> Iterator[Column]:

@@ -14,6 +14,7 @@ from clusckpt.oracle.blame.failed_calls import FailedCalls
 from clusckpt.oracle.blame.former_owner import right_restore_elsewhere
 from clusckpt.oracle.blame.outdated_copies import Fields
 from clusckpt.oracle.blame.seen_trees import SeenTrees
+from clusckpt.oracle.blame.shown_copies import with_later_loss
 from clusckpt.oracle.blame.two_nodes import two_nodes
 from clusckpt.oracle.blame.wording import (
     ALL_STORED_COPIES,
@@ -57,7 +58,6 @@ MAX_CAUSES: Final = 3
 """The most causes from the row of a tree. Its other explanations follow them."""
 
 _OPENING: Final = "At {line},"
-_DATA_PARTS: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)
 _TRANSFER_RULES: Final = (*GENERAL_CAUSES, RuleID.CRYPTO_CONTAINERS)
 """The rules about how data follows a resource. Any other is about the effect of one call."""
 
@@ -128,7 +128,7 @@ def _with_cause(
     violation = reached[-1]
     wrong = violation.mismatch
     nearest = violation.nearest
-    if not (wrong and nearest and wrong.part in _DATA_PARTS) or trace.header.missing:
+    if not (wrong and nearest and violation.is_about_data) or trace.header.missing:
         cause = two_nodes(trace, source_of(line), violation) or _ruled_out(trace, line, violation)
         suspects = _behind_entry(database, line, violation)
         violation = _with_suspects(replace(violation, cause=cause), line, suspects)
@@ -154,7 +154,10 @@ def _with_cause(
         names = right_restore_elsewhere(database.trees, data.covering, line.observed, reached)
         if names:
             return _on_former_owner(violation, data, names, suspects)
-    return _with_failures(_with_explanations(violation, data, tree), line, failed)
+    violation = _with_explanations(violation, data, tree)
+    if violation.cause and (lost := data.lost_change()):
+        violation = replace(violation, cause=with_later_loss(violation.cause, lost))
+    return _with_failures(violation, line, failed)
 
 
 def _with_failures(violation: Violation, line: TraceLine, failed: Sequence[Suspect]) -> Violation:

@@ -24,6 +24,7 @@ from clusckpt.oracle.blame.seen_trees import (
     stored_slots,
     under_root,
 )
+from clusckpt.oracle.blame.shown_copies import ShownCopies
 from clusckpt.oracle.common.calls import call_failed, input_text, resource_of
 from clusckpt.oracle.verdict import PossibleCause
 from clusckpt_model.backups import backup_id
@@ -81,6 +82,7 @@ class DatabaseChanges:
     def __init__(self, trees: SeenTrees, resources: list[Folded]) -> None:
         """Start with the checkpoints and the resources of a header."""
         self.trees = trees
+        self.shown = ShownCopies()
         self._lists: _Lists = dict.fromkeys(resources, frozenset())
         for history in trees.histories:
             if history.is_listed:
@@ -201,6 +203,7 @@ class DatabaseChanges:
             for history in self.trees.histories:
                 if stored := stored_slots(seen, history):
                     self._stored[history] = stored  # for `was_right_at_backup`
+                    self.shown.accept(line, history, stored)
         for history, doubts in self._doubts.items():
             for doubt in doubts.values():
                 doubt.shown |= stored_slots(seen, history) or restored_slots(history, line, seen)

@@ -1,6 +1,6 @@
 """Recognize a tree that has a later change without an earlier one, and describe both values."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
 from clusckpt.oracle.blame.outdated_copies import Fields
@@ -38,21 +38,29 @@ def mixed_versions(root: FoldedPath, versions: Sequence[TreeVersion], seen: Slot
                 return {
                     "missed": missed,
                     "included": version.line,
-                    "old value": _describe(root, oldest, seen[oldest], missed),
-                    "new value": _describe(root, slot, seen[slot], version.line),
+                    "old value": describe_slot(root, oldest, seen[oldest], missed),
+                    "new value": describe_slot(root, slot, seen[slot], version.line),
                 }
     return {}
 
 
-def _describe(root: FoldedPath, slot: Slot, data: Data, change: TraceLine) -> str:
-    """Describe a key or a value by its path below the root, as the line of a change spells it."""
+def describe_slot(root: FoldedPath, slot: Slot, data: Data, line: TraceLine) -> str:
+    """Describe a key or a value by its path below the root, as a line spells it."""
     path, name = slot
-    event = source_of(change).event
-    words = *getattr(event, "key", "").split("\\"), getattr(event, "name", "")
-    spellings = {fold(word): word for word in words}
+    spellings = {fold(word): word for word in _names_in(source_of(line))}
     levels = tuple(spellings.get(level, level) for level in path[len(root) :])
     if name is None:
         key = f"subkey {join_path(levels)}" if levels else "root key"
         return f"the {key}" if data else f"no {key}"
     place = join_path((*levels, describe_name(spellings.get(name, name))))
     return f"{place} = {describe_value(Value(name, *data))}" if data else f"no {place}"
+
+
+def _names_in(line: TraceLine) -> Iterator[str]:
+    """Yield the names of the keys and values that a line shows in a copy, or writes."""
+    for copies in line.observed.stored.values() if line.observed else ():
+        for tree in copies.values():
+            for key, values in (tree or {}).items():
+                yield from (*key.split("\\"), *(values or ()))
+    yield from getattr(line.event, "key", "").split("\\")
+    yield getattr(line.event, "name", "")

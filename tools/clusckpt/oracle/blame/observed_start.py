@@ -3,6 +3,7 @@
 from typing import NamedTuple
 
 from clusckpt.oracle.blame.seen_trees import CheckpointHistory, Slots, TreeVersion, data_at, matches
+from clusckpt.oracle.blame.wording import TreeKind
 from clusckpt_model.registry import RegistryKey, find
 
 
@@ -38,3 +39,30 @@ class ObservedStart(NamedTuple):
             version if find(version.tree, root) else version._replace(tree=self.own)
             for version in self.past
         ]
+
+
+def kind_after_start(
+    start: ObservedStart,
+    *,
+    is_earlier: bool,
+    lacks_change: bool,
+    is_of_other: bool,
+    is_passive: bool,
+) -> TreeKind:
+    """Return the first kind that fits. A tree can fit several, and the simplest comes first."""
+    is_own = matches(start.own, start.seen)
+    is_merged = start.is_added_to_copy
+    is_partly_own = matches(start.own, start.unexpected) and all(start.unexpected.values())
+    had_root = find(start.history.replaced, start.history.root) is not None
+    fits = {
+        TreeKind.NO_TREE: is_own and not had_root,
+        TreeKind.OWN_TREE_OF_OTHER: is_own and is_of_other,
+        TreeKind.OWN_TREE: is_own,
+        TreeKind.MERGED_TREE: is_merged,
+        TreeKind.EARLIER_TREE: is_earlier,
+        TreeKind.CHANGE_MISSING: lacks_change,
+        TreeKind.PARTLY_OWN_TREE: is_partly_own,
+        TreeKind.OTHER_CHECKPOINT: is_of_other,
+        TreeKind.PASSIVE_CHANGE: is_passive,
+    }
+    return next((kind for kind, does_fit in fits.items() if does_fit), TreeKind.NEVER_WRITTEN)

@@ -87,6 +87,14 @@ def share_of_budget(share: float) -> Iterator[None]:
 
 
 @contextmanager
+def separate_budget() -> Iterator[None]:
+    """Allow as much work inside a `with` block as is left, and do not count it outside."""
+    budget = _CURRENT.get()
+    with without_budget(), work_budget(budget.left) if budget else nullcontext():
+        yield
+
+
+@contextmanager
 def without_budget() -> Iterator[None]:
     """Do some small piece of work that must not fail, even if the budget is exhausted."""
     token = _CURRENT.set(None)

@@ -34,6 +34,9 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 MAX_LISTED: Final = 4
 """The most names, or ranges of lines, that one piece of advice lists."""
 
+MAX_SEARCHED_AGAIN: Final = 2_000
+"""A longer time-out seldom excuses wrong data, so a log of more lines is not searched for that."""
+
 LOG_MISSING_EVENTS: Final = 'the events that are missing, and remove "missing" from the header'
 NOTHING: Final = "nothing more: no observation rules this out, so use --strict to reject it"
 
@@ -223,6 +226,8 @@ def longer_time(found: Findings) -> list[str]:
     if not (history and history.is_timed):
         return _later_restart(found)
     if not (violation and refuted):
+        return []
+    if violation.is_about_data and len(history.lines) > MAX_SEARCHED_AGAIN:
         return []
     order = {moment.line.number: index for index, moment in enumerate(history.moments)}
 

@@ -90,6 +90,11 @@ class GuardSearch:
             return self._moment(stuck).line.number
         return None
 
+    def confirms(self, attempt: Attempt) -> bool:
+        """Return whether no run takes the line that a follower has rejected in the only order."""
+        wrong = attempt.report.violation
+        return bool(attempt.no_run_gets_further and wrong and wrong.line == self.refuted_line)
+
     @property
     def needs_deadlines(self) -> bool:
         """Whether the proof that there is no run has used a time limit."""
@@ -171,6 +176,8 @@ class GuardSearch:
 
         `create` makes the follower for this kind of run.
         """
+        if attempt and self.confirms(attempt):
+            return attempt.report  # A replay of the nearest run would only say the same again.
         result = self.result(create) or self._in_some_order(create)
         report = report_of(result)
         if report.kind is VerdictKind.CONFORMS and self.has_run:

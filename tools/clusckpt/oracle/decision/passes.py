@@ -17,7 +17,7 @@ from typing import Final
 
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.violations import report_of
-from clusckpt.oracle.common.budget import OutOfWork
+from clusckpt.oracle.common.budget import OutOfWork, separate_budget
 from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.decision.engines import starts_with_followers
 from clusckpt.oracle.decision.histories import GuardSearch
@@ -54,7 +54,8 @@ class Findings:
         full: the report of the full pass, if it was needed.
         follower: what replays the lines as the pass that gave the verdict did.
         attempt: what the followers found of the ordinary run, if they were asked.
-        search: the search of the guards for the ordinary run, if it was needed.
+        search: the search of the guards that has decided the ordinary run, if one was needed.
+        any_run: the search of the guards for any run, if it came first and was finished.
         may_guess, has_guessed: whether a pass may guess, and whether one did.
     """
 
@@ -65,6 +66,7 @@ class Findings:
     follower: FollowerFactory = follower_for
     attempt: Attempt | None = None
     search: GuardSearch | None = None
+    any_run: GuardSearch | None = None
     may_guess: bool = True
     has_guessed: bool = False
 
@@ -168,12 +170,30 @@ def _with_guards(found: Findings) -> None:
     attempt = found.attempt
     if attempt and not attempt.times_matter:
         return
+    if attempt and _has_no_run_at_all(found, attempt):
+        found.search = found.any_run
+        return
     found.search = search = GuardSearch(trace, is_ordinary=True)
     create = _ordinary_followers(search.exceptions, has_snapshots=search.has_snapshots)
     new = partial(create, trace.header, trace.rules, keep_going=found.is_strict)
     found.ordinary = search.report(new, attempt)
     if not (attempt and found.ordinary is attempt.report):
         found.follower = create
+
+
+def _has_no_run_at_all(found: Findings, attempt: Attempt) -> bool:
+    """Search for any run first, if the followers have found wrong data in the only order.
+
+    The guards seldom excuse that. The full pass needs this search anyway, and if it finds no run,
+    there is no ordinary one either.
+    """
+    wrong = attempt.report.violation
+    if found.is_strict or not (wrong and wrong.is_about_data and attempt.no_run_gets_further):
+        return False
+    with separate_budget():  # The search for the ordinary run may still need all of its own.
+        search = GuardSearch(found.trace, is_ordinary=False)
+    found.any_run = search if search.has_run or search.refuted_line else None
+    return search.confirms(attempt)
 
 
 def _full(found: Findings) -> None:
@@ -188,7 +208,7 @@ def _full(found: Findings) -> None:
     found.is_strict &= not is_ordinary
     if ordinary.violation and (found.is_strict or found.binds_every_run):
         return
-    search = None
+    search = found.any_run
     # The followers name the rule for a trace with one order, so that times do not change it.
     if (
         found.search

@@ -2,21 +2,25 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from typing import Final
+
+from msgspec.structs import replace
 
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import OutOfWork
-from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates, apply_event, closure
+from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.steps import Step
-from clusckpt.oracle.following.explicit.line import is_pending_move, status_matches
-from clusckpt.oracle.following.explicit.observation import mismatches
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import FollowerFactory, follower_for
+from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
 from clusckpt.oracle.verdict import Violation
-from clusckpt_model.rules import Part, Rulebook
-from clusckpt_model.steps.restore import TooManyOrders
+from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.events import CaptureDelayPasses
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import Header, Observation, TraceLine
+
+MAX_EXPLAINED_VIOLATIONS: Final = 5
+"""Only so many violations get their allowed states, because each needs another replay."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,7 +28,7 @@ class ReplayedLine:
     """A trace line with the model states that are possible after it.
 
     Attributes:
-        allowed: at a violation, the allowed states that are closest to the observation.
+        allowed: at a violation, the states that are allowed without the wrong part of the line.
         possible: the states from which the oracle continues. At a violation they are adjusted to
             match the observation.
         is_followed: false if checking stopped earlier; both lists of states are then empty.
@@ -56,18 +60,19 @@ def replay_lines(
     [True, False]
     """
     follower = create(header, rules, keep_going=True)
-    possible, is_sample = _possible_states(follower, limit)
+    earlier: list[TraceLine] = []
     for line in lines:
         if _has_ended(follower):
             yield ReplayedLine(line, is_followed=False)
             continue
-        before = () if is_sample else possible
         known = len(follower.result().rejections)
         follower.follow(line)
         violations = report_of(follower.result()).violations[known:]
         possible, is_sample = _possible_states(follower, limit)
         if violations:
-            allowed = () if is_sample else _nearest_allowed(before, line, rules, 4 * limit)
+            allowed: Sequence[Candidate] = ()
+            if not is_sample and known < MAX_EXPLAINED_VIOLATIONS:
+                allowed = _allowed(create(header, rules, keep_going=True), earlier, line, limit)
             yield ReplayedLine(line, allowed, possible, violations[0], is_sample=is_sample)
         elif _has_ended(follower) or not possible:
             yield ReplayedLine(line, is_followed=False)
@@ -75,6 +80,7 @@ def replay_lines(
             planned = line.planned if isinstance(line, Step) else None
             shown = TraceLine(line.number, planned) if planned else line
             yield ReplayedLine(shown, possible, possible, is_sample=is_sample)
+        earlier.append(line)
 
 
 def _possible_states(follower: ProductFollower, limit: int) -> tuple[list[Candidate], bool]:
@@ -96,28 +102,22 @@ def _has_ended(follower: ProductFollower) -> bool:
     return follower.has_ended
 
 
-def _nearest_allowed(
-    before: Sequence[Candidate], line: TraceLine, rules: Rulebook, limit: int
+def _allowed(
+    follower: ProductFollower, earlier: Iterable[TraceLine], line: TraceLine, limit: int
 ) -> Sequence[Candidate]:
-    """Return the allowed states closest to the observation, preferring the observed status."""
-    unlogged = [replace(candidate, logged=frozenset()) for candidate in before]
-    try:
-        begun = closure(unlogged, rules, limit=limit)
-        every = apply_event(begun, line.event, rules, slow_move=is_pending_move(line))
-        returned = [candidate for candidate in every if status_matches(candidate, line)]
-        possible = closure(returned or every, rules, limit=limit)
-    except (TooManyCandidates, TooManyOrders, OutOfWork):
-        return ()
-    distances = [_distance(candidate, line, rules) for candidate in possible]
-    nearest = min(distances, default=0)
-    return [
-        candidate
-        for candidate, distance in zip(possible, distances, strict=True)
-        if distance == nearest
-    ]
+    """Return the states after a line without its data, or else without more of its results.
 
-
-def _distance(candidate: Candidate, line: TraceLine, rules: Rulebook) -> int:
-    """Count the resource states and owners that differ from the observation."""
-    differences = mismatches(candidate, line, rules.reading)
-    return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in differences)
+    A new follower takes the line, so that these are the runs of which the verdict speaks.
+    """
+    seen = line.observed or Observation()
+    without_data = replace(line, observed=Observation(states=seen.states, owners=seen.owners))
+    unobserved = replace(line, observed=None)
+    for previous in earlier:
+        follower.follow(previous)
+    with suppress(*UNDECIDED_ERRORS):
+        for shorter in (without_data, unobserved, replace(unobserved, returned=None)):
+            if not follower.has_ended and follower.rejection_if_next(shorter) is None:
+                follower.follow(shorter)
+                states, is_sample = _possible_states(follower, limit)
+                return () if is_sample else states
+    return ()

@@ -22,7 +22,6 @@ from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register.record import RuleID
 
-DATA: Final = (Part.REGISTRY, Part.CONTAINER, Part.COPY)
 """The parts of a state that belong to cells."""
 
 MAX_REGISTRY_CHANGES: Final = 256

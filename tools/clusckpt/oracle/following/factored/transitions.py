@@ -35,7 +35,7 @@ from clusckpt.oracle.following.factored.projection import (
     in_context,
     with_related,
 )
-from clusckpt.oracle.following.factored.provenance import DATA, ChangeLog, extended
+from clusckpt.oracle.following.factored.provenance import ChangeLog, extended
 from clusckpt.oracle.following.factored.shapes import Place, Shape, as_tree, number_in, numbered
 from clusckpt.oracle.following.factored.symmetry import (
     ControlNaming,
@@ -47,6 +47,7 @@ from clusckpt.oracle.following.factored.symmetry import (
     renamed_data,
 )
 from clusckpt.oracle.following.factored.versions import Tree, with_value
+from clusckpt.oracle.verdict import DATA_PARTS
 from clusckpt_model.names import Folded, FoldedPath, join_path
 from clusckpt_model.registry import RegistryKey, Value
 from clusckpt_model.rules import Change, Move, Part, Rulebook
@@ -328,7 +329,7 @@ class Transitions:
                 raise LayoutTooFine(couple=[cell])
             spend(30 + 20 * len(cell.checkpoints))
             lists = tuple(change for change in outcome.changes if change.part is Part.LIST)
-            data = tuple(change for change in outcome.changes if change.part in DATA)
+            data = tuple(change for change in outcome.changes if change.part in DATA_PARTS)
             control = (
                 context
                 if isinstance(event, _DATA_ONLY)
