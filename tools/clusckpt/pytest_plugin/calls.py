@@ -21,7 +21,7 @@ from clusckpt.testkit.systems.methods import ALL_OPERATIONS, BACKUP, event_of
 from clusckpt.testkit.systems.objects import encodable_value
 from clusckpt.testkit.systems.reference import event_from_name
 from clusckpt_model.cluster import DEFAULT_BACKUP
-from clusckpt_spec.formats.events import AnyEvent, RegCreateKeyEx, RegSetValueEx
+from clusckpt_spec.formats.events import AnyEvent, Event, RegCreateKeyEx, RegSetValueEx
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.signatures import signature
 
@@ -160,6 +160,14 @@ def event_of_operation(name: str, values: Sequence[Any] | None, call: Call) -> A
     if isinstance(path, str | PathLike) and path not in defaults:
         return replace(event, path=fspath(path))
     return event
+
+
+def is_own_form_of_perform(call: Call) -> bool:
+    """Return whether an override of `perform` gets several events, or a name that only it knows."""
+    given = [*call.given.values()]
+    if call.arguments and isinstance(given[0], str):
+        return given[0] not in LINE_CALLS
+    return sum(isinstance(argument, Event) for argument in given) > 1
 
 
 def performed_event(call: Call, names: ClusterNames) -> AnyEvent:

@@ -46,6 +46,8 @@ class CheckedTest:
         __tracebackhide__ = True
         if self._oracle.is_failure_reported:
             return
+        if self._oracle.earlier_violation:
+            raise self._oracle.earlier_violation
         self._oracle.check_at_end()
         self._record_notes()
         self._was_undecided = bool(self._oracle.undecided_reason)

@@ -10,10 +10,12 @@ from contextlib import ExitStack, suppress
 from functools import partial
 from inspect import getattr_static, isfunction
 from types import MethodType
-from typing import Any, Final
+from typing import Any, Final, SupportsIndex
 
 Method = Callable[..., Any]
 """A handler is one too: it takes the name of a method, the bound method and its arguments."""
+
+EXITS: Final = ("__exit__", "__aexit__")
 
 _HANDLERS: Final[dict[int, Method]] = {}
 _USERS: Final = Counter["_Wrapper"]()
@@ -30,12 +32,22 @@ class _Wrapper:
         object.__setattr__(self, "_replacement", call)
 
     def __getattribute__(self, name: str) -> Any:  # noqa: ANN401 - of the user's function
-        if name in {"__wrapped__", "_replacement", "__call__", "__get__"}:
+        if name in {"__wrapped__", "_replacement", "__call__", "__get__", "__reduce_ex__"}:
             return object.__getattribute__(self, name)
         return getattr(self.__wrapped__, name)
 
     def __setattr__(self, name: str, value: object) -> None:
         setattr(self.__wrapped__, name, value)
+
+    def __delattr__(self, name: str) -> None:
+        delattr(self.__wrapped__, name)
+
+    def __repr__(self) -> str:
+        return repr(self.__wrapped__)
+
+    def __reduce_ex__(self, protocol: SupportsIndex) -> str | tuple[Any, ...]:
+        original = self.__wrapped__  # A function is copied and pickled by its name.
+        return original.__qualname__ if isfunction(original) else original.__reduce_ex__(protocol)
 
     def __call__(self, /, *arguments: object, **keywords: object) -> object:
         __tracebackhide__ = True
@@ -68,10 +80,10 @@ def _unwrap(owner: type, name: str, wrapper: _Wrapper) -> None:
 
 
 def _wrap_classes(kind: type, undo: ExitStack) -> None:
-    """Wrap the public methods of a class and its bases, and their `__exit__`."""
+    """Wrap the public methods of a class and its bases, and their `EXITS`."""
     for owner in kind.__mro__:
         for name, found in [*vars(owner).items()]:
-            if (name == "__exit__" or not name.startswith("_")) and isfunction(found):
+            if (name in EXITS or not name.startswith("_")) and isfunction(found):
                 wrap_function(owner, name, partial(_dispatch, owner, name), undo)
 
 

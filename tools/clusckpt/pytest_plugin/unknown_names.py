@@ -19,6 +19,10 @@ class UnknownName(UnusableInput, KeyError, ValueError):
         self.args = raised.args
         self.__notes__ = [*getattr(raised, "__notes__", ()), self.message]
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """Copy the exception without its constructor, which does not take the replaced `args`."""
+        return type(self).__new__, (type(self),), vars(self) | {"args": self.args}
+
     def __str__(self) -> str:
         """Return the message of the replaced exception, if there is one."""
         return super().__str__() if self._replaced is None else str(self._replaced)

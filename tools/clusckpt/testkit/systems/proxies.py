@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from contextlib import suppress
 from inspect import getattr_static
+from typing import Final
 
 from clusckpt.testkit.systems.methods import (
     FEATURES,
@@ -11,13 +12,19 @@ from clusckpt.testkit.systems.methods import (
     declared_features,
 )
 
+_MAX_PROXIES: Final = 4
+"""How many nested proxies are searched."""
 
-def inner_object(target: object) -> object:
+
+def inner_object(target: object, depth: int = _MAX_PROXIES) -> object:
     """Return the one system to which an object forwards its calls, or else the object itself."""
     candidates = [getattr(getattr(target, name, None), "__self__", None) for name in REQUIRED]
     if hasattr(type(target), "__getattr__"):  # It may wrap each method in a function of its own.
         with suppress(TypeError):  # It has slots.
             candidates += vars(target).values()
+    if depth:
+        proxies = [entry for entry in candidates if hasattr(type(entry), "__getattr__")]
+        candidates += [inner_object(proxy, depth - 1) for proxy in proxies if proxy is not target]
     systems = {
         id(candidate): candidate
         for candidate in candidates
