@@ -230,7 +230,17 @@ class GroupPlacement:
         """
         if name not in self.optional:
             return NO_NODES
-        return self.limit(name).at_least - self.hosts(name).at_least
+        return self.nodes_in_model(name) - self.hosts(name).at_least
+
+    def nodes_in_model(self, name: Folded) -> frozenset[Folded]:
+        """Return the possible owners that the model gives an optional member."""
+        nodes = self.limit(name).at_least
+        return nodes | {self.owner} if self.owner and name in self._needed_on_owner else nodes
+
+    @cached_property
+    def _needed_on_owner(self) -> set[Folded]:
+        """Some members may run on an owner that is no target. They need their providers there."""
+        return reachable(self.able_to_run_now, self.providers)
 
 
 def place_groups(cluster: Cluster) -> dict[Folded, GroupPlacement]:
@@ -285,12 +295,8 @@ def without_dependency_sets(cluster: Cluster) -> Cluster:
         return cluster
     widened: dict[Folded, tuple[str, ...]] = {}
     for group in _placed_by_model(cluster):
-        # Some members may run on an owner that is no target. They need their alternatives there.
-        needed_on_owner = reachable(group.able_to_run_now, group.providers)
         for name in group.optional:
-            allowed: set[Folded | None] = set(group.limit(name).at_least)
-            if name in needed_on_owner:
-                allowed.add(group.owner)
+            allowed = group.nodes_in_model(name)
             widened[name] = tuple(node for node in cluster.nodes if fold(node) in allowed)
     resources = tuple(
         replace(

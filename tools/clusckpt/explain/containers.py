@@ -7,8 +7,9 @@ from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.traces import MAX_LINES
 from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Facts as FileFacts
-from clusckpt.importers.facts import SightingKind
+from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.oracle.common import rulebook_for
 from clusckpt.oracle.decision import full_report
 from clusckpt.oracle.preparation import prepare
@@ -21,14 +22,18 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 
 def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile]) -> list[str]:
-    """Return why `--key` is a container, which it may name in full or by its last part."""
+    """Return why `--key` is a container, which it may name in full or by its parts."""
     listed = [entry for facts in files for entry in facts.resources]
     holders = [*listed, *(entry for trace in traces for entry in trace.header.cluster.resources)]
+    roots = (root.key for holder in holders for root in holder.registry_checkpoints)
+    if fold(read_key(key).key) in map(fold, roots):
+        return []
+    key = key.strip()
     evidence = [
         f"{holder.name} has a checkpoint on the key container {given}."
         for holder in holders
         for given in holder.crypto_checkpoints
-        if container_id(key) in {container_id(given), fold(given.split(SEPARATOR, 2)[2])}
+        if key and container_id(key) in _spellings(given)
     ]
     sightings = (entry for facts in files for entry in facts.sightings)
     named = {fold(entry.about) for entry in sightings if entry.event == CRYPTO_RESTORE_FAILED}
@@ -39,18 +44,29 @@ def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile])
     return [*dict.fromkeys(evidence)]
 
 
+def _spellings(container: str) -> set[str]:
+    _, provider, name = fold(container).split(SEPARATOR, 2)
+    return {container_id(container), provider, name, f"{provider}{SEPARATOR}{name}"}
+
+
+def _sightings(incident: Incident, files: Sequence[FileFacts]) -> Iterator[Sighting]:
+    """Yield the events of the files, except those about another role."""
+    members = {fold(member.name) for member in incident.topology.members}
+    for facts in files:
+        for entry in facts.sightings:
+            if not (incident.names.service and entry.resource) or fold(entry.resource) in members:
+                yield entry
+
+
 def losses(
     incident: Incident, files: Sequence[FileFacts], traces: Sequence[TraceFile]
 ) -> list[str]:
-    """Return what the files show of lost keys. An event about another role does not count."""
-    members = {fold(member.name) for member in incident.topology.members}
+    """Return what the files show of lost keys."""
     evidence = [
         f"Event {entry.event} shows that the keys of {entry.resource or 'a resource'} were not "
         f"restored to the container {entry.about or 'that it names'}."
-        for facts in files
-        for entry in facts.sightings
+        for entry in _sightings(incident, files)
         if entry.event == CRYPTO_RESTORE_FAILED
-        if not (incident.names.service and entry.resource) or fold(entry.resource) in members
     ]
     return [*dict.fromkeys((*evidence, *(text for trace in traces for text in _in_trace(trace))))]
 
@@ -59,11 +75,11 @@ def shows_registry_loss(incident: Incident, files: Sequence[FileFacts]) -> bool:
     """Return whether the files can show a lost registry value too."""
     has_failure = any(
         entry.kind is not SightingKind.SAVED and entry.event != CRYPTO_RESTORE_FAILED
-        for facts in files
-        for entry in facts.sightings
+        for entry in _sightings(incident, files)
     )
-    has_exports = any(facts.keys or facts.registries for facts in files)
-    return bool(incident.observed) or has_failure or has_exports
+    # Only exports that differ show a loss, and those give the incident its key.
+    names = incident.names
+    return bool(incident.observed or names.key or names.setting) or has_failure
 
 
 def _in_trace(trace: TraceFile) -> Iterator[str]:

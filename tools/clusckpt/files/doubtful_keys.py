@@ -23,6 +23,8 @@ ANY: Final = "*"
 _SEPARATORS: Final = re.compile(r"[/\u00a5\u20a9\u2044\u2215\u2216\u29f5]| [>\u2192] ")
 _QUOTES: Final = re.compile(r"[\"`\u00ab\u00bb\u2018-\u201f]|(?<!\w)'|'(?!\w)")
 _DOUBLED: Final = re.compile(r"\A\\+|\\{2,}")
+_PROVIDER: Final = re.compile(r"[^\\]*\b(?:provider|csp)\b[^\\]*\\", re.IGNORECASE)
+_USUAL_IN_CONTAINER: Final = re.compile(r"(?<![^\\])\*(?=\.\w)|(?<= )\[")
 _DASHES: Final = re.compile("[\u2010-\u2015\u2212]")
 _INVISIBLE: Final = re.compile("[\u034f\u115f\u1160\u2800\u3164\ufe00-\ufe0f]")
 _LATIN: Final = str.maketrans(
@@ -201,25 +203,31 @@ def doubt_about_container(given: str) -> Doubt | None:
     causes, cleaned = _applied(steps, given)
     number, provider, name = cleaned.split(SEPARATOR, 2)
     spellings = [(provider, name)]
-    if _DOUBLED.search(name):  # Microsoft's examples are strings in C.
+    # Microsoft's examples are strings in C.
+    if _DOUBLED.search(name) or (not provider and _PROVIDER.match(name)):
         causes.append("doubled backslashes")
-        halved = cleaned.replace(2 * SEPARATOR, SEPARATOR).partition(SEPARATOR)[2]
+        halved = _DOUBLED.sub(lambda _: SEPARATOR, cleaned).partition(SEPARATOR)[2]
         meant, _, meant_name = halved.partition(SEPARATOR)
         single = _DOUBLED.sub(lambda _: SEPARATOR, name).lstrip(SEPARATOR)
         spellings = (
             [(meant, meant_name), (provider, single)] if meant_name else [(provider, single)]
         )
-    if _open_part(provider) is not None or _open_part(name) is not None:
+    if any(_open_part(masked_container(part)) is not None for part in (provider, name)):
         causes.append("a placeholder")
     corrections = (_with_open_parts(number, *parts) for parts in spellings)
     return Doubt(tuple(causes), tuple(dict.fromkeys(corrections))) if causes else None
 
 
+def masked_container(text: str) -> str:
+    """Hide the characters that only look like a placeholder, as in `*.example.com` or `Key [1]`."""
+    return _USUAL_IN_CONTAINER.sub("_", text)
+
+
 def _with_open_parts(number: str, provider: str, name: str) -> str:
-    if _open_part(provider) is not None:
+    if _open_part(masked_container(provider)) is not None:
         number = str(TYPE_NOT_SHOWN)
         provider = ""
-    if (start := _open_part(name)) is not None:
+    if (start := _open_part(masked_container(name))) is not None:
         name = name[:start] + ANY
     return SEPARATOR.join((number, provider, name or ANY))
 

@@ -115,6 +115,13 @@ def containers_of(provider: str, containers: Iterable[str]) -> list[str]:
     return selected
 
 
+def is_certain_selection(provider: str, selected: Sequence[str], *, takes_all: bool) -> bool:
+    """Return whether a removal by provider certainly removes what `containers_of` has selected."""
+    # PowerShell may or may not show a default provider by its name.
+    is_named = all(fold(columns_of(given)[0]) == fold(provider) for given in selected)
+    return is_named and (takes_all or len(selected) <= 1)
+
+
 def is_same(first: Checkpoint, second: Checkpoint) -> bool:
     """Return whether two checkpoints have the same name, whatever their views."""
     return _identity(first) == _identity(second)

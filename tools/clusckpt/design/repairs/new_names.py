@@ -261,7 +261,7 @@ def _why_protected(resource: Resource, entry: CheckpointedRoot) -> str:
     if entry.root.kind is not CheckpointKind.CRYPTO:
         return ""
     subject = f"{entry.given} of {resource.name} cannot be renamed"
-    if split_container(entry.given)[1] in NODE_CONTAINERS:
+    if split_container(entry.given)[1].strip() in NODE_CONTAINERS:
         return f"{subject}: IIS encrypts its configuration with the container of this name"
     if is_network_name(resource.type):
         return f"{subject}: it protects the password of the network name's account"

@@ -34,6 +34,8 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.register import RuleID
 
+DO_NOT_APPLY: Final = "Do not apply this repair"
+
 BACKUP: Final = (
     "Back up the cluster database and its checkpoints, for example with a system state backup."
 )
@@ -281,7 +283,7 @@ def network_name_caution(resource: Resource) -> str:
     if fold(resource.type) in PUBLISHED_TYPES:
         return ""
     return (
-        f"Do not apply this repair if {_quoted(resource.name)} is a network name, whose container "
+        f"{DO_NOT_APPLY} if {_quoted(resource.name)} is a network name, whose container "
         "protects the password of its account. "
     )
 

@@ -24,6 +24,7 @@ from clusckpt.design.repairs.changes import (
 from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
 from clusckpt.design.repairs.planning import (
     BACKUP,
+    DO_NOT_APPLY,
     DesignIndex,
     narrowing_plan,
     network_name_caution,
@@ -293,6 +294,11 @@ _MANUAL_WORK: Final = {
     ),
 }
 """The work that a script cannot do, by checkpoint kind."""
+
+
+def cautions(repair: Repair) -> list[str]:
+    """Return the costs that even a short report has to show before the repair."""
+    return [cost for cost in repair.costs if cost == BACKUP_FIRST or cost.startswith(DO_NOT_APPLY)]
 
 
 def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:

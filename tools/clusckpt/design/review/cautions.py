@@ -7,6 +7,7 @@ from clusckpt.design.review.descriptions import SEVERITY_TEXT, abbreviated_list
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.version_collisions import pair_id
 from clusckpt.files.messages import counted, shortened
+from clusckpt_model.state import CheckpointKind
 
 
 def unknown_owners(undecided: Iterable[Undecided], opening: str = "") -> Iterator[str]:
@@ -40,5 +41,9 @@ def decided_by_script(
     """Yield a sentence for the undecided pairs of the real cluster that the report lacks."""
     reported = {pair_id(pair) for finding in findings for pair in finding.cause.conflicts}
     reported.update(map(pair_id, undecided))
-    ended = (pair for pair in real if pair_id(pair) not in reported)
+    ended = [pair for pair in real if pair_id(pair) not in reported]
     yield from unknown_owners(ended, "Until the script has run, ")
+    for pair in ended:
+        if pair.first.root.kind is CheckpointKind.CRYPTO and pair.field != "possible_owners":
+            first, second = map(shortened, pair.resources)
+            yield f"Until the script has run, {first} and {second} may share a key container."

@@ -13,12 +13,12 @@ from dataclasses import dataclass, field, replace
 from pathlib import PureWindowsPath
 from typing import Final, NamedTuple
 
+from clusckpt.design.collisions.containers import split_container
 from clusckpt.design.review.partial_objects import PartialResource, Source
 from clusckpt.files.messages import quoted
-from clusckpt.importers.checkpoint_list import columns_of, containers_of, resources_after
+from clusckpt.importers.checkpoint_list import containers_of, is_certain_selection, resources_after
 from clusckpt.importers.facts import ADDITIONS, Action, Change, ResourceFacts
 from clusckpt.importers.reader import UnclearInput, reject_if
-from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import is_network_name
 from clusckpt_model.state import CheckpointKind
@@ -190,9 +190,9 @@ class ChangeApplier:
                 )
             case Action.ADD_CHECKPOINT:
                 self._add(*resources_after([change]))
-                if isinstance(change.checkpoint, str):
+                if change.certain and isinstance(change.checkpoint, str):
                     lost = self.lost_containers.get(fold(change.resource), set())
-                    lost -= {container_id(change.checkpoint), _UNLISTED}
+                    lost -= {_untyped(change.checkpoint), _UNLISTED}
             case Action.REMOVE_CHECKPOINT if resource:
                 self._remove_checkpoints(resource, change)
             case Action.ADD_ROLE if installed:
@@ -220,7 +220,11 @@ class ChangeApplier:
             selected = containers_of(change.provider, listed)
         if is_network_name(resource.get_text("type")):
             lost = self.lost_containers.setdefault(fold(resource.name), set())
-            lost.update(map(container_id, selected), [_UNLISTED] if is_every and not listed else [])
+            lost.update(map(_untyped, selected))
+            if change.checkpoint and isinstance(change.checkpoint, str):
+                lost.add(_untyped(change.checkpoint))
+            elif not listed and (is_every or (change.provider and not change.checkpoint)):
+                lost.add(_UNLISTED)
         if not change.certain:
             return
         for checkpoint in (change.checkpoint, *selected):
@@ -228,10 +232,8 @@ class ChangeApplier:
         if change.provider is None:
             resource.remove_all(change.kinds)
             return
-        # PowerShell may or may not show a default provider by its name.
-        is_named = all(fold(columns_of(given)[0]) == fold(change.provider) for given in selected)
         reject_if(
-            not is_named or (len(selected) > 1 and not change.kinds),
+            not is_certain_selection(change.provider, selected, takes_all=bool(change.kinds)),
             f"the provider {quoted(change.provider)} does not show which of the containers of "
             f"{quoted(resource.name)} the command removes",
         )
@@ -300,3 +302,9 @@ def _peaks(changes: Sequence[Change]) -> Iterator[int]:
 
 def _checkpoint_id(change: Change) -> tuple[Folded, Folded]:
     return fold(change.resource), fold(str(change.checkpoint or ""))
+
+
+def _untyped(container: str) -> str:
+    """Return a container's provider and name. A listing can leave its type blank."""
+    provider, name = split_container(container)
+    return f"{provider.resolved}\\{name}"

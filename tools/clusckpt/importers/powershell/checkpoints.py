@@ -10,7 +10,7 @@ An unreadable checkpoint of one resource does not affect the lists of other reso
 """
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from clusckpt.files.messages import quoted
@@ -49,7 +49,6 @@ _PROVIDER_TYPES = {fold(provider): number for number, provider in DEFAULT_PROVID
 }
 """Provider types by provider name, for checkpoints whose Type is blank.
 
-A provider has only one type, so for other providers the name is enough to distinguish containers.
 Source: win32 SecCrypto, "Microsoft Cryptographic Service Providers".
 """
 _DECIMAL = re.compile(r"([0-9]+)(?:\.0+)?")
@@ -168,6 +167,11 @@ class CheckpointLists:
         """Remove a checkpoint from a resource, and return whether it was listed."""
         resource = self._listed.get(fold(name))
         return resource is not None and resource.remove(checkpoint)
+
+    def containers(self, name: str) -> Sequence[str]:
+        """Return the containers that are listed for a resource."""
+        resource = self._listed.get(fold(name))
+        return resource.facts().crypto_checkpoints if resource else ()
 
     def mark_lost(self, name: str, kinds: Kinds) -> None:
         """Record an unreadable checkpoint. If it may be new, earlier lists become incomplete."""

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
+from clusckpt.files.doubtful_keys import masked_container
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Action, Change, Kinds
@@ -194,6 +195,9 @@ def _selected(removal: Node, evaluator: Evaluator) -> tuple[Node, dict[str, Argu
     if not listing or name_of(listing) != "get-clustercheckpoint":
         return None
     bound = evaluator.bind(listing, _LISTING)
+    for switch in {"registrycheckpoint", "cryptocheckpoint"} & bound.keys():
+        if evaluator.text(bound[switch]) == "false":
+            del bound[switch]
     return None if key.keys() & bound.keys() else (listing, bound | key)
 
 
@@ -223,5 +227,6 @@ def _removal(
 
 
 def _literal_checkpoint(key: str, kind: CheckpointKind = CheckpointKind.REGISTRY) -> Checkpoint:
-    reject_if(PLACEHOLDER.search(key), f"the key has a placeholder: {quoted(key)}")
+    searched = masked_container(key) if kind is CheckpointKind.CRYPTO else key
+    reject_if(PLACEHOLDER.search(searched), f"the key has a placeholder: {quoted(key)}")
     return parse_checkpoint(key, kind)

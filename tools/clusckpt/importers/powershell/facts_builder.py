@@ -7,14 +7,20 @@ module decides the kind of each object, applies edit commands and tracks which l
 """
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
-from clusckpt.importers.checkpoint_list import columns_of, could_show
+from clusckpt.importers.checkpoint_list import (
+    Checkpoint,
+    columns_of,
+    containers_of,
+    could_show,
+    is_certain_selection,
+)
 from clusckpt.importers.effects import EDITS_DEPENDENCIES, NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
@@ -267,7 +273,7 @@ class _FactsBuilder:
             # The output never replaces a command that names its checkpoint: it may be cut.
             if edit is None or (edit.adds and shown and edit.checkpoint is None):
                 continue
-            if edit.checkpoint is None:
+            if not (checkpoints := self._edited(edit)):
                 self._report_uncertain_edit(edit, "but the file does not show which one")
             elif (self._output.failed and not (edit.adds and shown)) or (
                 not edit.adds and (edit.skippable or self._output.in_script)
@@ -275,12 +281,22 @@ class _FactsBuilder:
                 self._report_uncertain_edit(edit, "but its output does not show that it succeeded")
             elif edit.adds:
                 self._platform = "x64"
-                self._inventory.checkpoints.add(edit.resource, edit.checkpoint)
+                self._inventory.checkpoints.add(edit.resource, *checkpoints)
                 self._uncertain_edits.pop(_subject(edit), None)
-            elif not self._inventory.checkpoints.remove(edit.resource, edit.checkpoint):
+            elif not all(self._inventory.checkpoints.remove(edit.resource, c) for c in checkpoints):
                 self._report_uncertain_edit(
                     edit, "but the file does not list that checkpoint earlier"
                 )
+
+    def _edited(self, edit: CheckpointEdit) -> Sequence[Checkpoint]:
+        """Return the checkpoints of a command, or none if they are not certain."""
+        if edit.provider is not None:
+            listed = self._inventory.checkpoints.containers(edit.resource)
+            if selected := containers_of(edit.provider, listed):
+                takes_all = bool(edit.kinds)
+                is_certain = is_certain_selection(edit.provider, selected, takes_all=takes_all)
+                return selected if is_certain else ()
+        return (edit.checkpoint,) if edit.checkpoint else ()
 
     def _report_uncertain_edit(self, edit: CheckpointEdit, why: str) -> None:
         """Report an edit whose effect is unknown. A later complete list cancels the report."""

@@ -7,8 +7,10 @@ A real cluster does not. That can only matter if somebody else uses the key on s
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
+from typing import Final
 
 from clusckpt.files.messages import quoted
+from clusckpt.oracle.common.calls import input_text
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, overlap
@@ -18,8 +20,16 @@ from clusckpt_model.rules import Part
 from clusckpt_model.state import CheckpointName
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats.cluster import Cluster, View
-from clusckpt_spec.formats.events import ClusterResourceControl
+from clusckpt_spec.formats.events import ClusterResourceControl, RecreateCheckpoints
 from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.register import RuleID
+
+_ABOUT_STATES: Final = (
+    RuleID.ONLINE_STATES,
+    RuleID.OFFLINE_STATES,
+    RuleID.MOVE_GROUP,
+    RuleID.FAILOVER,
+)
 
 _Checkpoint = tuple[Folded, FoldedPath]
 """A resource and a root. The path of a container is its ID below an empty component."""
@@ -36,6 +46,7 @@ class IdleCheckpoints:
         self._names = {fold(resource.name): resource.name for resource in idle}
         self._listed: dict[_Checkpoint, str] = {}  # each as it is written
         self._used: set[tuple[Folded, FoldedPath]] = set()  # by node
+        self._copied: set[_Checkpoint] = set()  # those stored again, from any owner's data
         for resource in cluster.resources if idle else ():
             for entry in resource.registry_checkpoints:
                 self._listed[fold(resource.name), self._path(entry.key, entry.view)] = entry.key
@@ -52,14 +63,20 @@ class IdleCheckpoints:
         with suppress(InvalidPath):  # A control code may have any input.
             self._used.update(self._uses(line))
             event = line.event
-            if isinstance(event, ClusterResourceControl) and event.input:
-                code = control_code(event.code).name
-                view: View = "32" if code.endswith("32BIT") else "native"
-                path = (
-                    _container(event.input) if "CRYPTO" in code else self._path(event.input, view)
-                )
-                if code.startswith("ADD"):
-                    self._listed[fold(event.resource), path] = event.input
+            if isinstance(event, RecreateCheckpoints):
+                self._copied.update(self._listed)
+            elif isinstance(event, ClusterResourceControl):
+                self._note_addition(event)
+
+    def _note_addition(self, event: ClusterResourceControl) -> None:
+        code = control_code(event.code).name
+        if code.startswith("ADD") and (given := input_text(event)):
+            view: View = "32" if code.endswith("32BIT") else "native"
+            path = _container(given) if "CRYPTO" in code else self._path(given, view)
+            checkpoint = fold(event.resource), path
+            if checkpoint in self._listed:
+                self._copied.add(checkpoint)
+            self._listed[checkpoint] = given
 
     def _uses(self, line: TraceLine) -> Iterator[tuple[Folded, FoldedPath]]:
         event = line.event
@@ -80,7 +97,8 @@ class IdleCheckpoints:
                 others = [
                     path for other, path in self._listed if other != name and overlap(root, path)
                 ]
-                if others or any(node in nodes and overlap(root, key) for node, key in self._used):
+                is_used = any(node in nodes and overlap(root, key) for node, key in self._used)
+                if others or is_used or (name, root) in self._copied:
                     yield (name, root), [root, *others]
 
     def judged(self, report: Report) -> Report:
@@ -107,8 +125,10 @@ def _container(given: str) -> FoldedPath:
 def _is_about(violation: Violation, roots: list[FoldedPath]) -> bool:
     """Return whether a violation may be about the data under some roots."""
     mismatch = violation.mismatch
-    if mismatch is None:  # The status of a write shows whether its target exists.
-        return violation.event.startswith("Reg") or not violation.is_about_status
+    if violation.is_about_status:  # That of a write or an addition shows whether a key exists.
+        return violation.event.startswith(("Reg", ClusterResourceControl.__name__))
+    if mismatch is None:
+        return violation.rule not in _ABOUT_STATES
     match mismatch.part, mismatch.where:
         case Part.CONTAINER, str(given):
             return _container(given) in roots

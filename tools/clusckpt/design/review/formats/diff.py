@@ -12,7 +12,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from clusckpt.design.repairs.repair import BACKUP_FIRST
+from clusckpt.design.repairs.repair import cautions
 from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.files.documents import is_json
 from clusckpt.files.json_text import json_tokens
@@ -80,9 +80,8 @@ def diff(review: ReviewDocument, files: Sequence[str], outputs: Sequence[str] = 
     if not (patch := _unified(before, mark + after, files[0])):
         return _conversion_help(files)
     # `patch` and `git apply` ignore text before the first header.
-    return (
-        f"# {BACKUP_FIRST}\n" if any(BACKUP_FIRST in repair.costs for repair in repairs) else ""
-    ) + patch
+    notes = dict.fromkeys(text for repair in repairs for text in cautions(repair))
+    return "".join(f"# {escaped(text)}\n" for text in notes) + patch
 
 
 def left_out(review: ReviewDocument) -> Iterator[str]:

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, Final
 from urllib.parse import quote
 
-from clusckpt.design.repairs.repair import BACKUP_FIRST
+from clusckpt.design.repairs.repair import cautions
 from clusckpt.design.review.descriptions import (
     MAX_NAMES,
     abbreviated_list,
@@ -351,7 +351,7 @@ def _repair(finding: Finding) -> Iterator[str]:
             for change in finding.repair.owners
         ]
         shown = visible_items(changes, MAX_NAMES)
-        yield from (cost for cost in finding.repair.costs if cost == BACKUP_FIRST)
+        yield from cautions(finding.repair)
         yield from shown
         if len(shown) < len(changes):
             yield f"The repair has {counted(len(changes) - len(shown), 'more change')}."
