@@ -33,8 +33,9 @@ _ADDRESS: Final = re.compile(
 
 
 def is_address(resource: Resource) -> bool:
-    """Return whether a resource is an IP address. Without a type, its name decides."""
-    return _ADDRESS.search(resource.type or resource.name) is not None
+    """Return whether a resource is an IP address. Without a type, its name may show that."""
+    name = "" if resource.registry_checkpoints else resource.name  # such as "VoIP Gateway"
+    return _ADDRESS.search(resource.type or name) is not None
 
 
 def is_network_name(resource_type: str) -> bool:

@@ -201,6 +201,9 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         incident = ask_placeholders(replace(incident, text=question or ""))
     else:
         incident = replace(incident, text=_description(incident, question))
+    repeated = [("--file", str(path)) for path in files or ()]
+    repeated += (("--now", value) for value in now or ())
+    incident = replace(incident, repeated=tuple(repeated))
     _warn_of_replaced_names(names, incident.names)
     if reg is not None:
         write_stored_copy(reg, incident, inputs)

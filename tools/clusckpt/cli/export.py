@@ -14,6 +14,7 @@ from rich.console import Console
 from clusckpt.cli.options import OutputOption, PseudonymsOption, open_pseudonyms, save_pseudonyms
 from clusckpt.cli.output import open_output, stderr_console, write_json_text, write_verbatim
 from clusckpt.design.review import ReviewInput, read_design
+from clusckpt.design.review.exports import doubt_lost_in_export, with_unknown_lists
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
@@ -115,6 +116,10 @@ def _convert(given: ReviewInput, to: Target, skew: float, pseudonyms: Pseudonyms
         cluster = given.with_open_lists()
         if pseudonyms:
             cluster = pseudonyms.consistently(partial(pseudonyms.cluster, cluster))
+        if reason := doubt_lost_in_export(given, cluster):
+            text = f"the lists are marked as not known, because the files do not pass: {reason}"
+            stderr_console().print(f"warning: {escaped(text)}")
+            cluster = with_unknown_lists(cluster)
         return dump_cluster(cluster)
     trace = _trace_from_logs(given, skew, stderr_console())
     if pseudonyms:

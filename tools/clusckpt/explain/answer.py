@@ -1,6 +1,6 @@
 """Build the answer to an incident: what happened, where the good value is, and what to do."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Final
@@ -8,7 +8,7 @@ from typing import Final
 from clusckpt.design.plans import Placeholder, PlanStep, good_copies, literal, render
 from clusckpt.explain.causes import HOW_CHECKPOINTS_WORK, HYPOTHESES, Cause
 from clusckpt.explain.diagnosis import Diagnosis, Incident, Observed, diagnose, open_questions
-from clusckpt.explain.facts import QUESTIONS, Facts, Then, as_options
+from clusckpt.explain.facts import QUESTIONS, Facts, Question, Then, as_options
 from clusckpt.explain.free_text import read_report
 from clusckpt.explain.lookalikes import CLUSTER_DATABASE, OTHER_WRITER, Lookalike, find_lookalike
 from clusckpt.explain.objections import is_in_cluster_database
@@ -119,7 +119,7 @@ def explain(incident: Incident) -> Answer:
         lookalike = replace(CLUSTER_DATABASE, may_be_checkpoint=incident.facts.listed is None)
     understood = (*_understood(incident, diagnosis.facts), *incident.notes)
     if lookalike is not None:
-        return _outside_model(lookalike, understood, confirmed=confirmed)
+        return _outside_model(incident, lookalike, understood, confirmed=confirmed)
     answer = _open(incident, diagnosis) if diagnosis.cause is None else None
     answer = answer or _decided(incident, diagnosis, confirmed=confirmed)
     assumed = (*_inferred(incident, diagnosis.facts), *answer.assumed)
@@ -160,11 +160,15 @@ def _inferred(incident: Incident, facts: Facts) -> Iterator[str]:
             yield f"{QUESTIONS[field].text} {'yes' if value else 'no'} (not in the trace)"
 
 
-def _outside_model(found: Lookalike, understood: tuple[str, ...], *, confirmed: bool) -> Answer:
+def _outside_model(
+    incident: Incident, found: Lookalike, understood: tuple[str, ...], *, confirmed: bool
+) -> Answer:
+    known = incident.facts.known()
+    questions = [QUESTIONS[field] for field in ("then", "online", "listed") if field not in known]
     other = Instruction(
         "If this does not fit, run the command in a terminal and answer its questions, or pass "
         "the options.",
-        ("clusckpt explain --then <WHAT HAPPENED> --online <yes|no> --on-list <yes|no>",),
+        (_command(incident, incident.facts, questions),),
     )
     return Answer(
         Verdict.OPEN if found.may_be_checkpoint else Verdict.NOT_A_CHECKPOINT,
@@ -357,8 +361,16 @@ def _abridged(names: tuple[str, ...]) -> str:
 
 def _confirmation(incident: Incident, diagnosis: Diagnosis) -> Instruction:
     """Return the command line that states the facts, so that the next answer can have a plan."""
+    if diagnosis.cause is not None:
+        text = "If these options are correct, run this command to confirm them."
+        return Instruction(text, (_command(incident, diagnosis.facts),))
+    command = _command(incident, diagnosis.facts, open_questions(diagnosis)[:4])
+    return Instruction("Run this with the facts that you know.", (command,))
+
+
+def _command(incident: Incident, facts: Facts, questions: Iterable[Question] = ()) -> str:
+    """Return a command with all files and names of this run, and a place for each answer."""
     names = incident.names
-    words = ["clusckpt", "explain"]
     named = {
         "--setting": names.setting,
         "--key": names.key and f"HKLM\\{names.key}",
@@ -367,14 +379,13 @@ def _confirmation(incident: Incident, diagnosis: Diagnosis) -> Instruction:
         "--running-on": names.running_on,
         "--should-be": names.should_be,
     }
-    words += (f"{option} {literal(name)}" for option, name in named.items() if name)
-    words += as_options(diagnosis.facts)
-    if diagnosis.cause is not None:
-        text = "If these options are correct, run this command with the same files to confirm them."
-        return Instruction(text, (" ".join(words),))
-    questions = open_questions(diagnosis)[:4]
+    options = (*incident.repeated, *named.items())
+    words = ["clusckpt explain", *(f"{option} {literal(text)}" for option, text in options if text)]
+    if names.should_be == "":
+        words.append("--should-be=")  # Windows PowerShell drops an empty argument.
+    words += as_options(facts)
     words += (f"{question.option} <{'|'.join(question.answers)}>" for question in questions)
-    return Instruction("Run this with the facts that you know.", (" ".join(words),))
+    return " ".join(words)
 
 
 def _node(name: str) -> str:

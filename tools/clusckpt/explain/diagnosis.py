@@ -48,6 +48,7 @@ class Incident:
         notes: what was taken from each file, and what could not be used.
         doubts: the contradictions in the input, each with what to check.
         containers: the evidence that the incident is about a key container, if it is.
+        repeated: each `--file` and `--now` with its value, which a printed command has to keep.
     """
 
     facts: Facts
@@ -60,6 +61,7 @@ class Incident:
     notes: tuple[str, ...] = ()
     doubts: tuple[str, ...] = ()
     containers: tuple[str, ...] = ()
+    repeated: tuple[tuple[str, str], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,8 +10,13 @@ from clusckpt_model.placement import GroupPlacement, place_groups
 _USE_SQL_SERVER: Final = "which Microsoft says to move only with SQL Server's own tools"
 
 
-def objection_to_move(topology: Topology, group: str, target: str | None) -> str:
-    """Return why a group must stay, or an empty string. Without a target, the cluster picks one."""
+def objection_to_move(
+    topology: Topology, group: str, target: str | None, *, has_run_there: bool = False
+) -> str:
+    """Return why a group must stay, or an empty string. Without a target, the cluster picks one.
+
+    A node on which the group has just run can host it, unless a complete list excludes that node.
+    """
     placements = _placements(topology)
     placement = placements.get(fold(group))
     if placement is None:
@@ -22,7 +27,9 @@ def objection_to_move(topology: Topology, group: str, target: str | None) -> str
         return f"The role {group} has an availability group, {_USE_SQL_SERVER}."
     if all(member.possible_owners is None for member in placement.members.values()):
         return ""
-    allowed = placement.targets.at_least
+    allowed = placement.targets.at_most if has_run_there else placement.targets.at_least
+    if allowed is None:
+        return ""
     if target is None:
         can_move = len(allowed) > 1
     elif isinstance(target, Placeholder):

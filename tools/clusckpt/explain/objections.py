@@ -23,11 +23,15 @@ NEVER_CHECKPOINTED: Final = (
 """The warnings whose remedy is to do without the checkpoint."""
 
 OWN_KEYS: Final = (
-    "a vendor's key under SOFTWARE (outside Microsoft, Policies and Classes), a subkey of the "
-    "service's own key under Services, or a key that the product requires on the checkpoint list"
+    "a vendor's key under SOFTWARE (outside Microsoft, Policies, Classes, Clients, ODBC and "
+    "RegisteredApplications), a subkey of Services\\NAME if the service's cluster resource has "
+    "that same name, or a key that the product requires on the checkpoint list"
 )
 """What `is_own_key` accepts, for the report."""
 
+_SHARED_BRANCHES: Final = frozenset(
+    {"MICROSOFT", "POLICIES", "CLASSES", "CLIENTS", "ODBC", "REGISTEREDAPPLICATIONS"}
+)
 _WARNINGS: Final = {advice.id: advice for advice in ALL_ADVICE if advice.level == "warning"}
 
 
@@ -44,7 +48,7 @@ def is_own_key(key: str, service: str) -> bool:
         return True
     match [part for part in path if part != "WOW6432NODE"]:
         case ["SOFTWARE", vendor, *_]:
-            return vendor not in {"MICROSOFT", "POLICIES", "CLASSES"}
+            return vendor not in _SHARED_BRANCHES
         case ["SYSTEM", "CURRENTCONTROLSET", "SERVICES", name, _, *_]:
             return name == fold(service)
     return False

@@ -194,7 +194,7 @@ def _candidates(
     add = [_add_new(setting)] if is_new else _add(setting)
     if has_left and facts.on_owner is not False and (is_new or cause is Cause.RESTORE_FAILED):
         # No restore has reached the owner, so its other values may be stale too.
-        if reason := objection_to_move(topology, topology.group, setting.first):
+        if reason := objection_to_move(topology, topology.group, setting.first, has_run_there=True):
             text = f"Leave the service where it is. {reason}"
             manual = "Compare the exports, and correct any other stale value on the owner."
             before.append(PlanStep(None, text, manual=manual))

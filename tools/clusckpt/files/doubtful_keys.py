@@ -25,6 +25,7 @@ _QUOTES: Final = re.compile(r"[\"`\u00ab\u00bb\u2018-\u201f]|(?<!\w)'|'(?!\w)")
 _DOUBLED: Final = re.compile(r"\A\\+|\\{2,}")
 _PROVIDER: Final = re.compile(r"[^\\]*\b(?:provider|csp)\b[^\\]*\\", re.IGNORECASE)
 _USUAL_IN_CONTAINER: Final = re.compile(r"(?<![^\\])\*(?=\.\w)|(?<= )\[")
+_REMARK: Final = re.compile(r"(?<=[^\\ ])(?: {2,}+(?=[^\\])| # | //| <)")
 _DASHES: Final = re.compile("[\u2010-\u2015\u2212]")
 _INVISIBLE: Final = re.compile("[\u034f\u115f\u1160\u2800\u3164\ufe00-\ufe0f]")
 _LATIN: Final = str.maketrans(
@@ -156,6 +157,20 @@ def doubt_about(key: str) -> Doubt | None:
     >>> doubt_about(r"Software\Acme"), doubt_about("A")
     (None, None)
     """
+    doubt = _doubt_about_spelling(key)
+    remark = _REMARK.search(key)
+    if remark is None:
+        return doubt
+    bare = key[: remark.start()]
+    of_bare = _doubt_about_spelling(bare)
+    without = (*(of_bare.corrections if of_bare else ()), bare)
+    causes, others = doubt or ((), ())
+    if doubt and key[remark.end() :][:1].isalnum() and remark[0].isspace():
+        return Doubt(causes, tuple(dict.fromkeys((*others, *without))))  # Probably a stray space.
+    return Doubt(("a remark at its end",), tuple(dict.fromkeys((*without, *others))))
+
+
+def _doubt_about_spelling(key: str) -> Doubt | None:
     if len(parts := _BETWEEN_KEYS.split(key)) > 1:
         return Doubt(("several keys in one",), tuple(read_key(part).key for part in parts))
     first, _, rest = key.partition(SEPARATOR)
@@ -212,6 +227,11 @@ def doubt_about_container(given: str) -> Doubt | None:
         spellings = (
             [(meant, meant_name), (provider, single)] if meant_name else [(provider, single)]
         )
+    if remark := _REMARK.search(whole_name := given.split(SEPARATOR, 2)[2]):
+        causes = causes or ["a remark at its end"]
+        spellings.append((provider, whole_name[: remark.start()]))
+        if not remark[0].isspace():
+            spellings.reverse()
     if any(_open_part(masked_container(part)) is not None for part in (provider, name)):
         causes.append("a placeholder")
     corrections = (_with_open_parts(number, *parts) for parts in spellings)

@@ -233,11 +233,14 @@ def text_lines(path: str | Path, *, raw: bool = False) -> Iterator[Iterator[tupl
         try:
             is_gzip = file.peek(2).startswith(b"\x1f\x8b")
             stream, is_whole = _decompressed(file, path) if is_gzip else (file, True)
-            encoding = encoding_of(stream.peek(4))
+            head = stream.peek(4)
+            encoding = encoding_of(head)
         except OSError as error:
             raise unreadable(path, error) from error
         errors = "surrogatepass" if encoding.startswith("utf-16") else "surrogateescape"
-        with TextIOWrapper(stream, encoding, "clusckpt.mark" if raw else errors, "\n") as text:
+        # A lone CR ends a line unless the file begins with other line ends, such as CR CR LF.
+        newline = "\n" if b"\n" in head else None
+        with TextIOWrapper(stream, encoding, "clusckpt.mark" if raw else errors, newline) as text:
             yield _numbered_lines(text, path, raw=raw, is_whole=is_whole)
 
 
@@ -320,7 +323,7 @@ def check_line(line: str, path: str | Path, number: int) -> str:
     Raises:
         UnusableInput: The line is too long or not valid text.
     """
-    text = line.removesuffix("\n").removesuffix("\r")
+    text = line.removesuffix("\n").rstrip("\r")
     if len(text) > LINE_LIMIT:
         raise UnusableInput(
             str(path),

@@ -23,6 +23,7 @@ from clusckpt.importers.aliases import ALIASES
 from clusckpt.importers.backstop import excerpt
 from clusckpt.importers.checkpoint_list import parse_checkpoint, resources_after
 from clusckpt.importers.cluster_call import ClusterCall, Switch, parse_call, unquoted
+from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, edit_of_call
 from clusckpt.importers.effects import (
     NOT_KNOWN,
     SWITCHES,
@@ -33,7 +34,7 @@ from clusckpt.importers.effects import (
     named_effects,
     names_database,
 )
-from clusckpt.importers.facts import UNKNOWN_REMOVAL, Action, Change, Facts, Unread
+from clusckpt.importers.facts import UNKNOWN_REMOVAL, Action, Change, DependencyEdit, Facts, Unread
 from clusckpt.importers.indirect_effects import runs_code_later
 from clusckpt.importers.pasted_text import PROMPT, normalize_command
 from clusckpt.importers.powershell.commands import unapplied_commands
@@ -161,6 +162,8 @@ class _LineReader:
             self._contents.understood.update(numbers)
         for name, arguments in _commands(line):
             switches = _checkpoint_switches(name, arguments)
+            if name == "cluster" and EDITS_DEPENDENCIES.match(f"{name} {arguments}"):
+                self._report_edit(number, line, edit_of_call(arguments))
             if not switches and not is_code:
                 continue
             effect = self._effect(name, arguments)
@@ -181,6 +184,11 @@ class _LineReader:
             if effect_or_none := max(others.values(), default=None):
                 reason = NOT_KNOWN[effect_or_none]
                 self.unread.append(Unread(number, excerpt(line), reason, effect=effect_or_none))
+
+    def _report_edit(self, number: int, line: str, edit: DependencyEdit) -> None:
+        effect = Effect.DEPENDENCIES
+        part = Unread(number, excerpt(line), NOT_KNOWN[effect], effect=effect)
+        self.unread.append(replace(part, dependency_edits=(edit,)))
 
     def _effect(self, name: str, arguments: str) -> Effect:
         """Classify a command, also with every value that the file gives to its variables."""

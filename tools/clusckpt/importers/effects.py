@@ -34,6 +34,7 @@ class Effect(IntEnum):
 
 
 NOT_KNOWN: Final = {
+    Effect.DEPENDENCIES: "the command may change where resources run",
     Effect.PLACEMENT: "the command may change where resources run",
     Effect.NAMES: "the command may rename a resource or a group",
     Effect.CHECKPOINTS: "the command may change checkpoints",
@@ -72,7 +73,7 @@ CMDLETS: Final = {
     **_cmdlets(
         Effect.HARMLESS,
         add="Disk ExcludedAdapter Group GroupSetDependency GroupToAffinityRule GroupToSet "
-        "ResourceDependency ResourceType SharedVolumeToAffinityRule VirtualMachineRole "
+        "ResourceType SharedVolumeToAffinityRule VirtualMachineRole "
         "VMMonitoredItem",
         block="Access",
         clear="DiskReservation",
@@ -85,13 +86,13 @@ CMDLETS: Final = {
         move="SharedVolume",
         new="AffinityRule FaultDomain GroupSet NameAccount",
         remove="Access AffinityRule ExcludedAdapter FaultDomain GroupFromAffinityRule GroupFromSet "
-        "GroupSet GroupSetDependency ResourceDependency SharedVolumeFromAffinityRule "
+        "GroupSet GroupSetDependency SharedVolumeFromAffinityRule "
         "VMMonitoredItem",
         repair="NameAccount StorageSpacesDirect",
         reset="VMMonitoredState",
         resume="Resource",
         set="AffinityRule ExcludedAdapter FaultDomain FaultDomainXML GroupSet Log Parameter Quorum "
-        "ResourceDependency StorageSpacesDirect StorageSpacesDirectDisk",
+        "StorageSpacesDirect StorageSpacesDirectDisk",
         stop="- Group Resource",
         suspend="Resource",
         test="-",
@@ -106,6 +107,12 @@ CMDLETS: Final = {
         stop="Node",
         suspend="Node",
         test="ResourceFailure",
+    ),
+    **_cmdlets(
+        Effect.DEPENDENCIES,
+        add="ResourceDependency",
+        remove="ResourceDependency",
+        set="ResourceDependency",
     ),
     **_cmdlets(
         Effect.PLACEMENT,
@@ -169,11 +176,6 @@ SWITCHES: Final = {
     for switch in switches.split()
 }
 """The switches of cluster.exe, by the kind of object. The kind is "" for all other objects."""
-
-EDITS_DEPENDENCIES: Final = re.compile(
-    r"(?:set|add|remove)-clusterresourcedependency\b|cluster\b.*/(?:add|remove)dep", re.IGNORECASE
-)
-_OR_OPERATOR = re.compile(r"""[\])'"]\s*+or\s*+[\[('"$]|\$\w++\s++or\s++[\[$]""", re.IGNORECASE)
 
 _MAX_LINE: Final = 10_000
 """A longer line that is not parsed may change anything."""
@@ -314,18 +316,11 @@ def effect_of(name: str, arguments: str = "", *, near_database: bool = False) ->
         return Effect.LATER_CODE
     if name == "cluster":
         return _effect_of_call(parse_call(arguments))
-    if name == "set-clusterresourcedependency" and has_or_operator(text):
-        return Effect.PLACEMENT
     if listed := CMDLETS.get(name) or _OTHER_COMMANDS.get(name):
         return listed
     if not _is_harmless(name, text, near_database=near_database):
         return Effect.CHECKPOINTS
     return Effect.STARTS if may_move_groups(name, text) else Effect.HARMLESS
-
-
-def has_or_operator(text: str) -> bool:
-    """Return whether a text has the `or` of a dependency expression, or a string to join with."""
-    return _OR_OPERATOR.search(text) is not None
 
 
 def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:

@@ -50,6 +50,17 @@ class DamagedRow(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
+class DependencyEdit:
+    """A change to the dependencies of a `resource`, which is empty if the command does not show it.
+
+    `may_add_or` is true if the new expression has alternatives, or cannot be read.
+    """
+
+    resource: str
+    may_add_or: bool
+
+
+@dataclass(frozen=True, slots=True)
 class Unread:
     """A part of a file that could not be read, with its line (None in binary files) and the reason.
 
@@ -68,6 +79,7 @@ class Unread:
     effect: Effect = field(default=Effect.CHECKPOINTS, compare=False)
     next_step: str = field(default="", compare=False)
     row: DamagedRow | None = field(default=None, compare=False)
+    dependency_edits: tuple[DependencyEdit, ...] = field(default=(), compare=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -32,6 +32,8 @@ _FIELD: Final = re.compile(
 )
 """The fields of a design, as people remember them."""
 
+_OF_CMDLET: Final = re.compile(r'"(?:OwnerGroup|OwnerNode|ClusterObject)"\s*+:')
+
 
 def explained_refusal(refusal: NoUsableData, contents: FileContents) -> NoUsableData:
     """Return the error to raise for a file without usable data."""
@@ -56,6 +58,8 @@ def _looks_like_a_design(contents: FileContents) -> bool:
     if len(contents.raw) > _MAX_BYTES:
         return False
     with suppress(UnusableInput):
+        if _OF_CMDLET.search(contents.text):  # The collector also writes "Nodes" and "Resources".
+            return False
         fields = {field.lastgroup for field in _FIELD.finditer(contents.text)}
         if len(fields) > 1 and fields & {"nodes", "resources", "checkpoints"}:
             # The extension is enough, because a first design often has a syntax error too.

@@ -106,6 +106,7 @@ def strip_markup(text: str) -> str:
         return text
     if "\r" in text and "\n" not in text:
         text = text.replace("\r", "\n")
+    text = text.replace("\r\r\n", "\r\n")  # A program has converted the line ends twice.
     for _ in range(_MAX_QUOTE_DEPTH):
         if not _QUOTED.search(text):
             break

@@ -18,13 +18,6 @@ def restricted_to(sets: DependencySets | None, names: Iterable[str]) -> Dependen
     return tuple(filter(None, remaining))
 
 
-def depends_on_expressions(group: GroupPlacement) -> bool:
-    """Return whether an edit of its dependencies may give a group further nodes."""
-    has_alternatives = any(map(sets_of_alternatives, group.members.values()))
-    has_different_lists = len(set(group.owners.values())) > 1
-    return group.has_differing_addresses or (has_alternatives and has_different_lists)
-
-
 def without_redundant_sets(cluster: Cluster) -> Cluster:
     """Drop the sets that a flat list implies, so that an ordinary export does not have them."""
     if all(resource.dependency_sets is None for resource in cluster.resources):

@@ -33,7 +33,7 @@ from clusckpt.importers.hives.pending_restores import change_rows, predict_resto
 from clusckpt.importers.node_registries import exported_registries
 from clusckpt.importers.reader import NoUsableData
 from clusckpt_model.names import Folded, fold
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import Difference, Overwritten, Restore
 
 WITHOUT_FILE = "the design"
@@ -146,12 +146,17 @@ class ReviewInput:
         """
         names = {fold(part.resource) for part in self.unreadable if part.decides and not part.moves}
         resources = tuple(
-            replace(resource, not_known=tuple(dict.fromkeys((*resource.not_known, *_LISTS))))
+            with_open_checkpoints(resource)
             if not names.isdisjoint({"", fold(resource.name)})
             else resource
             for resource in self.cluster.resources
         )
         return replace(self.exported(), resources=resources)
+
+
+def with_open_checkpoints(resource: Resource) -> Resource:
+    """Return a resource whose lists of checkpoints may be incomplete."""
+    return replace(resource, not_known=tuple(dict.fromkeys((*resource.not_known, *_LISTS))))
 
 
 def read_design(paths: Iterable[str | Path], mapping: Path | None = None) -> ReviewInput:

@@ -12,8 +12,8 @@ from itertools import groupby
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
+from clusckpt.design.review.dependency_edits import edits_that_matter
 from clusckpt.design.review.dependency_sets import (
-    depends_on_expressions,
     restricted_to,
     without_redundant_sets,
 )
@@ -42,7 +42,6 @@ from clusckpt.importers.powershell.columns import LIST_OWNERS
 from clusckpt.importers.reader import SCRIPT_SUFFIXES
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
-from clusckpt_model.placement import place_groups
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -168,17 +167,24 @@ class DesignMerger:
         self.unreadable += self._dependency_edits()
 
     def _dependency_edits(self) -> list[Unreadable]:
-        """Return the edits of dependencies, if they can change which members a group needs."""
+        """Return the edits of dependencies, if they can bring a pair of resources together."""
         edits = [
             (path, part)
             for path, facts in self._files.items()
             for part in facts.unread
             if part.effect is Effect.DEPENDENCIES
         ]
-        groups = place_groups(self._draft()).values() if edits else ()
-        if not any(map(depends_on_expressions, groups)):
+        if not edits:
             return []
-        return [entry for edit in edits for entry in self._unless_accepted(*edit)]
+        doubts = [doubt for facts in self._files.values() for doubt in facts.doubts]
+        cluster = with_links_resolved(self._draft())
+        kept = {*map(id, edits_that_matter(cluster, [part for _, part in edits], doubts))}
+        return [
+            entry
+            for path, part in edits
+            if id(part) in kept
+            for entry in self._unless_accepted(path, part)
+        ]
 
     def _add_created(self, names: Iterable[Folded]) -> None:
         """A resource that is newer than a complete list has only the checkpoints that it gets."""

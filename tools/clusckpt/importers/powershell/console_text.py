@@ -136,7 +136,7 @@ def _shows_change(text: str) -> bool:
 def _read(contents: FileContents) -> Facts:
     parser = _ConsoleParser()
     text = _without_tabs(contents.text)
-    lines = [with_plain_dashes(line.removesuffix("\r")) for line in strip_colours(text).split("\n")]
+    lines = [with_plain_dashes(line.rstrip("\r")) for line in strip_colours(text).split("\n")]
     if _has_only_rows(text):
         parser.outputs = [CommandOutput(commands=(ParsedCommand("checkpoint"),), line=1)]
     if _ends_mid_row(lines):

@@ -21,7 +21,8 @@ from clusckpt.importers.checkpoint_list import (
     could_show,
     is_certain_selection,
 )
-from clusckpt.importers.effects import EDITS_DEPENDENCIES, NOT_KNOWN, Effect
+from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, edits_in_line
+from clusckpt.importers.effects import NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
     Facts,
@@ -263,7 +264,8 @@ class _FactsBuilder:
                 lists = "dependencies of all resources"
             step = f"list the {lists} again after the command"
             unread = Unread(line, text, NOT_KNOWN[effect], effect=effect, next_step=step)
-            self._unapplied[unread] = outdated
+            edits = edits_in_line(text) if effect is Effect.DEPENDENCIES else ()
+            self._unapplied[replace(unread, dependency_edits=edits)] = outdated
         adds = [command.edit for command in self._commands if command.edit and command.edit.adds]
         printed = [c for c in self._commands if c.kind == "checkpoint" and c.changes and c.prints]
         shown &= len(printed) >= len(adds)

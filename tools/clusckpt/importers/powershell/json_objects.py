@@ -29,6 +29,10 @@ _PROPERTY = re.compile(
     re.IGNORECASE,
 )
 
+_TITLE = re.compile(r'(?:[^\n{\[\\]{0,200}+\n){1,4}(?=\s*+(?:\[\s*+)?\{\s*+")')
+_CODE = re.compile(r"\w-cluster|cluster.*/|[$>|`=]|:\s*+\n\s", re.IGNORECASE)
+"""Matches what a title does not have: a command, a prompt, or the nested fields of YAML."""
+
 _SCRIPT_COMMANDS: Final = {
     "Nodes": "Get-ClusterNode",
     "Groups": "Get-ClusterGroup",
@@ -70,7 +74,9 @@ def _read(contents: FileContents) -> Facts:
 
 
 def _without_commands(text: str) -> str:
-    """Replace the command lines of a console session with blank lines."""
+    """Replace the command lines of a console session, or a title, with blank lines."""
+    if (title := _TITLE.match(text)) and title[0].strip() and not _CODE.search(title[0]):
+        return "\n" * title[0].count("\n") + text[title.end() :]
     if not PROMPT.match(text.lstrip().partition("\n")[0]):
         return text
     return "\n".join("" if PROMPT.match(line) else line for line in text.split("\n"))

@@ -26,6 +26,10 @@ CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (
 CELL_GAP = re.compile(r"\S(?:  +|\|)\S")
 """A separator between cells, which distinguishes a row from the continuation of one cell."""
 
+_REST_OF_EXPRESSION = re.compile(
+    r"(?:and|or)\s*+(?:[(\[]|\Z)|\(++\[|[^\[]*\]\s*+(?:\)|\Z|(?:and|or)\b)", re.IGNORECASE
+)
+_UNFINISHED = re.compile(r"[^\])]\Z")
 _WINDOWS_PROVIDER = re.compile(r"Microsoft (?:[\w -]+ Provider|(?:Base|Enhanced|Strong|RSA)\b)")
 
 
@@ -53,6 +57,9 @@ class Table:
         columns = self.columns
         if _is_comment(line):
             self.skipped.add(number)
+        if self._continues_expression(number, line):
+            self._add_unclear(number, line, "the line continues an expression", may_continue=True)
+            return
         try:
             cells = columns.cells(line)
         except UnclearInput as unclear:
@@ -70,6 +77,14 @@ class Table:
             self._note_cells(number, line, cells)
             values = {name: cell_value(cell) for name, cell in cells.items()}
             rows.append(CmdletObject(values, number, line))
+
+    def _continues_expression(self, number: int, line: str) -> bool:
+        """Return whether a line at the margin is the rest of the dependencies in the row above."""
+        if "dependencyexpression" not in self.columns.names[1:] or line.startswith(" "):
+            return False
+        above = self._above[1].get("dependencyexpression", "") if self._follows_row(number) else ""
+        is_unfinished = above == cell_value(above) and _UNFINISHED.search(above)
+        return bool(_REST_OF_EXPRESSION.match(line) or (is_unfinished and "]" in line))
 
     def _note_cells(self, number: int, line: str, cells: Mapping[str, str]) -> None:
         self._above = number, cells

@@ -17,21 +17,20 @@ from clusckpt.files.messages import quoted
 from clusckpt.importers.backstop import excerpt, mentions_checkpoint
 from clusckpt.importers.checkpoint_list import resources_after
 from clusckpt.importers.cluster_exe import cluster_exe_changes
+from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, edits_of_command
 from clusckpt.importers.effects import (
     APPLIED,
     CMDLETS,
-    EDITS_DEPENDENCIES,
     NOT_KNOWN,
     Effect,
     command_name,
     effect_of,
     effects_in,
-    has_or_operator,
     is_sentence,
     named_effects,
     names_database,
 )
-from clusckpt.importers.facts import UNKNOWN_REMOVAL, Action, Change, Facts, Unread
+from clusckpt.importers.facts import UNKNOWN_REMOVAL, Action, Change, DependencyEdit, Facts, Unread
 from clusckpt.importers.powershell.commands import short_name
 from clusckpt.importers.powershell.edits import (
     CHANGES_CHECKPOINT,
@@ -112,7 +111,6 @@ class _ScriptReader:
             becomes false at the first sentence of prose that parses as a command.
         _near_database: whether the code names the key of the cluster database anywhere, except to
             export or query it.
-        _has_or_operator: whether the code has the `or` of a dependency expression anywhere.
         _rest: the bytes of the code, with spaces in place of the parts that were understood.
         _resources: the folded names of the resources to which a checkpoint was added so far.
         _changes: each change with its syntax node, in the order of reading. The node is None for a
@@ -135,7 +133,6 @@ class _ScriptReader:
         self._variables = Variables(script, source.fences)
         self._is_one_run = source.is_one_run
         self._near_database = names_database(script.text)
-        self._has_or_operator = has_or_operator(script.text)
         self._rest = bytearray(script.source)
         self._resources: set[Folded] = set()
         self._changes: list[tuple[Node | None, Change]] = []
@@ -179,6 +176,8 @@ class _ScriptReader:
         line = script.line_of(command)
         self._is_one_run &= not (self._may_have_prose and _PROSE.match(source_of(command)))
         effect = command_effect(command, self._variables, near_database=self._near_database)
+        if EDITS_DEPENDENCIES.match(f"{name} {arguments_of(command)}") and not self.is_prose(line):
+            self._report_edits(line, edits_of_command(command, Evaluator(self._variables)))
         if not (_is_applied(command) and script.is_complete(command)):
             if not self.is_prose(line):
                 self._read_other(command, name, effect)
@@ -204,11 +203,6 @@ class _ScriptReader:
             self._add(line, Change(Action.CALL, ""), command)
         if name in self._functions:
             return
-        if EDITS_DEPENDENCIES.match(f"{name} {arguments_of(command)}"):
-            # A variable can hold an expression that another line has built.
-            may_add_alternatives = "$" in arguments_of(command) and self._has_or_operator
-            edit = Effect.PLACEMENT if may_add_alternatives else Effect.DEPENDENCIES
-            self.report(line, NOT_KNOWN[Effect.PLACEMENT], edit)
         if effect is Effect.STARTS:
             self._add(line, started_by(command, Evaluator(self._variables)), command)
         elif effect is Effect.CHECKPOINTS and name not in {*CMDLETS, "cluster"}:
@@ -266,6 +260,11 @@ class _ScriptReader:
         """Record what a line may change, unless as much is already reported."""
         if line not in self._unread or self._unread[line].effect < effect:
             self._unread[line] = Unread(line, self._text(line), reason, effect=effect)
+
+    def _report_edits(self, line: int, edits: tuple[DependencyEdit, ...]) -> None:
+        self.report(line, NOT_KNOWN[Effect.DEPENDENCIES], Effect.DEPENDENCIES)
+        part = self._unread[line]
+        self._unread[line] = replace(part, dependency_edits=(*part.dependency_edits, *edits))
 
     def report_commands(self, line: int, effects: Mapping[str, Effect]) -> None:
         """Report the commands of a line that is not parsed, except the script's own functions."""

@@ -1,0 +1,77 @@
+"""Decide which edits of dependencies can bring two resources with the same key together.
+
+An edit can give a group further nodes only if the group has alternatives or addresses with
+different owners, or if the edit may add alternatives. Each member then still keeps to its own
+possible owners. So the edit matters only if those lists alone do not keep a pair apart.
+"""
+
+from collections.abc import Iterable, Sequence
+from collections.abc import Set as AbstractSet
+
+from msgspec.structs import replace
+
+from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
+from clusckpt.design.collisions.corrections import possible_collisions
+from clusckpt.design.collisions.overlaps import has_32bit_keys
+from clusckpt.files.doubtful_keys import SourceDoubt
+from clusckpt.importers.facts import DependencyEdit, Unread
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import GroupPlacement, place_groups, sets_of_alternatives
+from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Group
+
+_NOT_SHOWN = (DependencyEdit("", may_add_or=True),)
+
+
+def edits_that_matter(
+    cluster: Cluster, lines: Sequence[Unread], doubts: Sequence[SourceDoubt]
+) -> list[Unread]:
+    """Return those of some lines with edits that may end the separation of a pair."""
+    placements = place_groups(cluster)
+    open_groups = {name for name, group in placements.items() if _depends_on_expressions(group)}
+    group_of = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
+
+    def widened_by(edit: DependencyEdit) -> AbstractSet[Folded]:
+        groups = placements.keys() if edit.may_add_or else open_groups
+        group = group_of.get(fold(edit.resource))
+        is_known = group is not None and not group.startswith(fold(UNKNOWN_GROUP))
+        return groups & {group} if is_known else groups
+
+    widened = [
+        set[Folded]().union(*map(widened_by, line.dependency_edits or _NOT_SHOWN)) for line in lines
+    ]
+    if not (every := set[Folded]().union(*widened)):
+        return []
+    at_risk = {group_of[fold(name)] for name in _newly_paired(cluster, every, doubts)}
+    return [line for line, groups in zip(lines, widened, strict=True) if groups & at_risk]
+
+
+def _depends_on_expressions(group: GroupPlacement) -> bool:
+    return group.has_differing_addresses or any(map(sets_of_alternatives, group.members.values()))
+
+
+def _newly_paired(
+    cluster: Cluster, groups: AbstractSet[Folded], doubts: Sequence[SourceDoubt]
+) -> Iterable[str]:
+    """Return the resources that may collide only if the members of some groups run separately."""
+    resources = tuple(
+        replace(resource, group=f"\0{resource.name}", dependencies=(), dependency_sets=None)
+        if fold(resource.group) in groups
+        else resource
+        for resource in cluster.resources
+    )
+    new_groups = (Group(entry.group) for entry in resources if entry.group.startswith("\0"))
+    widened = replace(cluster, groups=(*cluster.groups, *new_groups), resources=resources)
+    every = [resource.name for resource in resources]
+    if has_32bit_keys(cluster) and any("view" in entry.not_known for entry in resources):
+        return every  # Another view could give other pairs.
+    try:
+        return set[str]().union(*(_pairs(widened, doubts) - _pairs(cluster, doubts)))
+    except TooManyOverlaps:
+        return every
+
+
+def _pairs(cluster: Cluster, doubts: Sequence[SourceDoubt]) -> set[frozenset[str]]:
+    analysis = find_conflicts(cluster)
+    pairs = {frozenset(pair.resources) for pair in (*analysis.conflicts, *analysis.undecided)}
+    if_corrected = possible_collisions(cluster, doubts)
+    return pairs | {frozenset((*doubt.resources, *doubt.others)) for doubt in if_corrected}

@@ -1,0 +1,69 @@
+"""Read which resource a command gives other dependencies, and whether it may add alternatives."""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
+
+from clusckpt.importers.cluster_call import parse_call
+from clusckpt.importers.facts import DependencyEdit
+from clusckpt.importers.powershell.objects import parse_dependencies, parse_dependency_sets
+from clusckpt.importers.powershell.syntax import Script, arguments_of, name_of
+from clusckpt.importers.powershell.values import Evaluator, Signature
+from clusckpt.importers.powershell.variables import Variables
+from clusckpt.importers.reader import UnclearInput
+
+if TYPE_CHECKING:
+    from tree_sitter import Node
+
+EDITS_DEPENDENCIES: Final = re.compile(
+    r"(?:set|add|remove)-clusterresourcedependency\b|cluster\b.*/(?:add|remove)dep", re.IGNORECASE
+)
+
+_SET: Final = "set-clusterresourcedependency"
+_SET_PARAMETERS: Final = Signature("resource dependency", positional=2)
+_OTHER_PARAMETERS: Final = Signature("resource provider", positional=2)
+
+
+def edit_of_call(arguments: str) -> DependencyEdit:
+    """Return the edit of a call of cluster.exe, which has no switch for alternatives."""
+    names = parse_call(arguments).names
+    is_literal = len(names) == 1 and not re.search("[$%!@(']", names[0])
+    return DependencyEdit(names[0] if is_literal else "", may_add_or=False)
+
+
+def edits_of_command(command: Node, evaluator: Evaluator) -> tuple[DependencyEdit, ...]:
+    """Return the edits of a command that matches `EDITS_DEPENDENCIES`: one for each loop pass."""
+    if name_of(command) == "cluster":
+        return (edit_of_call(arguments_of(command)),)
+    return tuple(_edit(command, each) for each in evaluator.passes(command))
+
+
+def edits_in_line(line: str) -> tuple[DependencyEdit, ...]:
+    """Return the edits of a command line of a transcript, or none if it cannot be read."""
+    script = Script(line)
+    if script.root.has_error:
+        return ()
+    evaluator = Evaluator(Variables(script))
+    commands = (node for node in script.commands if EDITS_DEPENDENCIES.match(name_of(node)))
+    return tuple(edit for command in commands for edit in edits_of_command(command, evaluator))
+
+
+def _edit(command: Node, evaluator: Evaluator) -> DependencyEdit:
+    is_set = name_of(command) == _SET
+    resource = ""
+    may_add_or = is_set
+    with suppress(UnclearInput, RecursionError):
+        bound = evaluator.bind(command, _SET_PARAMETERS if is_set else _OTHER_PARAMETERS)
+        with suppress(UnclearInput):
+            resource = evaluator.resource(command, bound, "resource")
+        if "dependency" in bound:
+            may_add_or = _has_or(evaluator.text(bound["dependency"]))
+    return DependencyEdit(resource, may_add_or)
+
+
+def _has_or(expression: str) -> bool:
+    parse_dependencies(expression)  # It raises for an expression that cannot be read.
+    sets = parse_dependency_sets(expression)
+    return sets is None or any(len(names) > 1 for names in sets)
