@@ -18,6 +18,7 @@ from clusckpt.oracle.following.factory import (
     follow_watched,
     follower_for,
 )
+from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.names import Folded, FoldedPath, fold
 from clusckpt_model.registry import find, key_path
 from clusckpt_model.rules import Rulebook
@@ -85,7 +86,11 @@ def verdict_basis(
     report = report_of(
         follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
     )
-    return None if report.violation else watcher.basis(lines)
+    # A follower can also be undecided at a logged capture that its rules do not allow.
+    is_stuck = report.kind is VerdictKind.UNDECIDED and watcher.is_at_capture
+    if report.violation or (is_stuck and not rules.harmless_captures):
+        return None
+    return watcher.basis(lines)
 
 
 def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> VerdictBasis:
@@ -110,6 +115,7 @@ class _BasisWatcher:
     ) -> None:
         """Start with no rule tested."""
         self.is_done = self._is_whole = False
+        self.is_at_capture = False
         self._states = self._lines = 0
         self._coverage = coverage
         self._rules = rules
@@ -124,6 +130,7 @@ class _BasisWatcher:
         is_enough = bool(self._coverage.exercised) and self._lines >= MAX_BASIS_LINES
         is_at_limit = is_enough or self._states > MAX_BASIS_STATES
         self.is_done = is_at_limit and self._required <= self._coverage.tested
+        self.is_at_capture = isinstance(position.line.event, events.CaptureCheckpoint)
         is_write = isinstance(position.line.event, events.RegistryWrite)
         is_needed = position.may_restore and not (self.is_done or is_write)
         self._before = position.sample() if is_needed else None
