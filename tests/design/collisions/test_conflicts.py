@@ -200,12 +200,14 @@ def test_container_without_provider_is_undecided() -> None:
         resource("A", crypto=(silent,)),
         resource("B", crypto=(named,)),
         resource("C", crypto=(other,)),
+        resource("D", crypto=(r"24\Q\Key",)),
     )
 
-    assert [one.resources for one in found.undecided] == [("A", "B")]
+    assert [one.resources for one in found.undecided] == [("A", "B"), ("B", "C")]
     assert found.undecided[0].reason.endswith("(A20)")
+    assert "types differ" in found.undecided[1].reason
     assert found.conflicts == ()
-    assert found.free == ("C",)
+    assert found.free == ("D",)
 
 
 def test_omitted_provider_conflicts_with_default_provider() -> None:

@@ -38,7 +38,8 @@ def test_new_container_requires_re_encryption() -> None:
     """Keys cannot be copied, so the application has to encrypt its data with new ones."""
     renamed = RenamedRoot("Web", r"1\P\K", r"1\P\K (Web)", kind=CheckpointKind.CRYPTO)
 
-    downtime, application = costs(CLUSTER, Repair((renamed,)))
+    caution, downtime, application = costs(CLUSTER, Repair((renamed,)))
+    assert_facts(caution, "Do not apply", "'Web' is a network name")
     assert_facts(downtime, "Offline", ": Web,", "Mail.")
     assert "Service" not in downtime
     assert_facts(application, "configure", "Web", "new containers", "exportable", "re-encrypt")

@@ -103,8 +103,10 @@ def test_plan_names_container_by_type_provider_and_key():
     found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX,))))
 
     assert found[0].startswith("# Back up the cluster database")
-    assert found[2].startswith(
-        "# Configure the application of 'B' to create and use the machine container 'K (B)'"
+    assert_facts(
+        found[2],
+        "# Do not apply this repair if 'B' is a network name",
+        "Configure the application of 'B' to create and use the machine container 'K (B)'",
     )
     assert found[3].endswith(
         "-CryptoCheckpoint | Where-Object Name -eq 'P' | Remove-ClusterCheckpoint -Force"
@@ -120,7 +122,7 @@ def test_container_plan_on_shared_node_needs_the_old_keys():
     found = texts(design(*(resource(name, crypto=(BOX,)) for name in "AB"), owners=TOGETHER))
 
     assert found[2] == r"# Check that '1\P\K' holds the keys of 'B'."
-    assert found[3].startswith("# Configure the application of 'B' to create")
+    assert "Configure the application of 'B' to create" in found[3]
 
 
 def test_removal_is_omitted_if_it_affects_another_container():

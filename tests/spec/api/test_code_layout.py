@@ -69,8 +69,8 @@ def test_a_number_without_a_published_object_is_refused(number: int) -> None:
 
     assert_facts(str(raised.value), f"{number} is not a control code", "bits 31 to 24")
     assert str(raised.value).endswith(
-        "0x01 RESOURCE, 0x02 RESOURCE_TYPE, 0x04 GROUP, 0x08 NODE, 0x10 NETWORK, "
-        "0x20 NETWORK_INTERFACE, 0x40 CLUSTER, 0x80 USER"
+        "0x01 RESOURCE, 0x02 RESOURCE_TYPE, 0x03 GROUP, 0x04 NODE, 0x05 NETWORK, "
+        "0x06 NETWORK_INTERFACE, 0x07 CLUSTER, 0x80 USER"
     )
 
 
