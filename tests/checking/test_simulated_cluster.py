@@ -145,7 +145,7 @@ KNOWN_WRONG_VIOLATIONS = {
 @pytest.mark.repeated  # Further seeds, one of which takes about 20 seconds.
 @pytest.mark.parametrize("kind", KNOWN_WRONG_VIOLATIONS)
 def test_a_documented_limit_still_exists(kind):
-    """If such a run conforms, remove its kind from docs/reference/limits.md."""
+    """If such a run conforms, remove its kind from model/clusckpt_model/logs/README.md."""
     seed, view = KNOWN_WRONG_VIOLATIONS[kind]
     view = view or views_of(seed, 0)[0]
 

@@ -54,7 +54,7 @@ The table `DEADLINES` has the time by which each change must be captured, and ea
 The guard "deadline" rejects a line that begins after one of them. The other variables hold the data
 of each node, stored copy and snapshot, the writes that never returned, and which nodes are down.
 
-Before any search, `unexplained._GroupHistory` reads the lines of each group once. No guard reads
+Before any search, `group_history.GroupHistory` reads the lines of each group once. No guard reads
 its fields. The first four are its results, and the others are what it expects of the next poll.
 
 | Field of a group's history | Values | Set by | Cleared by |

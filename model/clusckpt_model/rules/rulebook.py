@@ -4,7 +4,9 @@ The model calls these clauses only through its rulebook. Replacing one clause th
 model with exactly one bug, which is how the gallery plants bugs.
 """
 
-from dataclasses import dataclass, replace
+from __future__ import annotations
+
+from dataclasses import dataclass, fields, replace
 from functools import cache, cached_property
 
 from clusckpt_model.key_filters import merge_excluded, replicated_part
@@ -62,6 +64,10 @@ class Rulebook:
             a registry root without a copy, and a logged one of a tree that equals its copy.
         may_skip_early_restores: makes each restore at a move (A30) and each eager replication
             (A31) optional, as an open choice is. A shared tree is still always replicated.
+
+    >>> from dataclasses import replace
+    >>> MSCS_PAGE_RULES, replace(MSCS_PAGE_RULES, of_product=True)
+    (<Rulebook mscs-page>, <Rulebook mscs-page, of_product=True>)
     """
 
     reading: Reading
@@ -80,6 +86,16 @@ class Rulebook:
     captures_any_time: bool = False
     may_skip_early_restores: bool = False
     harmless_captures: bool = False
+
+    def __repr__(self) -> str:
+        """Return the reading, and the clauses that differ from those of `rulebook`."""
+        standard = rulebook(self.reading)
+        parts = [repr(self.reading).removeprefix("<Reading ").removesuffix(">")]
+        for field in fields(Rulebook):
+            clause = getattr(self, field.name)
+            if _name_of(clause) != _name_of(getattr(standard, field.name)):
+                parts.append(f"{field.name}={_name_of(clause)}")
+        return f"<Rulebook {', '.join(parts)}>"
 
     def chooses(self, ambiguity: AmbiguityID, choice: str) -> bool:
         """Return whether the reading makes a choice. New code uses the predicates of `Reading`."""
@@ -199,6 +215,11 @@ class Rulebook:
 def _roots(state: ClusterState, resource: Folded) -> list[FoldedPath]:
     entries = state.resources[resource].checkpoints.values()
     return [entry.folded_root for entry in entries if entry.root]
+
+
+def _name_of(clause: object) -> str:
+    function = getattr(clause, "func", clause)  # of a partial
+    return getattr(function, "__name__", None) or repr(function)
 
 
 @cache

@@ -121,6 +121,8 @@ class Reading(ChoicePredicates):
     >>> prompt = Reading("prompt", "Captures at once.", choices, {"A1": "Our product does."})
     >>> prompt["A1"]
     'immediate'
+    >>> MSCS_PAGE, prompt
+    (<Reading mscs-page>, <Reading prompt: windows-observed with A1='immediate'>)
     """
 
     name: str
@@ -134,6 +136,29 @@ class Reading(ChoicePredicates):
         if ambiguity in LATER_QUESTIONS and ambiguity not in self.choices:
             return LATER_QUESTIONS[ambiguity]
         return self.choices[ambiguity]
+
+    def __repr__(self) -> str:
+        """Return the name, and what differs from the nearest built-in reading."""
+        from clusckpt_spec.readings import READINGS  # noqa: PLC0415 - it imports this module
+
+        bases = [READINGS[self.name]] if self.name in READINGS else READINGS.values()
+        base = min(bases, key=lambda other: len(self._differences(other)))
+        if differences := self._differences(base):
+            return f"<Reading {self.name}: {base.name} with {', '.join(differences)}>"
+        if self.name != base.name:
+            return f"<Reading {self.name}: like {base.name}>"
+        return f"<Reading {self.name}>"
+
+    def _differences(self, other: "Reading") -> list[str]:
+        choices = {**LATER_QUESTIONS, **self.choices}
+        changed = [
+            f"{key}={choices.get(key)!r}" for key in AmbiguityID if choices.get(key) != other[key]
+        ]
+        for field in fields(Product):
+            value = getattr(self.product, field.name)
+            if value != getattr(other.product, field.name):
+                changed.append(f"{field.name}={value!r}")
+        return changed
 
     def __hash__(self) -> int:
         """Hash by content, since the mappings have no hash of their own."""

@@ -65,11 +65,14 @@ def hiding_facts(pair, designed, actual):
             yield f"does not show [^.]*the possible owners of [^.;]*{name}"
 
 
+@pytest.mark.parametrize("draw", [true_cluster, cluster_with_containers])
 @pytest.mark.parametrize(("seed", "count"), [(0, 200), repeated(1, 1000)])
-def test_a_pass_of_a_cluster_that_collides_names_the_false_fact(tmp_path, monkeypatch, seed, count):
+def test_a_pass_of_a_cluster_that_collides_names_the_false_fact(
+    tmp_path, monkeypatch, draw, seed, count
+):
     monkeypatch.setattr(findings, "MAX_REPAIRS", 0)  # They would take most of the time.
     hidden = 0
-    for files, designed, actual, after in islice(cases(tmp_path, seed), count):
+    for files, designed, actual, after in islice(cases(tmp_path, seed, draw), count):
         pairs = collisions(actual) | collisions(after)
         if not pairs or (review := clusckpt.review(files)).status != 0:
             continue

@@ -8,7 +8,7 @@ from clusckpt.files.trace_file import load_trace
 from clusckpt_model.logs import variables
 from clusckpt_model.logs.actions import Guard
 from clusckpt_model.logs.definition import Definition
-from clusckpt_model.logs.unexplained import _GroupHistory
+from clusckpt_model.logs.group_history import GroupHistory
 
 OWNERS = ("group", "resource", "checkpoint")
 POLLS = Path(__file__).parents[2] / "data" / "polls" / "cases"
@@ -39,7 +39,7 @@ def read_by_guards(paths):
 
 def test_the_table_has_each_field_of_the_history_of_a_group():
     log = Definition.of(load_trace(LOGS[0])).log
-    history = _GroupHistory(log, next(iter(log.groups.values())))
+    history = GroupHistory(log, next(iter(log.groups.values())))
 
     listed = re.findall(r"(?m)^\| `(\w+)` \|", variables.__doc__)
 

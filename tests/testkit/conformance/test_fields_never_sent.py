@@ -1,4 +1,4 @@
-"""limits.md lists exactly the fields of the adapter protocol that a default run never sends."""
+"""The test kit's README lists exactly the protocol fields that a default run never sends."""
 
 import re
 
@@ -68,7 +68,7 @@ def test_the_manual_lists_the_fields_that_a_default_run_never_sends(options):
         if names
     }
     uncalled = callable_events(system.initialize().calls) - system.unsent.keys()
-    page = (REPOSITORY / "docs/reference/limits.md").read_text(encoding="utf-8")
+    page = (REPOSITORY / "tools/clusckpt/testkit/README.md").read_text(encoding="utf-8")
     section = page.partition("### Fields that `conform` never sends")[2].partition("\n#")[0]
     rows = (re.findall(r"`(\w+)`", line) for line in section.splitlines() if line.startswith("|"))
     listed = {row[0]: set(row[1:]) for row in rows if row}

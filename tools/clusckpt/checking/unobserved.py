@@ -178,8 +178,9 @@ class _Scan:
             del writes[name]
         if is_exact:
             omitted.clear()
-        for spelled in values if values and omitted else ():
-            omitted.pop(fold(spelled), None)
+        if values and omitted:
+            for spelled in values:
+                omitted.pop(fold(spelled), None)
 
     def _next_restores(self, path: FoldedPath, after: int) -> Iterator[tuple[Folded, int]]:
         """Yield each resource that checkpoints a key, with its first restore after an index."""

@@ -9,7 +9,7 @@ from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Facts as FileFacts
-from clusckpt.importers.facts import Sighting, SightingKind
+from clusckpt.importers.facts import ResourceFacts, Sighting, SightingKind
 from clusckpt.oracle.common import rulebook_for
 from clusckpt.oracle.decision import full_report
 from clusckpt.oracle.preparation import prepare
@@ -17,6 +17,7 @@ from clusckpt_model.containers import container_id
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_model.rules import Part
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
+from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
@@ -24,7 +25,8 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile]) -> list[str]:
     """Return why `--key` is a container, which it may name in full or by its parts."""
     listed = [entry for facts in files for entry in facts.resources]
-    holders = [*listed, *(entry for trace in traces for entry in trace.header.cluster.resources)]
+    traced = (entry for trace in traces for entry in trace.header.cluster.resources)
+    holders: list[ResourceFacts | Resource] = [*listed, *traced]
     roots = (root.key for holder in holders for root in holder.registry_checkpoints)
     if fold(read_key(key).key) in map(fold, roots):
         return []

@@ -84,9 +84,10 @@ class _Evidence:
         self._differing: list[str] = []
         self._doubts: list[str] = []
         self._notes: list[str] = []
-        for part in files.unreadable if files else ():
-            place = f"{part.path}:{part.line}" if part.line else part.path
-            self._notes.append(f"{place} could not be read: {part.reason}.")
+        if files:
+            for part in files.unreadable:
+                place = f"{part.path}:{part.line}" if part.line else part.path
+                self._notes.append(f"{place} could not be read: {part.reason}.")
 
     def incident(self) -> Incident:
         return Incident(

@@ -146,9 +146,10 @@ def other_differences(files: list[ExportedKey], topology: Topology, setting: str
     own = (key_path(topology.key), fold(setting))
     for left, right in combinations(files, 2):
         found = compare(left, right)
-        for key, name, _, _ in change_rows(found) if found else ():
-            if key and lies_under(root, key_path(key)) and (key_path(key), fold(name)) != own:
-                names.add(f"{key}\\{name}")
+        if found:
+            for key, name, _, _ in change_rows(found):
+                if key and lies_under(root, key_path(key)) and (key_path(key), fold(name)) != own:
+                    names.add(f"{key}\\{name}")
     return sorted(names)
 
 

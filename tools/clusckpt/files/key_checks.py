@@ -187,8 +187,11 @@ def invalid_name_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Ite
 class KnownNames:
     """A case-insensitive set of a cluster's node, group or resource names."""
 
-    def __init__(self, kind: str, names: Iterable[str]) -> None:
-        """Store the names in their original spelling; `kind` is for error messages."""
+    def __init__(
+        self, kind: str, names: Iterable[str], deleted: "KnownNames | None" = None
+    ) -> None:
+        """Store the names in their original spelling. The other arguments are for messages."""
+        self._deleted = deleted
         self._kind = kind
         self._spelled = {fold(name): name for name in names}
 
@@ -208,12 +211,13 @@ class KnownNames:
 
     def _fault(self, name: str) -> Fault:
         spelled = self._spelled.values()
+        allowed = f"a {self._kind} of the cluster: {listed(spelled)}"
+        if self._deleted and name in self._deleted:
+            came = f"the {self._kind} {quoted(name)}, which was deleted"
+            return Fault(came, allowed, "create it again first")
         otherwise = f"correct the name, or add the {self._kind} to the cluster"
-        return Fault(
-            f"unknown {self._kind} {quoted(name)}",
-            f"a {self._kind} of the cluster: {listed(spelled)}",
-            did_you_mean(name, spelled, otherwise),
-        )
+        advice = did_you_mean(name, spelled, otherwise)
+        return Fault(f"unknown {self._kind} {quoted(name)}", allowed, advice)
 
 
 def reference_faults(

@@ -52,6 +52,24 @@ class FileLine:
         return error_at(self.path, self.line, self.prefix + location, fault)
 
 
+@dataclass(frozen=True, slots=True)
+class PythonCall(FileLine):
+    """The arguments of a call, which are validated like a trace line. `path` names the callee."""
+
+    def refusal(self, location: Location, fault: Fault) -> UnusableInput:
+        """Return the exception for a fault, in the terms of Python."""
+        argument = format_location(location)
+        if argument == "value" and fault.came.startswith("invalid value"):
+            allowed = (
+                "a str, an int from 0 to 4294967295, bytes, a list of str, or a clusckpt.RawValue"
+            )
+            advice = "use RawValue for any other type, such as REG_QWORD"
+            return UnusableInput(self.path, None, fault.came, allowed, advice)
+        is_named = not argument or fault.came.startswith(f"unknown {argument}")
+        came = fault.came if is_named else f"{fault.came} for the argument {argument}"
+        return UnusableInput(self.path, None, came, fault.allowed, fault.advice)
+
+
 def error_at(path: str, line: int | None, location: Location, fault: Fault) -> UnusableInput:
     """Return the exception for a fault at a given file, line and location."""
     problem = f"{fault.came} at {format_location(location)}" if location else fault.came

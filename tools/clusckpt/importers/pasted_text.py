@@ -6,7 +6,6 @@ cluster differ only in these.
 """
 
 import re
-from operator import and_, or_
 from typing import Final
 from unicodedata import normalize
 
@@ -127,12 +126,12 @@ def _strip_quoting(text: str) -> str:
     if not any(quoted for quoted, _ in lines):
         return text
     around = _has_readable_content("\n".join(line for quoted, line in lines if not quoted))
-    marks = [around or quoted for quoted, _ in lines]
-    between = map(and_, [False, *marks], [*marks[1:], False])
-    kept = map(or_, marks, between)
-    return "\n".join(
-        _QUOTED.sub("", line) if keep else "" for keep, (_, line) in zip(kept, lines, strict=True)
-    )
+    quoted_numbers = {number for number, (quoted, _) in enumerate(lines) if quoted}
+    kept = []
+    for number, (quoted, line) in enumerate(lines):
+        is_between = {number - 1, number + 1} <= quoted_numbers
+        kept.append(_QUOTED.sub("", line) if around or quoted or is_between else "")
+    return "\n".join(kept)
 
 
 def _strip_fences(text: str) -> str:

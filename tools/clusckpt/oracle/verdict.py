@@ -1,5 +1,7 @@
 """Verdicts, reports and violations, and the functions that describe a rejected line."""
 
+from __future__ import annotations
+
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
@@ -157,7 +159,7 @@ class Violation:
         """What was observed and what is allowed, in one line."""
         return f"got {self.got}; allowed {' or '.join(self.allowed)}"
 
-    def is_reproduced_by(self, other: "Violation | None") -> bool:
+    def is_reproduced_by(self, other: Violation | None) -> bool:
         """Return whether a violation in a shorter trace is this one.
 
         A shorter trace has fewer states, so it may list all of what this one lists only in part.
@@ -204,7 +206,7 @@ class Report:
     accepted: int = field(default=0, compare=False, repr=False)
     inferred: tuple[InferenceRecord, ...] = field(default=(), compare=False, repr=False)
 
-    def of_run(self, steps: Sequence[TraceLine]) -> "Report":
+    def of_run(self, steps: Sequence[TraceLine]) -> Report:
         """Restate a report on the steps of a history in terms of the lines that they come from."""
         numbers = [step.number for step in steps]
         explained = {*numbers[: self.explained]}.difference(numbers[self.explained :])

@@ -5,7 +5,6 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.files.messages import shortened
-from clusckpt.oracle import Violation
 from clusckpt.oracle.common import (
     Step,
     precedes,
@@ -15,6 +14,7 @@ from clusckpt.oracle.following import (
     FollowerFactory,
     follower_for,
 )
+from clusckpt.oracle.verdict import Mismatch, Violation
 from clusckpt.pages.descriptions import describe_duration, describe_status, describe_step
 from clusckpt.pages.diagram import DataMove, Diagram, DiagramStep, DrawnMove, carry_forward, losses
 from clusckpt.pages.snapshots import (
@@ -221,19 +221,28 @@ class DiagramBuilder:
             if UNKNOWN not in (cell, after.get(place, UNKNOWN)) and cell != after[place]
         }
         marked = self.cells(wrong)
-        for place in self._places_of(replayed.violation):
+        for place in self._wrong_data(replayed.violation, replayed):
             # The snapshots do not differ if several trees are allowed, or one is partly observed.
             if place in after and self._drawn(place) not in marked:
-                states = [entry.state for entry in replayed.allowed] or [replayed.violation.nearest]
-                cells = (take_snapshot([s], self.scope).get(place) for s in states if s)
+                nearest = [*filter(None, [replayed.violation.nearest])]
+                states = [entry.state for entry in replayed.allowed] or nearest
+                cells = (take_snapshot([state], self.scope).get(place) for state in states)
                 labels = dict.fromkeys(self._shown(place, cell) for cell in cells if cell)
                 marked[self._drawn(place)] = " or ".join([*labels][:MAX_EXPECTED]) or UNCERTAIN
         return marked
 
-    def _places_of(self, violation: Violation) -> Iterator[Place]:
+    def _wrong_data(self, violation: Violation, replayed: ReplayedLine) -> list[Place]:
+        """Return the cell of the reported mismatch, and those that no allowed state matches."""
+        reported = self._places_of(violation.mismatch) if violation.mismatch else ()
+        by_state = [
+            [place for mismatch in found for place in self._places_of(mismatch)]
+            for found in replayed.mismatches
+        ]
+        in_all = (place for first in by_state[:1] for place in first)
+        return [*reported, *(p for p in in_all if all(p in places for places in by_state))]
+
+    def _places_of(self, mismatch: Mismatch) -> Iterator[Place]:
         """Yield the cells that show the key, the container or the copy that is wrong."""
-        if (mismatch := violation.mismatch) is None:
-            return
         for root, given in self.roots.items():
             match mismatch.part, mismatch.where:
                 case Part.COPY, name if (mismatch.subject, name) == (root.resource, root.name):

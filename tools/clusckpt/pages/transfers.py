@@ -85,9 +85,14 @@ class Transfers:
                 contents.update(map(self._copy, self._before if is_captured else done))
             if done and len(done) == len(states):
                 del self._restorable[node]
+                is_changed = None in contents or event.traits.is_write
+                if len(contents) > 1 and not (is_changed or any(map(self._is_shared, done))):
+                    contents &= {self._tree(state, node) for state in done}  # A read has decided.
                 if len(contents) == 1 and (copy := contents.pop()) is not None:
                     yield self._restored(node, copy)
                 return
+            if len(contents) > 1 and event.traits.is_write:
+                contents.add(None)  # The tree no longer shows which copy was restored.
             if contents:
                 waiting = (s for s in states if self._owner(s) == node and s not in done)
                 contents.update(map(self._copy, waiting))
@@ -115,12 +120,13 @@ class Transfers:
             self._known = copies
             self._owners = {*map(self._owner, states)}
             self._holders.clear()
-        for node in states[0].nodes if states else ():
-            if not any(self._has_restored(state, node) for state in states):
-                self._restorable[node] = set()
-            for state in states:
-                if (tree := self._tree(state, node)) != self._copy(state):
-                    self._holders[tree].add(node)
+        if states:
+            for node in states[0].nodes:
+                if not any(self._has_restored(state, node) for state in states):
+                    self._restorable[node] = set()
+                for state in states:
+                    if (tree := self._tree(state, node)) != self._copy(state):
+                        self._holders[tree].add(node)
         self._before = states
 
     def _owner(self, state: ClusterState) -> Folded:

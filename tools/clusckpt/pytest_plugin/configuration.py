@@ -15,7 +15,7 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Header
 
 if TYPE_CHECKING:
-    from clusckpt.pytest_plugin.oracle import AnyCluster
+    from clusckpt.pytest_plugin.arguments import AnyCluster
 
 _WITH_APPLIED_MARKERS: Final[WeakSet[pytest.Item]] = WeakSet()
 """The tests for which our own fixture has run."""

@@ -149,9 +149,10 @@ class _KeyIndex:
                 self._add(resource, entry, _physical(entry, self._platform) + SEPARATOR)
         for resource, doubt in doubtful:
             # Two long keys that are folded at the same word must not seem to share their start.
-            for correction in doubt.corrections if doubt.is_likely and doubt.is_start else ():
-                for prefix in self._prefixes(doubt.entry, correction):
-                    self._add(resource, doubt.entry, prefix)
+            if doubt.is_likely and doubt.is_start:
+                for correction in doubt.corrections:
+                    for prefix in self._prefixes(doubt.entry, correction):
+                        self._add(resource, doubt.entry, prefix)
         self._sorted = sorted(self._holders)
 
     def searches(self, doubt: _DoubtfulKey) -> Iterator[tuple[str, Iterator[str], bool]]:
@@ -159,8 +160,9 @@ class _KeyIndex:
         entry = doubt.entry
         if doubt.advice and doubt.is_likely:
             yield doubt.corrections[0], self._overlaps(entry, entry.key, as_written=True), True
-        for correction in doubt.corrections if doubt.is_start else ():
-            yield correction, self._overlaps(entry, correction, as_written=False), False
+        if doubt.is_start:
+            for correction in doubt.corrections:
+                yield correction, self._overlaps(entry, correction, as_written=False), False
 
     def _overlaps(
         self, entry: RegistryCheckpoint, spelling: str, *, as_written: bool

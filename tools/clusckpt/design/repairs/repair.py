@@ -296,9 +296,9 @@ _MANUAL_WORK: Final = {
 """The work that a script cannot do, by checkpoint kind."""
 
 
-def cautions(repair: Repair) -> list[str]:
-    """Return the costs that even a short report has to show before the repair."""
-    return [cost for cost in repair.costs if cost == BACKUP_FIRST or cost.startswith(DO_NOT_APPLY)]
+def cautions(sentences: Iterable[str]) -> list[str]:
+    """Return those costs of a repair that even a short report has to show."""
+    return [cost for cost in sentences if cost == BACKUP_FIRST or cost.startswith(DO_NOT_APPLY)]
 
 
 def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:

@@ -63,7 +63,7 @@ NAME_WITHOUT_CONTAINER = AdviceText(
         "keys to the next owner. Get-ClusterCheckpoint lists it together with the registry keys."
     ),
     advice="Select only registry keys, with Get-ClusterCheckpoint -RegistryCheckpoint.",
-    source='"Clustered Points of Failure"',
+    source="Clustered Points of Failure",
 )
 KEY_RECREATED = AdviceText(
     id="key-recreated",

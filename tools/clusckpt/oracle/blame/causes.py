@@ -284,7 +284,7 @@ def _with_row(violation: Violation, tree: ClassifiedTree) -> Violation:
         causes = [cause._replace(rules=(violation.rule,)) for cause in causes]
     elif suspects:
         violation = _with_rule_of(suspects, violation, tree)
-    seen = f"{_OPENING} {row.seen}."
+    seen = f"{_OPENING} {tree.seen or row.seen}."
     return replace(
         violation, cause=Cause(seen, tree.fields, _listed(causes, violation), tree.decisive)
     )

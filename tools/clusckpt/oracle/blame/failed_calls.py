@@ -79,8 +79,9 @@ class FailedCalls:
                 self._by_copy[history] = dict(self._full)
 
     def _doubt(self, suspects: _Suspects, histories: Iterable[CheckpointHistory]) -> None:
-        for history in histories if suspects else ():
-            self._by_copy.setdefault(history, {}).update(suspects)
+        if suspects:
+            for history in histories:
+                self._by_copy.setdefault(history, {}).update(suspects)
 
     def behind_data(
         self, wrong: Mismatch, covering: list[CheckpointHistory], *, is_copy_right: bool

@@ -58,9 +58,10 @@ def describe_slot(root: FoldedPath, slot: Slot, data: Data, line: TraceLine) -> 
 
 def _names_in(line: TraceLine) -> Iterator[str]:
     """Yield the names of the keys and values that a line shows in a copy, or writes."""
-    for copies in line.observed.stored.values() if line.observed else ():
-        for tree in copies.values():
-            for key, values in (tree or {}).items():
-                yield from (*key.split("\\"), *(values or ()))
+    if line.observed:
+        for copies in line.observed.stored.values():
+            for tree in copies.values():
+                for key, values in (tree or {}).items():
+                    yield from (*key.split("\\"), *(values or ()))
     yield from getattr(line.event, "key", "").split("\\")
     yield getattr(line.event, "name", "")

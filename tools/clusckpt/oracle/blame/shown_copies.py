@@ -19,6 +19,7 @@ from clusckpt.oracle.blame.seen_trees import (
     TreeVersion,
     data_at,
 )
+from clusckpt.oracle.blame.wording import TreeKind
 from clusckpt.oracle.verdict import Cause, PossibleCause
 from clusckpt_spec.formats.trace import TraceLine
 
@@ -40,8 +41,14 @@ class ShownCopies:
 
     def accept(self, line: TraceLine, history: CheckpointHistory, stored: Slots) -> None:
         """Record what a correct line shows of a copy."""
-        for slot, data in stored.items() if history.versions else ():
-            self._reads[history][slot] = _Read(line, data, history.versions[-1])
+        if history.versions:
+            for slot, data in stored.items():
+                self._reads[history][slot] = _Read(line, data, history.versions[-1])
+
+    def current(self, history: CheckpointHistory) -> Slots:
+        """Return what was shown of a copy since the checkpoint's last version."""
+        reads = self._reads[history].items()
+        return {slot: read.data for slot, read in reads if read.version is history.versions[-1]}
 
     def lost_change(self, history: CheckpointHistory, wrong: Slots) -> Fields:
         """Describe a change that the `wrong` data lacks and that the copy had, if there is one."""
@@ -71,8 +78,8 @@ def with_later_loss(cause: Cause, lost: Fields) -> Cause:
     """Replace the causes by which a change was never stored. Their rules stay."""
     by_words: dict[str, PossibleCause] = {}
     for fault in cause.possible:
-        is_refuted = fault.template in wording.NEVER_STORED
-        listed = fault._replace(template=wording.LOST_LATER) if is_refuted else fault
+        listed = fault._replace(template=wording.IF_SHOWN.get(fault.template, fault.template))
         by_words.setdefault(listed.template, listed)
     fields = {**cause.further_fields, **lost}
-    return replace(cause, possible=tuple(by_words.values()), further_fields=fields)
+    seen = cause.template.replace(wording.ROWS[TreeKind.DAMAGED_COPY].seen, wording.CHANGED_LATER)
+    return replace(cause, template=seen, possible=tuple(by_words.values()), further_fields=fields)

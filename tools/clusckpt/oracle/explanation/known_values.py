@@ -189,10 +189,11 @@ class KnownValues:
         unread = self._unread[node]
         unread |= dict.fromkeys(slot for slot in unread if lies_under(root, slot[0]))
         unread |= dict.fromkeys(self.slots_under(node, root))
-        for path, key in walk(tree, root) if tree else ():
-            unread[path, None] = True
-            for name, value in key.values.items():
-                unread[path, name] = Value("", value.type, value.content)
+        if tree:
+            for path, key in walk(tree, root):
+                unread[path, None] = True
+                for name, value in key.values.items():
+                    unread[path, name] = Value("", value.type, value.content)
 
     def discount_restores(self, node: Folded, root: FoldedPath = ()) -> None:
         """From now on, a read shows no change if the restores so far explain it."""

@@ -107,8 +107,9 @@ def _by_resource(
     for record in sorted(inferred, key=lambda record: positions.get(record.before, -1)):
         after = positions.get(record.after, -1)
         before = positions.get(record.before, -1)
-        for name in record.resources if record.after != record.before else ():
-            found[fold(name)].append(_Inference(after, before, record))
+        if record.after != record.before:
+            for name in record.resources:
+                found[fold(name)].append(_Inference(after, before, record))
     return found
 
 

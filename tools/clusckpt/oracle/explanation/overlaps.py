@@ -54,14 +54,15 @@ class Overlaps:
         """Index the steps of a history. Other traces have one order, and may be streamed."""
         self._writes = defaultdict[tuple[Folded, Folded], _Timeline](_Timeline)
         self._calls = defaultdict[tuple[Folded | None, Folded], _Timeline](_Timeline)
-        for step in run if isinstance(run, Sequence) else ():
-            if not isinstance(step, Step):
-                continue
-            moment = step.moment
-            if isinstance(moment.line.event, Write):
-                self._writes[moment.node, moment.clock].moments.append(moment)
-            elif _is_call_to_cluster(step.event):
-                self._calls[step.node, moment.clock].moments.append(moment)
+        if isinstance(run, Sequence):
+            for step in run:
+                if not isinstance(step, Step):
+                    continue
+                moment = step.moment
+                if isinstance(moment.line.event, Write):
+                    self._writes[moment.node, moment.clock].moments.append(moment)
+                elif _is_call_to_cluster(step.event):
+                    self._calls[step.node, moment.clock].moments.append(moment)
 
     def writes(self, line: TraceLine, node: Folded | None) -> Iterator[events.AnyEvent]:
         """Yield the writes on a node, or on any node, that may come before or after a line."""

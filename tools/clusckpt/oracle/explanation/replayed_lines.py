@@ -11,10 +11,11 @@ from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import OutOfWork
 from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.following.explicit.observation import mismatches
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import FollowerFactory, follower_for
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
-from clusckpt.oracle.verdict import Violation
+from clusckpt.oracle.verdict import Mismatch, Violation
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -31,6 +32,7 @@ class ReplayedLine:
         allowed: at a violation, the states that are allowed without the wrong part of the line.
         possible: the states from which the oracle continues. At a violation they are adjusted to
             match the observation.
+        mismatches: at a violation, how the line differs from each of the `allowed` states.
         is_followed: false if checking stopped earlier; both lists of states are then empty.
         is_sample: whether more states are possible than are listed.
     """
@@ -41,6 +43,7 @@ class ReplayedLine:
     violation: Violation | None = None
     is_followed: bool = True
     is_sample: bool = False
+    mismatches: Sequence[Sequence[Mismatch]] = ()
 
 
 def replay_lines(
@@ -73,7 +76,10 @@ def replay_lines(
             allowed: Sequence[Candidate] = ()
             if not is_sample and known < MAX_EXPLAINED_VIOLATIONS:
                 allowed = _allowed(create(header, rules, keep_going=True), earlier, line, limit)
-            yield ReplayedLine(line, allowed, possible, violations[0], is_sample=is_sample)
+            found = [[*mismatches(state, line, rules.reading)] for state in allowed]
+            yield ReplayedLine(
+                line, allowed, possible, violations[0], is_sample=is_sample, mismatches=found
+            )
         elif _has_ended(follower) or not possible:
             yield ReplayedLine(line, is_followed=False)
         else:

@@ -47,11 +47,12 @@ class IdleCheckpoints:
         self._listed: dict[_Checkpoint, str] = {}  # each as it is written
         self._used: set[tuple[Folded, FoldedPath]] = set()  # by node
         self._copied: set[_Checkpoint] = set()  # those stored again, from any owner's data
-        for resource in cluster.resources if idle else ():
-            for entry in resource.registry_checkpoints:
-                self._listed[fold(resource.name), self._path(entry.key, entry.view)] = entry.key
-            for given in resource.crypto_checkpoints:
-                self._listed[fold(resource.name), _container(given)] = given
+        if idle:
+            for resource in cluster.resources:
+                for entry in resource.registry_checkpoints:
+                    self._listed[fold(resource.name), self._path(entry.key, entry.view)] = entry.key
+                for given in resource.crypto_checkpoints:
+                    self._listed[fold(resource.name), _container(given)] = given
 
     def _path(self, key: str, view: View = "native") -> FoldedPath:
         return key_path(key, view, self._platform)

@@ -80,7 +80,7 @@ def diff(review: ReviewDocument, files: Sequence[str], outputs: Sequence[str] = 
     if not (patch := _unified(before, mark + after, files[0])):
         return _conversion_help(files)
     # `patch` and `git apply` ignore text before the first header.
-    notes = dict.fromkeys(text for repair in repairs for text in cautions(repair))
+    notes = dict.fromkeys(text for repair in repairs for text in cautions(repair.costs))
     return "".join(f"# {escaped(text)}\n" for text in notes) + patch
 
 

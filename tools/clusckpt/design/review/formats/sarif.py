@@ -351,7 +351,7 @@ def _repair(finding: Finding) -> Iterator[str]:
             for change in finding.repair.owners
         ]
         shown = visible_items(changes, MAX_NAMES)
-        yield from cautions(finding.repair)
+        yield from cautions(finding.repair.costs)
         yield from shown
         if len(shown) < len(changes):
             yield f"The repair has {counted(len(changes) - len(shown), 'more change')}."
