@@ -9,6 +9,7 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
 from tests.support.browsing import chromium, logged
+from tests.support.commands import run
 from tests.support.pages.traces import judged, render_page, unrestored
 
 
@@ -77,3 +78,24 @@ def test_blocked_script_is_logged_as_an_error(opened: webdriver.Chrome) -> None:
 
     assert any("Content Security Policy" in message for message in logged(opened))
     assert opened.title.startswith("clusckpt check")
+
+
+def test_first_key_needs_no_sideways_scrolling_on_a_phone(
+    browser: webdriver.Chrome, tmp_path: Path
+) -> None:
+    trace = Path(__file__).parents[1] / "data" / "pictures" / "lost-port.jsonl"
+    file = tmp_path / "report.html"
+    file.write_text(run("check", trace, "--format", "html").stdout, encoding="utf-8")
+    phone = {"width": 420, "height": 900, "deviceScaleFactor": 1, "mobile": False}
+    browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", phone)
+    try:
+        browser.get(file.as_uri())
+        frame, step, key = (
+            browser.find_element(By.CSS_SELECTOR, selector).rect
+            for selector in (".diagram", ".badge", ".rows .block")
+        )
+    finally:
+        browser.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
+
+    assert 0 <= frame["x"] <= step["x"] < key["x"]
+    assert key["x"] + key["width"] <= frame["x"] + frame["width"] <= phone["width"]

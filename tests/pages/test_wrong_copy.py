@@ -9,7 +9,7 @@ from tests.support.documents import page
 KEY = "Software\\Acme"
 
 
-def test_the_restore_of_a_wrong_copy_is_not_called_expected(tmp_path):
+def test_the_arrows_at_a_wrong_copy_carry_the_expected_data(tmp_path):
     header, online, write, _, move = map(
         json.loads, page("examples/lost-change.jsonl").splitlines()
     )
@@ -22,5 +22,9 @@ def test_the_restore_of_a_wrong_copy_is_not_called_expected(tmp_path):
     trace.write_text("\n".join(map(json.dumps, (header, online, write, move))), encoding="utf-8")
     report = run("check", trace, "--strict", "--format", "html").stdout
 
-    assert re.findall(r"<dt>data</dt><dd>([\w ]+):", report) == ["expected restore A", "restore A"]
+    assert re.findall(r"(?:<dd>|<br>)([\w ]*(?:capture|restore) \w): ", report) == [
+        "expected restore A",
+        "expected capture B",
+        "expected restore B",
+    ]
     assert "A27 is open: " in report

@@ -5,7 +5,7 @@ python -m tests.support.causes simulator FIRST_SEED COUNT
 python -m tests.support.causes journal_replicator SEED
 
 What counts as the cause of each fault is model-labelled. Only `planted` has a record with
-which the first sentence of a report is compared.
+which the first sentence of a report is compared. `report_with_copies` also compares the causes.
 """
 # ruff: noqa: T201
 
@@ -23,6 +23,7 @@ from clusckpt.files.trace_file import parse_trace
 from clusckpt.oracle.decision import BudgetedLines
 from clusckpt.pages.causes import CanRecord, CauseText, describe_cause
 from tests.support.planted_causes import CAUSES, PlantedRun
+from tests.support.shown_copies import FAULTS, RunWithCopies
 from tests.support.simulation.__main__ import views_of
 from tests.support.simulation.runs import faulty_run
 
@@ -122,6 +123,18 @@ def planted_report(seed):
     _, node, root = found.mismatch.place
     is_true = run.confirms(CauseText.of(text).seen, found.line, node, root)
     return Outcome(fault, text, CAUSES[fault], is_true)
+
+
+def report_with_copies(seed):
+    """Return the report on a run that shows parts of its copies, and what its lines refute."""
+    run = RunWithCopies(seed, FAULTS[seed % len(FAULTS)])
+    # With a shared root, a copy also changes without a write.
+    found = len({*run.roots.values()}) > 1 and _first_violation(run.text())
+    if not found:
+        return None
+    text = _text_of(found)
+    _, subject, key = found.mismatch.place
+    return text, run.contradictions(text, found.line, subject, key.removesuffix("\\Sub"))
 
 
 def replicator_report(module, bug, seed):

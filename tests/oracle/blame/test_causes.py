@@ -20,7 +20,7 @@ from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt_spec.formats.check import LogFile
 from clusckpt_spec.register import RuleID, rule
-from tests.support.causes import planted_report, simulated_report
+from tests.support.causes import planted_report, report_with_copies, simulated_report
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, trace_file
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
@@ -277,6 +277,33 @@ def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first)
     assert [outcome for outcome in outcomes if not (outcome.lists_cause and outcome.is_true)] == []
     assert max(len(outcome.text.split("\n")[0].split()) for outcome in outcomes) <= 25
     assert mean(len(outcome.causes) for outcome in outcomes) <= 2.5
+
+
+@pytest.mark.parametrize("seeds", sampled([range(5, 18), range(18, 210)], range(5, 18)), ids=str)
+def test_no_sentence_or_cause_contradicts_a_line_that_shows_a_part_of_a_copy(seeds):
+    reports = {number: found for number in seeds if (found := report_with_copies(number))}
+    texts = "\n".join(text for text, _ in reports.values())
+
+    assert {number: refuted for number, (_, refuted) in reports.items() if refuted} == {}
+    assert_facts(texts, "lost that change later", "has no subkey Sub")
+
+
+def test_a_change_that_a_line_showed_in_the_copy_was_lost_later_and_not_missed():
+    (violation,) = (
+        clusckpt.check(DATA.with_name("pictures") / "later-loss.jsonl").traces[0].violations
+    )
+
+    assert_facts(violation.cause, "At line 5", "had v1 = 2 at line 4", "lost that change later")
+    assert "missed" not in violation.cause
+
+
+def test_a_copy_without_one_subkey_is_not_called_missing():
+    path = DATA.with_name("pictures") / "missing-subkey.jsonl"
+
+    seen, causes = CauseText.of(clusckpt.check(path).traces[0].violations[0].cause)
+
+    assert "the stored copy has no subkey Logs" in seen
+    assert CAPTURE in causes[0]
 
 
 @pytest.mark.parametrize("number", [2834, 2924])

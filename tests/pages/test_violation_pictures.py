@@ -1,0 +1,66 @@
+"""The timeline and the banner of the simplest violations."""
+
+import json
+import re
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from tests.support.browsing import HtmlReader
+from tests.support.commands import run
+
+DATA = Path(__file__).parents[1] / "data" / "pictures"
+
+
+@cache
+def page_of(path):
+    return run("check", path, "--format", "html").stdout
+
+
+def transfers_in(page):
+    """Return the transfers of each step that has some."""
+    steps = re.findall(r"<dt>data</dt><dd>(.*?)</dd>", page)
+    return [re.sub("</?bdi>", "", step).split("<br>") for step in steps]
+
+
+def test_a_missing_key_is_marked_although_no_line_shows_a_state_or_an_owner():
+    page = HtmlReader(page_of(DATA / "no-restore.jsonl"))
+
+    assert [cell["class"] for cell in page.with_class("wrong")] == ["block absent wrong"]
+    assert {"observed nothing", "expected A"} <= {*page.text}
+
+
+@pytest.mark.parametrize("port", [1, 2])
+def test_a_write_and_a_move_are_a_capture_from_the_old_node_and_a_restore_to_the_new(
+    port, tmp_path
+):
+    *lines, last = (DATA / "lost-port.jsonl").read_text().splitlines()
+    read = json.loads(last) | {"observed": {"registry": {"N2": {"Software\\Acme": {"Port": port}}}}}
+    path = tmp_path / "trace.jsonl"
+    path.write_text("\n".join([*lines, json.dumps(read)]))
+
+    page = page_of(path)
+
+    assert [transfer for step in transfers_in(page) for transfer in step] == [
+        "expected restore A: quorum → N1",
+        "expected capture B: N1 → quorum",
+        "expected restore B: quorum → N2",
+    ]
+    assert len(HtmlReader(page).with_class("arrow")) == 3
+    assert len(HtmlReader(page).with_class("wrong")) == (port == 1)
+
+
+def test_a_duration_stays_on_one_line_with_its_unit():
+    lines = re.findall(r"<tspan[^>]*>([^<]*took[^<]*)<", page_of(DATA / "lost-port.jsonl"))
+
+    assert [line.split()[-2:] for line in lines] == [[seconds, "s"] for seconds in "5191"]
+
+
+def test_the_banner_begins_with_the_plain_sentence():
+    page = page_of(DATA / "lost-port.jsonl")
+
+    _, sentence, rules = HtmlReader(re.search(r'(?s)<p class="verdict.*?</p>', page)[0]).text
+
+    assert re.match("At line 5 .* N2 has the tree from before line 3", sentence)
+    assert rules.startswith("Violates CKPT-")
