@@ -64,3 +64,33 @@ def test_the_banner_begins_with_the_plain_sentence():
 
     assert re.match("At line 5 .* N2 has the tree from before line 3", sentence)
     assert rules.startswith("Violates CKPT-")
+
+
+@pytest.mark.parametrize(
+    ("name", "count"), [("two-roots-wrong", 2), ("tree-and-copy", 2), ("status", 0)]
+)
+def test_each_wrong_key_of_a_line_is_marked_and_no_other(name, count):
+    assert len(HtmlReader(page_of(DATA / f"{name}.jsonl")).with_class("wrong")) == count
+
+
+def test_a_read_after_a_crash_shows_which_copy_was_restored():
+    transfers = transfers_in(page_of(DATA / "crash-owner.jsonl"))
+
+    assert transfers[-1] == ["expected capture B: N1 → quorum", "expected restore B: quorum → N2"]
+
+
+@pytest.mark.parametrize(
+    ("name", "stated", "refuted"),
+    [
+        ("node-read-then-subkey", "one key did not arrive", "lacks the expected tree"),
+        ("subkey-node-only", "one key did not arrive", "still has its own old tree"),
+        ("shown-then-val-gone", "differs from what line 3 showed", "did not store"),
+        ("shown-offline-damaged", "differs from what line 4 showed", "did not save"),
+        ("copy-partly-earlier", "lacks the change of line 3", "writes were lost"),
+    ],
+)
+def test_a_report_does_not_deny_an_earlier_line(name, stated, refuted):
+    report = " ".join(run("check", DATA / f"{name}.jsonl").stdout.split())
+
+    assert stated in report
+    assert refuted not in report

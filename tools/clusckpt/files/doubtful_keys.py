@@ -9,6 +9,7 @@ import unicodedata
 from collections.abc import Callable, Iterable, Iterator
 from difflib import get_close_matches
 from functools import lru_cache
+from itertools import islice
 from typing import Final, NamedTuple
 
 from clusckpt.files.messages import listed, quoted
@@ -25,7 +26,8 @@ _QUOTES: Final = re.compile(r"[\"`\u00ab\u00bb\u2018-\u201f]|(?<!\w)'|'(?!\w)")
 _DOUBLED: Final = re.compile(r"\A\\+|\\{2,}")
 _PROVIDER: Final = re.compile(r"[^\\]*\b(?:provider|csp)\b[^\\]*\\", re.IGNORECASE)
 _USUAL_IN_CONTAINER: Final = re.compile(r"(?<![^\\])\*(?=\.\w)|(?<= )\[")
-_REMARK: Final = re.compile(r"(?<=[^\\ ])(?: {2,}+(?=[^\\])| # | //| <)")
+_REMARK: Final = re.compile(r"(?<=[^\\ ])(?: {2,}+(?=[^\\])| #(?: |\Z)| //| <)")
+_MAX_REMARKS: Final = 8
 _DASHES: Final = re.compile("[\u2010-\u2015\u2212]")
 _INVISIBLE: Final = re.compile("[\u034f\u115f\u1160\u2800\u3164\ufe00-\ufe0f]")
 _LATIN: Final = str.maketrans(
@@ -161,9 +163,10 @@ def doubt_about(key: str) -> Doubt | None:
     remark = _REMARK.search(key)
     if remark is None:
         return doubt
-    bare = key[: remark.start()]
-    of_bare = _doubt_about_spelling(bare)
-    without = (*(of_bare.corrections if of_bare else ()), bare)
+    without: list[str] = []
+    for start in islice(_REMARK.finditer(key), _MAX_REMARKS):
+        of_bare = _doubt_about_spelling(bare := key[: start.start()])
+        without += (*(of_bare.corrections if of_bare else ()), bare)
     causes, others = doubt or ((), ())
     if doubt and key[remark.end() :][:1].isalnum() and remark[0].isspace():
         return Doubt(causes, tuple(dict.fromkeys((*others, *without))))  # Probably a stray space.

@@ -34,7 +34,9 @@ def edit_of_call(arguments: str) -> DependencyEdit:
 
 
 def edits_of_command(command: Node, evaluator: Evaluator) -> tuple[DependencyEdit, ...]:
-    """Return the edits of a command that matches `EDITS_DEPENDENCIES`: one for each loop pass."""
+    """Return the edits of a command, if it has any: one for each pass through its loops."""
+    if not EDITS_DEPENDENCIES.match(f"{name_of(command)} {arguments_of(command)}"):
+        return ()
     if name_of(command) == "cluster":
         return (edit_of_call(arguments_of(command)),)
     return tuple(_edit(command, each) for each in evaluator.passes(command))
@@ -46,8 +48,7 @@ def edits_in_line(line: str) -> tuple[DependencyEdit, ...]:
     if script.root.has_error:
         return ()
     evaluator = Evaluator(Variables(script))
-    commands = (node for node in script.commands if EDITS_DEPENDENCIES.match(name_of(node)))
-    return tuple(edit for command in commands for edit in edits_of_command(command, evaluator))
+    return tuple(edit for node in script.commands for edit in edits_of_command(node, evaluator))
 
 
 def _edit(command: Node, evaluator: Evaluator) -> DependencyEdit:

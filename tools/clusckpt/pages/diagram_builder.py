@@ -219,6 +219,8 @@ class DiagramBuilder:
             place: cell
             for place, cell in allowed.items()
             if UNKNOWN not in (cell, after.get(place, UNKNOWN)) and cell != after[place]
+            # A wrong status shows nothing of a key, although the oracle goes on without its call.
+            if place.root is None or not replayed.violation.is_about_status
         }
         marked = self.cells(wrong)
         for place in self._wrong_data(replayed.violation, replayed):

@@ -4,6 +4,7 @@ Time runs downward. Each row shows the state after its step, with arrows for dat
 top. The template `diagram.svg.j2` turns the result into SVG.
 """
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
@@ -20,6 +21,9 @@ NARROW_LINE: Final = 13
 NARROW_SIZE: Final = 12
 NARROW_START: Final = 24
 """The line height, font size and indent of a step's text on a small screen."""
+
+_IN_PARENTHESES: Final = re.compile(r" \(\w+\)\Z")
+"""The name of a call or the number of a status, for which a small screen has no room."""
 
 TEXT_START: Final = 44
 TEXT_LINES: Final = 5
@@ -176,9 +180,9 @@ def _with_narrow_text(row: Row, room: float) -> Row:
         return row
     last = ["✖ violation"] if row.step.violation else []
     count = int((row.height - 8) // NARROW_LINE) - len(last)
-    lines = wrap_text(row.step.sentence, room, count, NARROW_SIZE)
+    lines = wrap_text(_IN_PARENTHESES.sub("", row.step.sentence), room, count, NARROW_SIZE)
     if row.step.answer and len(lines) < count:
-        lines += wrap_text(f"→ {row.step.answer}", room, 1, NARROW_SIZE)
+        lines += wrap_text(f"→ {_IN_PARENTHESES.sub('', row.step.answer)}", room, 1, NARROW_SIZE)
     return replace(row, narrow_text=(*lines, *last))
 
 

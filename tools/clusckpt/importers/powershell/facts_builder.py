@@ -252,10 +252,7 @@ class _FactsBuilder:
         """
         line = self._output.line
         text = self._output.command.strip()
-        names = unapplied_commands(text, is_command=self._output.prompted)
-        if self._output.objects:  # a cmdlet of another module may list them
-            names = {name: names[name] for name in names if not name.startswith("get-")}
-        if names:
+        if names := self._unapplied_commands(text):
             self._changed = True
             effect = max(names.values())
             outdated = set[ObjectKind | None]().union(*map(_lists_outdated_by, names))
@@ -289,6 +286,14 @@ class _FactsBuilder:
                 self._report_uncertain_edit(
                     edit, "but the file does not list that checkpoint earlier"
                 )
+
+    def _unapplied_commands(self, text: str) -> dict[str, Effect]:
+        names = unapplied_commands(text, is_command=self._output.prompted)
+        if self._output.prompted and EDITS_DEPENDENCIES.match(text):  # such as one of cluster.exe
+            names.setdefault(text.lower(), Effect.DEPENDENCIES)
+        if self._output.objects:  # a cmdlet of another module may list them
+            names = {name: names[name] for name in names if not name.startswith("get-")}
+        return names
 
     def _edited(self, edit: CheckpointEdit) -> Sequence[Checkpoint]:
         """Return the checkpoints of a command, or none if they are not certain."""
@@ -336,7 +341,9 @@ class _FactsBuilder:
     def unread(self) -> tuple[Unread, ...]:
         """Return the unreadable parts, other than those held by the backstop."""
         unapplied = (
-            part if "checkpoint" in lists else replace(part, effect=Effect.PLACEMENT)
+            part
+            if "checkpoint" in lists or part.effect is Effect.DEPENDENCIES
+            else replace(part, effect=Effect.PLACEMENT)
             for part, lists in self._unapplied.items()
         )
         return (*self._inventory.unread, *self._uncertain_edits.values(), *unapplied)

@@ -27,7 +27,7 @@ CELL_GAP = re.compile(r"\S(?:  +|\|)\S")
 """A separator between cells, which distinguishes a row from the continuation of one cell."""
 
 _REST_OF_EXPRESSION = re.compile(
-    r"(?:and|or)\s*+(?:[(\[]|\Z)|\(++\[|[^\[]*\]\s*+(?:\)|\Z|(?:and|or)\b)", re.IGNORECASE
+    r"(?:and|or)\s*+(?:[(\[]|\Z)|\(++\[|\[?[^\[]*\]\s*+(?:\)|\Z|(?:and|or)\b)", re.IGNORECASE
 )
 _UNFINISHED = re.compile(r"[^\])]\Z")
 _WINDOWS_PROVIDER = re.compile(r"Microsoft (?:[\w -]+ Provider|(?:Base|Enhanced|Strong|RSA)\b)")

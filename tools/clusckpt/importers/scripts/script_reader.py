@@ -17,7 +17,7 @@ from clusckpt.files.messages import quoted
 from clusckpt.importers.backstop import excerpt, mentions_checkpoint
 from clusckpt.importers.checkpoint_list import resources_after
 from clusckpt.importers.cluster_exe import cluster_exe_changes
-from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, edits_of_command
+from clusckpt.importers.dependency_edits import edits_of_command
 from clusckpt.importers.effects import (
     APPLIED,
     CMDLETS,
@@ -176,8 +176,9 @@ class _ScriptReader:
         line = script.line_of(command)
         self._is_one_run &= not (self._may_have_prose and _PROSE.match(source_of(command)))
         effect = command_effect(command, self._variables, near_database=self._near_database)
-        if EDITS_DEPENDENCIES.match(f"{name} {arguments_of(command)}") and not self.is_prose(line):
-            self._report_edits(line, edits_of_command(command, Evaluator(self._variables)))
+        edits = edits_of_command(command, Evaluator(self._variables))
+        if edits and not self.is_prose(line):
+            self._report_edits(line, edits)
         if not (_is_applied(command) and script.is_complete(command)):
             if not self.is_prose(line):
                 self._read_other(command, name, effect)
