@@ -133,7 +133,9 @@ def test_data_that_a_class_cannot_write_is_excluded_and_reported():
 def test_a_pass_is_short_and_shrinks_nothing():
     report = conform(Replicator, budget=10)
 
-    assert report.executions == 10 + 1 + 6  # the budget, the catalogue, and the first programs
+    # The budget, the catalogue, the first programs, and those that read only at the end, of which
+    # two are new and so also run with reads.
+    assert report.executions == 10 + 1 + 6 + 5 + 2
     assert len(str(report).splitlines()) <= 9  # with a line for each reason why a rule is untested
     assert "tested: capture (rule 1), offline change (rule 2), restore (rule 3)" in str(report)
 
