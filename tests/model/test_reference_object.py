@@ -185,10 +185,10 @@ def test_keywords_give_possible_owners_dependencies_and_containers():
 @pytest.mark.parametrize(
     ("call", "facts"),
     [
-        (lambda c: c.state("SQLL"), ("resource", '"SQLL"', '"SQL"', "did you mean", '"SQL"')),
-        (lambda c: c.owner("SQLL"), ("group", '"SQLL"', '"SQL"', "did you mean", '"SQL"')),
-        (lambda c: c.read_container("N22", BOX), ("node", '"N22"', '"N1"', "did you mean", '"N2"')),
-        (lambda c: (c.delete_resource("SQL"), c.state("SQL")), ("resource", '"SQL"', "none")),
+        (lambda c: c.state("SQLL"), ("unknown resource", '"SQLL"', '"SQL"', "mean", '"SQL"')),
+        (lambda c: c.owner("SQLL"), ("unknown group", '"SQLL"', '"SQL"', "mean", '"SQL"')),
+        (lambda c: c.read_container("N22", BOX), ("unknown node", '"N22"', '"N1"', "mean", '"N2"')),
+        (lambda c: (c.delete_resource("SQL"), c.state("SQL")), ('"SQL"', "was deleted", "none")),
     ],
 )
 def test_an_unknown_name_is_a_key_error_that_lists_the_names(call, facts):
@@ -196,7 +196,7 @@ def test_an_unknown_name_is_a_key_error_that_lists_the_names(call, facts):
         call(ReferenceCluster())
 
     assert isinstance(error.value, UnusableInput)
-    assert_facts(str(error.value), "unknown", *facts)
+    assert_facts(str(error.value), *facts)
 
 
 @pytest.mark.parametrize(

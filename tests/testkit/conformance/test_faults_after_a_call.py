@@ -26,24 +26,6 @@ VIEWS = {"registry": ("registry", "containers"), "copies": ("registry", "contain
 SECOND_PROGRAM = ", then a change"
 HISTORIES = [program.case for program in generation_programs(START, EVERY_CALL, is_class=False)]
 
-LEFT_OUT = {
-    (CapturesStopUntilARestart, "registry", "delete, while failed"),
-    (CapturesStopUntilARestart, "copies", "delete, while failed"),
-    (MergesAnOlderCopy, "registry", "delete, while failed"),
-    (MergesAnOlderCopy, "registry", "start, while offline, with its only possible owner down"),
-    (MergesAnOlderCopy, "registry", "fail, while online, with its only possible owner down"),
-    *(
-        (MergesAnOlderCopy, view, f"{move}, while online, {situation}")
-        for move in ("move", "move to any node")
-        for view, situation in (
-            ("registry", "with its only possible owner down"),
-            ("registry", "with every node down"),
-            ("copies", "with every node down"),
-        )
-    ),
-}
-"""The programs miss these faults, although a read can show them."""
-
 
 @cache
 def cases(view):
@@ -83,7 +65,6 @@ def test_a_fault_after_a_refusal_is_found_exactly_if_a_read_can_show_it(refused,
     results = {
         case: tried(fault, refusal_of(refused.call), programs, view)
         for case, programs in own.items()
-        if (fault, view, case) not in LEFT_OUT
     }
     visible = [case for case, (can_be_seen, _) in results.items() if can_be_seen]
 

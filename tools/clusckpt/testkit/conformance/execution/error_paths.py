@@ -167,8 +167,7 @@ class ErrorPath:
             self._has_refused = True
             return self._refusal(line)
         if is_refusable and not self._all_allow(line):
-            reason = "it returned no failing status, and the model lacks its result"
-            raise _NotTested(reason)
+            return self._unexpected_success(line)
         if is_refusable and line.returned is None:
             self._unanswered = type(event).__name__
         # A refused request may have changed whether the resource starts by itself. The program
@@ -177,6 +176,18 @@ class ErrorPath:
         if self._has_refused and may_start and not self._all_allow(line):
             return replace(line, observed=Observation())
         return line
+
+    def _unexpected_success(self, line: TraceLine) -> TraceLine:
+        """Return what to judge of a call that could be refused, and whose result the model lacks.
+
+        After a refusal, the program moves and starts the resource to show its data. If only the
+        data is unexpected, that of the start is judged.
+        """
+        without_data = replace(line, observed=replace(_seen(line), registry={}, stored={}))
+        if not (self._has_refused and line.returned is not None and self._all_allow(without_data)):
+            reason = "it returned no failing status, and the model lacks its result"
+            raise _NotTested(reason)
+        return line if isinstance(line.event, events.OnlineClusterResource) else without_data
 
     def _refusal(self, line: TraceLine) -> TraceLine:
         """Return a refused call without what we do not test: its exact status and its output."""

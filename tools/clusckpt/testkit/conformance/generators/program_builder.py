@@ -27,6 +27,7 @@ class ProgramBuilder:
     Attributes:
         start: the cluster and the data that the program starts with.
         calls: the calls so far.
+        overwrites: whether `edit` also overwrites a value.
         _operations: the names of the methods that may be called.
         _own_value: the data of every registry write, or None to write a new number each time.
         _numbers: increasing numbers that make value names, data and container keys unique.
@@ -45,6 +46,7 @@ class ProgramBuilder:
         """Choose the resource of `start` that the program is about."""
         self.start = start
         self.calls: list[AnyEvent] = []
+        self.overwrites = True
         self._operations = operations
         self._own_value = own_value
         self._numbers = count(1)
@@ -112,7 +114,8 @@ class ProgramBuilder:
         """
         for key in self._keys:
             self.write(self.owner, key)
-            self.write(self.owner, key, _OVERWRITTEN)
+            if self.overwrites:
+                self.write(self.owner, key, _OVERWRITTEN)
         for container in self._containers:
             self._generate_keys(self.owner, container)
 

@@ -76,7 +76,9 @@ def _programs(
     if _show_the_data(program, case):
         program.show_capture(shows_copies=shows_copies)
     yield Program(program.start, tuple(program.calls), case.name)
-    if case.state == "online" and state_before(start, case).resource_state("R1") == "Online":
+    was_online = case.state == "online"
+    is_online = was_online and state_before(start, case).resource_state("R1") == "Online"
+    if is_online or case.state == "failed":  # A failed resource may have restarted.
         program = _after_the_call(start, case, operations)
         program.show_capture(shows_copies=shows_copies)
         yield Program(program.start, tuple(program.calls), f"{case.name}, then a change")
@@ -208,7 +210,7 @@ def _show_the_data(program: ProgramBuilder, case: Case) -> bool:
     request = case.request
     program.calls += request.after
     # Prefer a crash, because the save at an orderly stop would repair a damaged copy.
-    fails_over = case.state == "online" and program.can_fail_over
+    fails_over = case.state != "offline" and program.can_fail_over
     if fails_over:
         program.call("crash", program.owner)
     elif case.state == "online":

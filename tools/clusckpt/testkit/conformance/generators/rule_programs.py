@@ -80,6 +80,12 @@ def _deleted_value(program: ProgramBuilder) -> None:
     program.call("online", program.name)
 
 
+def _deletion_arrives(program: ProgramBuilder) -> None:
+    """On the same node, the last read could still carry out a deletion that was buffered."""
+    _deleted_value(program)
+    program.move()
+
+
 def _offline_change(program: ProgramBuilder) -> None:
     program.change_online()
     program.call("offline", program.name)
@@ -112,6 +118,7 @@ def _deletion(program: ProgramBuilder) -> None:
 
 def _backup(program: ProgramBuilder) -> None:
     """Without a restore, only the files of the backup show its stored copies."""
+    program.overwrites = False  # A longer failure is too long to try every open choice.
     program.change_online()
     program.call("offline", program.name)
     program.call("back_up")
@@ -174,7 +181,7 @@ _PROGRAMS: Final[Mapping[RuleID, tuple[Callable[[ProgramBuilder], None], tuple[s
 
 _UNREAD: Final = (
     (RuleID.CAPTURE_ONLINE, (ProgramBuilder.show_capture, ())),
-    (RuleID.CAPTURE_ONLINE, (_deleted_value, ("delete_value",))),
+    (RuleID.CAPTURE_ONLINE, (_deletion_arrives, ("delete_value",))),
     (RuleID.OFFLINE_OVERWRITTEN, _PROGRAMS[RuleID.OFFLINE_OVERWRITTEN]),
     (RuleID.RESTORE_BEFORE_ONLINE, (_move_at_once, ("move",))),
     (RuleID.RESTORE_BEFORE_ONLINE, _PROGRAMS[RuleID.RESTORE_BEFORE_ONLINE]),
