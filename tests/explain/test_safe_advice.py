@@ -41,6 +41,10 @@ def verbs(answer):
         (r"SOFTWARE\Wow6432Node\Microsoft\Ole", False),
         (r"SOFTWARE\Policies\Acme", False),
         (r"SOFTWARE\Classes\Acme", False),
+        (r"SOFTWARE\ODBC\ODBC.INI", False),
+        (r"SOFTWARE\Wow6432Node\ODBC\ODBC.INI", False),
+        (r"SOFTWARE\Clients\Mail", False),
+        (r"SOFTWARE\RegisteredApplications", False),
     ],
 )
 def test_only_the_applications_own_key_gets_a_checkpoint(key, is_own):
@@ -51,7 +55,7 @@ def test_only_the_applications_own_key_gets_a_checkpoint(key, is_own):
 
 
 def test_a_placeholder_for_the_key_comes_with_the_condition():
-    assert "outside Microsoft, Policies and Classes" in str(ask(UNLISTED, key="")["now"])
+    assert "outside Microsoft, Policies, Classes" in str(ask(UNLISTED, key="")["now"])
 
 
 @pytest.mark.parametrize(
@@ -177,11 +181,13 @@ def two_sites(folder, services, keys, layout):
         ("--then other-service", ["App", "Twin"], [ACME]),
     ],
 )
-def test_a_role_moves_only_where_it_certainly_may(
+def test_a_role_moves_only_back_or_where_it_certainly_may(
     options, services, keys, layout, reason, tmp_path
 ):
     design = two_sites(tmp_path, services, keys, layout)
     answer = ask(f"--online yes --on-owner yes {options}", design)
+    if layout == "flat" and "failover" in options:
+        reason = ""  # The role has just run on N1.
     starts = {command for command in changes(answer) if "Start-Cluster" in command}
 
     assert answer["verdict"] == "checkpoint"

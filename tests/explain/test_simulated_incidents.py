@@ -5,7 +5,7 @@ import pytest
 from tests.support.explain.campaign import check, draw, result
 from tests.support.explain.confirmed_keys import changes
 from tests.support.explain.simulator import SEQUELS, Incident
-from tests.support.explain.true_facts import true_facts
+from tests.support.explain.true_facts import NO_OWNERS, true_facts
 
 NAMES = "--setting --key --service --should-be --then --online --on-owner --changed-on --starts"
 FAULTS = sorted(SEQUELS.keys() - {"not yet there", "failed save"})
@@ -25,6 +25,15 @@ def test_all_facts_give_the_cause_and_a_repair(cause, then):
 
     assert result(answer) == cause
     assert changes(answer)
+
+
+@pytest.mark.parametrize("cause", ["not listed", "not put back"])
+def test_output_without_owner_lists_allows_the_move_back(cause):
+    incident = Incident(cause, "failover", ("N2", "N3", "N1"), "at", "App")
+    facts = {name: text for name, text in true_facts(incident).items() if name != "cluster.txt"}
+
+    assert NO_OWNERS in facts
+    assert "Move-ClusterGroup -Name 'Role' -Node 'N2'" in changes(check(incident, facts))
 
 
 @pytest.mark.parametrize(

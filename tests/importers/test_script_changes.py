@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from clusckpt.design.review.inputs import design_of
 from clusckpt.importers.detection import read_contents, read_facts
-from clusckpt.importers.effects import CMDLETS, NOT_KNOWN, SWITCHES
+from clusckpt.importers.effects import CMDLETS, NOT_KNOWN, SWITCHES, Effect
 from clusckpt.importers.reader import FileContents
 from tests.support.commands import run
 from tests.support.importers.reviews import HEALTHY, review, saved
@@ -95,7 +95,7 @@ ARGUMENTS = {
 CHANGING_CMDLETS = [
     f"{name} {ARGUMENTS.get(name, '-Name New')}"
     for name, effect in CMDLETS.items()
-    if effect in NOT_KNOWN
+    if effect in NOT_KNOWN and effect is not Effect.DEPENDENCIES  # see test_sites_random.py
 ]
 CHANGING_SWITCHES = [
     f"cluster {noun} {'New' if switch == 'create' else 'Billing'} /{switch}"

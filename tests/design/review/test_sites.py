@@ -128,7 +128,8 @@ def test_a_proposed_or_is_a_difference_that_causes_the_finding():
     ("output", "script", "status"),
     [
         ("before.json", f"{SET} '[Pay IP 1]'", 0),
-        ("before.json", f"{SET} $expression", 0),
+        ("before.json", f"{SET} $expression", 3),
+        ("clean.json", f"{SET} $expression", 0),
         ("and.json", f"{SET} $expression", 3),
         ("unrelated-disk.json", f"$e = '[Pay IP 1] or [Pay Backup Disk]'\n{SET} $e", 3),
         ("and.json", "Remove-ClusterResourceDependency 'Pay Name' 'Pay IP 1'", 3),

@@ -13,6 +13,11 @@ import pytest
 import clusckpt
 from clusckpt_model.cluster import CallRefused
 from tests.support.commands import run
+from tests.support.design.dependency_edits import (
+    draw_edited,
+    draw_kept_apart,
+    draw_kept_apart_by_and,
+)
 from tests.support.design.sites import AVAILABILITY_GROUP, FORMS, draw_expression, draw_sites
 
 
@@ -140,10 +145,86 @@ def check_seed(seed, folder):
     return counts
 
 
+@pytest.mark.filterwarnings("ignore:ReferenceCluster.*checkpoints of the alternative")
 @pytest.mark.gate_cases("?", "1?", "500137")
 @pytest.mark.parametrize("seed", [*range(200), 500137])
 def test_review_agrees_with_a_plain_evaluation(seed, tmp_path):
     check_seed(seed, tmp_path)
+
+
+def _passes_after_export(folder, *paths):
+    """Return whether the export passes, without and with pseudonyms."""
+    passes = []
+    export, names = folder / "export.json", folder / "names.json"
+    for options in ((), ("--stand-ins", names)):
+        done = run("export", *paths, "--to", "cluster", *options)
+        export.write_text(done.stdout)
+
+        assert done.returncode == 0, done.stderr
+        passes.append(clusckpt.review(export).passed)
+    names.unlink()
+    return passes
+
+
+def _with_edit(random, folder, cluster, edit):
+    """Yield the files of each way to give an edit."""
+    source = _write(folder, random.choice([*FORMS]), cluster)
+    texts = {"edit.ps1": edit.as_script(random)}
+    typed = [edit.as_cmdlet(random)]
+    if edit.verb != "Set":
+        texts["edit.cmd"] = f"@echo off\n{edit.as_call()}\n"
+        typed += [] if edit.hidden == "resource" else [edit.as_call()]
+    for name, text in texts.items():
+        (folder / name).write_text(text)
+        yield source, folder / name
+    for command in typed:
+        transcript = _write(folder, "output.txt", cluster)
+        transcript.write_text(f"{transcript.read_text().rstrip()} {command}\nPS C:\\> \n")
+        yield (transcript,)
+
+
+def check_edit(seed, folder):
+    random = Random(seed)  # noqa: S311 - test data
+    cluster, edit = draw_edited(random)
+    collides, may_matter = bool(edit.applied_to(cluster).collisions()), edit.may_matter(cluster)
+    expected = {3} if collides else {0, 3} if may_matter else {0}
+    for paths in _with_edit(random, folder, cluster, edit):
+        review = clusckpt.review(*paths)
+
+        assert not review.errors
+        assert review.status in expected, paths[-1].read_text()[-200:]
+        if paths[-1].suffix == ".ps1":
+            assert _passes_after_export(folder, *paths) == [review.passed] * 2
+    assert may_matter or not collides
+    return Counter([f"edits with status in {sorted(expected)}"])
+
+
+def check_export(seed, folder):
+    """Only its name shows that an untyped resource is an address, and a pseudonym hides that."""
+    random = Random(seed)  # noqa: S311 - test data
+    cluster = random.choice([draw_kept_apart, draw_kept_apart_by_and])(random)
+    translated = {"IP Address": "IP-Adresse", "IPv6 Address": "IPv6-Adresse"}
+    types = random.choice([{}, translated])
+    for member in cluster.members.values():
+        member.type = types.get(member.type, "")
+    path = _write(folder, "design.json", cluster, has_expressions=random.random() < 0.25)
+    passes = clusckpt.review(path).passed
+    plain, hidden = _passes_after_export(folder, path)
+
+    assert plain == passes
+    assert passes or not hidden
+
+
+@pytest.mark.gate_cases("?", "1?")
+@pytest.mark.parametrize("seed", range(100))
+def test_an_edit_of_dependencies_passes_only_if_no_pair_can_meet(seed, tmp_path):
+    check_edit(seed, tmp_path)
+
+
+@pytest.mark.gate_cases("?")
+@pytest.mark.parametrize("seed", range(40))
+def test_an_export_without_the_usual_types_passes_only_with_its_source(seed, tmp_path):
+    check_export(seed, tmp_path)
 
 
 if __name__ == "__main__":
@@ -153,4 +234,6 @@ if __name__ == "__main__":
         for number in range(first, first + count):
             sys.stderr.write(f"\rseed {number} ")
             total += check_seed(number, Path(temporary))
+            total += check_edit(number, Path(temporary))
+            check_export(number, Path(temporary))
     sys.stdout.write(f"{count} cases pass: {dict(sorted(total.items()))}\n")

@@ -14,8 +14,9 @@ from tempfile import TemporaryDirectory
 
 from tests.support.commands import run
 from tests.support.explain.confirmed_keys import changes
+from tests.support.explain.printed_plans import follow_ups
 from tests.support.explain.simulator import GOOD, INCIDENTS, SERVER
-from tests.support.explain.true_facts import DATE, true_facts
+from tests.support.explain.true_facts import DATE, NO_OWNERS, true_facts
 
 LOSSES = [
     incident
@@ -25,9 +26,9 @@ LOSSES = [
 """The incidents in which a value is lost, or will be at the next move."""
 
 
-def ask(facts):
+def ask(facts, description=("Please help.",)):
     """Return the JSON report on some facts."""
-    arguments = ["explain", "Please help.", "--format", "json"]
+    arguments = ["explain", *description, "--format", "json"]
     with TemporaryDirectory() as folder:
         for name, text in facts.items():
             if name.startswith("--"):
@@ -124,7 +125,8 @@ def check_repair(incident, facts, answer):
     is_stale = any(cluster.stored.get(name, {}).get(SERVER) == "old" for name in ("App", "Net"))
     if is_stale and '"old"' in exports and '"new"' in exports:
         # Only a former owner is known to be current. Otherwise the user must be asked to choose.
-        is_shown = {"--setting", "--key", "--should-be", "--changed-on", "cluster.txt"} <= {*facts}
+        is_shown = {"--setting", "--key", "--should-be", "--changed-on"} <= {*facts}
+        is_shown &= "cluster.txt" in facts or NO_OWNERS in facts
         assert incident.cause == "changed elsewhere" or not is_shown, "a stale value is captured"
         assert "Db\\\\Server" in str(answer["now"]), "a stale value is captured in silence"
     cluster.start("App")
@@ -179,6 +181,10 @@ def _simpler_lookalikes(incident, facts):
             yield other
 
 
+def _moves(answer):
+    return [command for command in changes(answer) if command.startswith("Move-")]
+
+
 def _as_options(incident, facts):
     """Replace each file by the option that states the same."""
     options = {f"{node}.reg": f"--now {node}" for node in incident.nodes}
@@ -187,12 +193,56 @@ def _as_options(incident, facts):
     return {name: true_facts(incident)[name] for name in names}
 
 
-def check(incident, facts):
-    """Check the report on some of the true facts, and return it."""
-    answer = ask(facts)
+def _check_advice(incident, facts, answer):
     if problem := fault(incident, facts, answer):
         lookalikes = _simpler_lookalikes(incident, facts)
         assert any(not fault(other, facts, answer) for other in lookalikes), problem
+
+
+def _filled_in(words, truth):
+    """Return the facts of a printed command, and the true answers that fill its placeholders."""
+    stated, answers = {}, {}
+    for option, value in zip(words[::2], words[1::2], strict=True):
+        if option == "--file":
+            stated[Path(value).name] = truth[Path(value).name]
+        elif option == "--now":
+            stated[f"--now {value.partition('=')[0]}"] = value
+        elif not value.startswith("<"):
+            stated[option] = value
+        elif option in truth:
+            answers[option] = truth[option]
+    return stated | answers, answers
+
+
+def _check_follow_ups(incident, facts, answer):
+    """Run each printed command with true answers, for as long as it asks for some."""
+    truth = dict(true_facts(incident))
+    if incident.position == "above" and incident.is_offline:
+        # "No" also fits an offline change without any checkpoint, which the simulator lacks.
+        del truth["--on-list"]
+    for words in follow_ups(answer):
+        stated, answers = _filled_in(words, truth)
+        for name, text in facts.items():
+            assert name in stated, f"the printed command lacks {name}"
+            is_same = stated[name] in {text, text.removesuffix(".corp.example")}
+            assert is_same, f"the printed command changes {name}"
+        assert answers.keys().isdisjoint(facts), "the printed command asks for a given fact"
+        known, following = facts | answers, ask(stated, description=())
+        _check_advice(incident, known, following)
+        assert result(following) == result(ask(known)), "the printed command adds a fact"
+        if answers:
+            _check_follow_ups(incident, known, following)
+
+
+def check(incident, facts):
+    """Check the report on some of the true facts and the commands that it prints. Return it."""
+    answer = ask(facts)
+    _check_advice(incident, facts, answer)
+    _check_follow_ups(incident, facts, answer)
+    if NO_OWNERS in facts and result(answer) in {"not listed", "not put back"}:
+        listed = {name: text for name, text in facts.items() if name != NO_OWNERS}
+        listed["cluster.txt"] = true_facts(incident)["cluster.txt"]
+        assert _moves(answer) == _moves(ask(listed)), "only a list of owners allows the move back"
     if result(answer) == "not put back" and "--restore-failed" not in facts:
         assert DATE in str(answer), "the event has no date"
     if result(answer) == "made anew" and "--recreated" not in facts:
@@ -212,6 +262,8 @@ def draw(seed):
     usual = {"--setting", "--key", "--service", "--should-be", "--then"}
     facts = true_facts(incident)
     names = [name for name in facts if random.random() < (0.8 if name in usual else share)]
+    if NO_OWNERS in names and "cluster.txt" in names:
+        names.remove(random.choice((NO_OWNERS, "cluster.txt")))
     if incident.position == "above":
         names.append("--key")  # --on-list is about that key
     return incident, {name: facts[name] for name in names}

@@ -1,6 +1,7 @@
 """Incidents of every kind, and the commands that `explain` prints for them."""
 
 import json
+import re
 from pathlib import Path
 
 from typer.testing import CliRunner
@@ -23,6 +24,14 @@ def printed(*arguments):
     """Return the JSON result."""
     result = CliRunner().invoke(app, ["explain", *map(str, arguments), "--format", "json"])
     return json.loads(result.stdout)
+
+
+def follow_ups(answer):
+    """Yield the options of each printed `clusckpt explain`, as PowerShell splits them."""
+    for command in (command for step in answer["now"] for command in step["commands"]):
+        if command.startswith("clusckpt explain "):
+            words = re.findall(r"'((?:[^']|'')*)'|(\S+)", command)[2:]
+            yield [bare or quoted.replace("''", "'") for quoted, bare in words]
 
 
 def commands(design, key, service, starts):

@@ -7,6 +7,9 @@ from tests.support.explain.simulator import GOOD, GROUPS
 DATE = "3/4/2026"
 """Its day and month are ambiguous."""
 
+NO_OWNERS = "no-owners.txt"
+"""The output that most people paste: `cluster.txt` without possible owners and dependencies."""
+
 _RESTORE = (
     "The registry checkpoint for cluster resource '{}' could not be restored to registry key "
     "HKEY_LOCAL_MACHINE\\{}. The resource may not function correctly."
@@ -53,7 +56,7 @@ def _checkpoints(cluster):
     return f"PS C:\\> Get-ClusterCheckpoint | Format-List\n\n{entries}PS C:\\> \n"
 
 
-def _cmdlet_output(cluster):
+def _cmdlet_output(cluster, *, has_owners=True):
     nodes = sorted(cluster.registry)
     states = {name: "Online" if name in cluster.online else "Offline" for name in GROUPS}
     groups = [(GROUPS[name], cluster.owner(name), states[name]) for name in ("App", "Twin")]
@@ -68,7 +71,7 @@ def _cmdlet_output(cluster):
         _table(f"{each} Get-ClusterOwnerNode", "ClusterObject OwnerNodes", owners),
         _table(f"{each} Get-ClusterResourceDependency", "Resource DependencyExpression", needs),
     )
-    return "".join(tables) + _checkpoints(cluster)
+    return "".join(tables if has_owners else tables[:3]) + _checkpoints(cluster)
 
 
 def _export(registry):
@@ -115,4 +118,4 @@ def true_facts(incident):
         facts["event.txt"] = _event(1024, _RESTORE.format(incident.holder, incident.root))
     if cause in {"made anew", "failed save"}:
         facts["save.log"] = _failed_save(incident.root, 1018 if cause == "made anew" else 112)
-    return facts | UNRELATED
+    return facts | UNRELATED | {NO_OWNERS: _cmdlet_output(cluster, has_owners=False)}
