@@ -170,7 +170,7 @@ class Design:
 
     @cached_property
     def has_alternatives(self) -> bool:
-        """Whether the system lets a resource run where it is idle; see `without_idle_nodes`."""
+        """Whether a member is optional, so that the system may run it where it is idle."""
         return any(member.real_hosts for member in self.members)
 
     @cached_property

@@ -138,7 +138,7 @@ class DesignTerms:
         return ForAll(parameters, Implies(And(selected), body))
 
     def classes(self, r: Term, of: Callable[[Member], _Value]) -> Iterator[tuple[Term, _Value]]:
-        """Group the members by `of`. For each group, yield "`r` is in it" and the value of `of`."""
+        """Yield conditions on `r` that cover all members, each with its value of `of`."""
         return ((r == constant, of(member)) for member, constant in self.resources.items())
 
     def _unknown(self, _predicate: z3.FuncDeclRef, guess: Term, /, *_arguments: Term) -> Term:

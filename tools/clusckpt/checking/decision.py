@@ -1,5 +1,6 @@
 """Get the oracle's decision for a report, with what a pass assumes and what it has tested."""
 
+from collections import defaultdict
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import replace
@@ -63,11 +64,12 @@ def basis_of(
     anything for data that only a harmless capture explains, because no rule requires one.
     """
     trace = found.trace
-    excused: dict[int, frozenset[RuleID]] = {}
+    excused = defaultdict[int, frozenset[RuleID]](frozenset)
     if found.ordinary.violation and not found.report.violation:
         with budget():
             violations = (found.ordinary.violation, *ordinary_violations(trace))
-        excused = {wrong.line: wrong.rules for wrong in violations}
+        for wrong in violations:
+            excused[wrong.line] |= wrong.rules
 
     def basis_under(rules: Rulebook) -> VerdictBasis | None:
         with budget():
@@ -86,7 +88,7 @@ def basis_of(
         return basis
     with budget():
         for wrong in ordinary_violations(trace.under(plain)):
-            excused[wrong.line] = _ABOUT_DATA
+            excused[wrong.line] |= _ABOUT_DATA
     return basis_under(trace.rules)
 
 

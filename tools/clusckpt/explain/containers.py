@@ -10,9 +10,9 @@ from clusckpt.files.trace_file import TraceFile
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Facts as FileFacts
 from clusckpt.importers.facts import ResourceFacts, Sighting, SightingKind
-from clusckpt.oracle.common import rulebook_for
+from clusckpt.oracle.common import call_failed, rulebook_for
 from clusckpt.oracle.decision import full_report
-from clusckpt.oracle.preparation import prepare
+from clusckpt.oracle.preparation import prepare, without_refused_writes
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_model.rules import Part
@@ -85,10 +85,10 @@ def shows_registry_loss(incident: Incident, files: Sequence[FileFacts]) -> bool:
 
 
 def _in_trace(trace: TraceFile) -> Iterator[str]:
-    lines = [*islice(trace.lines, MAX_LINES)]
+    lines = [*without_refused_writes(trace.header, [*islice(trace.lines, MAX_LINES)])]
     generated = {}
     for line in lines:
-        if isinstance(line.event, CryptGenKey):
+        if isinstance(line.event, CryptGenKey) and not call_failed(line):
             generated[fold(line.event.node), container_id(line.event.container)] = line.event.keys
         if line.observed is None:
             continue

@@ -15,7 +15,7 @@ PowerShell can print a blank type. So a type alone keeps no pair apart.
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from itertools import combinations, product
 from typing import Final, NamedTuple
 
@@ -96,10 +96,27 @@ def possibly_same_containers(cluster: Cluster) -> Iterator[tuple[Overlap, str]]:
     for by_provider in by_name.values():
         # A resource can list a container both with and without its default provider.
         seen = set()
-        for first, second in combinations(sorted(by_provider, key=lambda p: p.name), 2):
+        for first, second in _candidates(by_provider):
             if reason := first.why_maybe_same(second):
                 for pair in product(by_provider[first].values(), by_provider[second].values()):
                     roots = frozenset((entry.resource, entry.root) for entry in pair)
                     if pair[0].resource != pair[1].resource and roots not in seen:
                         seen.add(roots)
                         yield pair, reason
+
+
+def _candidates(providers: Collection[Provider]) -> Iterator[tuple[Provider, Provider]]:
+    """Yield the pairs that may be one provider, without comparing every two of other vendors."""
+    if len(providers) <= 1:
+        return
+    nameless = [provider for provider in providers if not provider.name]
+    named = sorted((provider for provider in providers if provider.name), key=lambda p: p.name)
+    yield from combinations(nameless, 2)
+    yield from product(nameless, named)
+    alike = defaultdict(list)
+    for provider in named:
+        alike["name", provider.name].append(provider)
+        if provider.folder:
+            alike["folder", provider.folder].append(provider)
+    for similar in alike.values():
+        yield from combinations(similar, 2)

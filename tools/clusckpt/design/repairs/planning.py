@@ -77,6 +77,12 @@ class DesignIndex:
         return place_groups(self.cluster)
 
     @cached_property
+    def containers(self) -> set[Folded]:
+        """The key containers that the design checkpoints."""
+        resources = self.cluster.resources
+        return {container_id(given) for entry in resources for given in entry.crypto_checkpoints}
+
+    @cached_property
     def rivals(self) -> Mapping[Folded, set[Folded]]:
         """The groups with which each group has a conflict in any finding."""
         return _rivals(self._conflicts)
@@ -299,8 +305,7 @@ def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
     if change.kind is CheckpointKind.CRYPTO:
         container = _quoted(change.after.split(SEPARATOR, 2)[2])
         use = f"create and use the machine container {container}, with exportable keys"
-        others = (given for other in index.cluster.resources for given in other.crypto_checkpoints)
-        if container_id(change.after) in map(container_id, others):  # as in an undo
+        if container_id(change.after) in index.containers:  # as in an undo
             use = f"use the existing machine container {container}; new keys would destroy its own"
         yield PlanStep(
             # The application encrypts its data again, so the new keys are as good as the old.

@@ -35,7 +35,7 @@ from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
 from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
-from clusckpt.oracle.verdict import Report, VerdictKind, Violation
+from clusckpt.oracle.verdict import DATA_PARTS, Report, VerdictKind, Violation
 from clusckpt_model.logs.actions import Action, Guard
 from clusckpt_model.logs.cluster import FAILED, OFFLINE, STOPPING
 from clusckpt_model.logs.lifetimes import logged_death
@@ -49,9 +49,7 @@ _NOT_COVERED: Final = (
     "this trace or its reading"
 )
 
-_CHECKED_PARTS: Final = frozenset(
-    {Part.REGISTRY, Part.CONTAINER, Part.COPY, Part.STATE, Part.OWNER}
-)
+_CHECKED_PARTS: Final = frozenset({*DATA_PARTS, Part.STATE, Part.OWNER})
 
 
 def _why_undecided(wrong: Violation | Rejection | None) -> str:

@@ -134,7 +134,8 @@ def _is_about(violation: Violation, roots: list[FoldedPath]) -> bool:
         case Part.CONTAINER, str(given):
             return _container(given) in roots
         case Part.COPY, CheckpointName(folded=given):
-            return any(overlap(key_path(given), root) for root in roots)
+            paths = key_path(given), key_path(given, "32")
+            return any(overlap(path, root) for path in paths for root in roots)
         case Part.REGISTRY, tuple(path):
             return any(overlap(path, root) for root in roots)
     return False

@@ -22,8 +22,6 @@ from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register.record import RuleID
 
-"""The parts of a state that belong to cells."""
-
 MAX_REGISTRY_CHANGES: Final = 256
 """Older changes are forgotten. That can affect which rule is named, never the verdict."""
 
