@@ -42,7 +42,7 @@ def _every_three_seconds(path: Path, times: int) -> Path:
     return path
 
 
-def test_published_log_conforms_only_with_delayed_capture(tmp_path: Path) -> None:
+def test_published_log_conforms_only_under_an_assumption(tmp_path: Path) -> None:
     """RC09: a root was deleted while online, and a timer triggered the saves."""
     log = _every_three_seconds(tmp_path / "cluster.log", 20)
     trace = _exported(tmp_path, CLUSTER, log)
@@ -53,8 +53,9 @@ def test_published_log_conforms_only_with_delayed_capture(tmp_path: Path) -> Non
     assert observed.stdout.startswith(f"conforms {trace} (2 events, windows-observed), but only")
     assert "OnlineClusterResource" in observed.stdout
     assert "RegDeleteTree" in observed.stdout
-    assert every.stdout.startswith("allowed only under readings {ms-cmrp, windows-observed} ")
-    assert "rejected by      mscs-page: CKPT-CAPTURE-ONLINE at line 2\n" in every.stdout
+    # No source forbids a capture without a change, so a timer fits immediate captures too.
+    assert every.stdout.startswith(f"conforms {trace} (2 events), but only under an assumption")
+    assert "consistent with  mscs-page, kb174070, ms-cmrp, windows-observed" in every.stdout
 
 
 def test_skipped_log_lines_are_listed_on_stderr() -> None:

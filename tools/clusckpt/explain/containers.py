@@ -7,10 +7,11 @@ from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.traces import MAX_LINES
 from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.trace_line import has_succeeded
 from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Facts as FileFacts
 from clusckpt.importers.facts import ResourceFacts, Sighting, SightingKind
-from clusckpt.oracle.common import call_failed, rulebook_for
+from clusckpt.oracle.common import rulebook_for
 from clusckpt.oracle.decision import full_report
 from clusckpt.oracle.preparation import prepare, without_refused_writes
 from clusckpt_model.containers import container_id
@@ -88,7 +89,7 @@ def _in_trace(trace: TraceFile) -> Iterator[str]:
     lines = [*without_refused_writes(trace.header, [*islice(trace.lines, MAX_LINES)])]
     generated = {}
     for line in lines:
-        if isinstance(line.event, CryptGenKey) and not call_failed(line):
+        if isinstance(line.event, CryptGenKey) and has_succeeded(line):
             generated[fold(line.event.node), container_id(line.event.container)] = line.event.keys
         if line.observed is None:
             continue

@@ -18,7 +18,8 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 EDITS_DEPENDENCIES: Final = re.compile(
-    r"(?:set|add|remove)-clusterresourcedependency\b|cluster\b.*/(?:add|remove)dep", re.IGNORECASE
+    r"(?:set|add|remove)-clusterresourcedependency\b|cluster\b.{0,999}[/-](?:add|remove)dep",
+    re.IGNORECASE,
 )
 
 _SET: Final = "set-clusterresourcedependency"

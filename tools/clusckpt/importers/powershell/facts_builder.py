@@ -289,8 +289,9 @@ class _FactsBuilder:
 
     def _unapplied_commands(self, text: str) -> dict[str, Effect]:
         names = unapplied_commands(text, is_command=self._output.prompted)
-        if self._output.prompted and EDITS_DEPENDENCIES.match(text):  # such as one of cluster.exe
-            names.setdefault(text.lower(), Effect.DEPENDENCIES)
+        call = EDITS_DEPENDENCIES.search(text) if self._output.prompted else None
+        if call and edits_in_line(text):  # The effects of cluster.exe do not include this one.
+            names.setdefault(call[0].lower(), Effect.DEPENDENCIES)
         if self._output.objects:  # a cmdlet of another module may list them
             names = {name: names[name] for name in names if not name.startswith("get-")}
         return names
