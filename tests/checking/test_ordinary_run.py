@@ -222,7 +222,7 @@ def test_error_in_the_assumptions_gives_no_pass(monkeypatch):
 def test_error_in_another_part_is_reported_and_raises_in_these_tests(tmp_path, monkeypatch):
     """The first line is then not that of a plain pass."""
     path = trace_file(tmp_path, online())
-    monkeypatch.setattr(verdict, "verdict_basis", Mock(side_effect=KeyError("planted")))
+    monkeypatch.setattr(verdict, "basis_of", Mock(side_effect=KeyError("planted")))
     with pytest.raises(KeyError):
         check(path)
     monkeypatch.delenv(RAISE_VARIABLE)

@@ -186,11 +186,9 @@ def test_misplaced_reading_is_abbreviated_in_the_error() -> None:
     with pytest.raises(UnknownReading) as no_name:
         reading(MSCS_PAGE)
 
-    assert str(no_rules.value).startswith(
-        "step: got invalid value Reading(name='kb174070', summary="
-    )
-    assert str(no_rules.value).endswith(f"…; allowed: {rules('kb174070')}")
-    assert str(no_name.value).startswith("unknown reading 'Reading(name=")
+    assert str(no_rules.value).startswith("step: got invalid value <Reading kb174070>")
+    assert str(no_rules.value).endswith(f"; allowed: {rules('kb174070')}")
+    assert str(no_name.value).startswith("unknown reading '<Reading mscs-page>")
 
 
 def test_first_outcome_with_a_status_is_the_usual_one() -> None:

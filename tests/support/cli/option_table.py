@@ -207,7 +207,7 @@ MODES: Final = (
     Mode("explain --then start --changed-on N7 --should-be 1", refused="--reg"),
     Mode(
         "explain --file in/lost.jsonl",
-        implied="--online --on-owner --starts --on-list --now",
+        implied="--online --on-owner --starts --on-list",
         unused="--service --changed-on --running-on --should-be",
         refused="--reg --setting --key",
     ),
