@@ -10,7 +10,7 @@ from z3 import And, Not
 
 from clusckpt_proofs import check_invariant
 from tests.support.idle_alternatives import NODES, draw_design
-from tests.support.selection import sampled, sizes
+from tests.support.selection import repeated, sampled
 
 
 @pytest.fixture(autouse=True)
@@ -41,12 +41,12 @@ def verdicts(path, table, reading, seed):
     return [check_invariant(claim, reading, design=path, steps=1).verdict for claim in claims]
 
 
-@pytest.mark.parametrize("count", sizes(1, 6))
+@pytest.mark.parametrize("seeds", [[2], repeated(range(6))], ids=["one", "many"])
 @pytest.mark.parametrize("reading", sampled(["windows-observed", "live-pair"], "windows-observed"))
 @pytest.mark.parametrize("table", [alone, possible])
-def test_a_query_gets_the_right_answer_or_none(tmp_path, table, reading, count):
+def test_a_query_gets_the_right_answer_or_none(tmp_path, table, reading, seeds):
     answers = Counter()
-    for seed in range(count):
+    for seed in seeds:
         path = tmp_path / f"{seed}.json"
         right, wrong = verdicts(path, table, reading, seed)
         answers.update((right, wrong))
@@ -54,4 +54,4 @@ def test_a_query_gets_the_right_answer_or_none(tmp_path, table, reading, count):
         assert right in {"proved", "unknown"}, path.read_text()
         assert wrong in {"violated", "unknown"}, path.read_text()
 
-    assert answers["unknown"] <= count // 2
+    assert answers["unknown"] <= len(seeds) // 2
