@@ -52,7 +52,7 @@ class Scenario:
         self.containers = {}
         noise = NOISE.split()
         if self.rule is RuleID.DELETED_WITH_RESOURCE:
-            self.registry = pick([dict.fromkeys(self.registry), self.registry])
+            self.registry["N1"] = pick([None, {"a": 1}])
         if self.rule is RuleID.CRYPTO_CONTAINERS:
             self.containers = {"N1": "k1"} | pick([{}, {}, {"N2": "k1"}, {"N2": "k2"}])
             noise += ["generate"] * 4
