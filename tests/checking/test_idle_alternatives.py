@@ -52,6 +52,8 @@ def report(lines, *others, owner="A1"):
 
 
 AS_BYTES = f"{KEY}\0".encode("utf-16-le").hex()
+WHO_A1 = {"Who": "A1"}
+
 IN_B = {
     "kept key": ([read("B1", "B1")], 3),
     "overwritten key": ([read("B1", "A1")], 3),
@@ -60,6 +62,10 @@ IN_B = {
     "added again": ([control("DELETE"), control("ADD"), move("A1"), read("A1", "A1")], 3),
     "added as bytes": (
         [control("DELETE"), control("ADD", input_bytes=AS_BYTES), move("A1"), read("A1", "A1")],
+        3,
+    ),
+    "parent added": (
+        [control("ADD", input="Software"), seen(stored={"Agent A": {"Software": {KEY: WHO_A1}}})],
         3,
     ),
     "right in its own site": ([move("A1"), read("A1", "A1")], 0),

@@ -24,6 +24,7 @@ EXAMPLES = {
     "cluster-database-key": set(),
     "doubtful-key": set(),
     "edited-while-offline": set(),
+    "idle-alternative": set(),
     "installed-programs": set(),
     "long-path": set(),
     "machine-wide-key": {"missing-checkpoint"},  # the instances checkpoint nothing else

@@ -13,8 +13,8 @@ from clusckpt.design.repairs.new_names import FIXED_KEYS, FixedKey
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt_spec.formats.cluster import Cluster, Group
 
-RENAMED = {"long-path", "two-names"}
-"""Advice about keys that belong to no product: how long they are, or that there are two names."""
+RENAMED = {"idle-alternative", "long-path", "two-names"}
+"""Advice about keys that belong to no product: who has them, their length, or their two names."""
 
 
 def new_names(cluster: Cluster) -> list[RenamedRoot]:
@@ -26,9 +26,12 @@ def new_names(cluster: Cluster) -> list[RenamedRoot]:
 def twice(cluster: Cluster) -> Cluster:
     """The same design with a second resource of each kind, in a group of its own."""
     again = tuple(
-        replace(one, name=f"{one.name} 2", group=f"{one.group} 2") for one in cluster.resources
+        replace(
+            one, name=f"{one.name} 2", group=f"{one.group} 2", dependencies=(), dependency_sets=None
+        )
+        for one in cluster.resources
     )
-    groups = tuple(Group(one.group, "N2") for one in again)
+    groups = tuple(dict.fromkeys(Group(one.group, "N2") for one in again))
     return replace(
         cluster, resources=(*cluster.resources, *again), groups=(*cluster.groups, *groups)
     )

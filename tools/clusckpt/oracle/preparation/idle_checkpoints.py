@@ -74,10 +74,8 @@ class IdleCheckpoints:
         if code.startswith("ADD") and (given := input_text(event)):
             view: View = "32" if code.endswith("32BIT") else "native"
             path = _container(given) if "CRYPTO" in code else self._path(given, view)
-            checkpoint = fold(event.resource), path
-            if checkpoint in self._listed:
-                self._copied.add(checkpoint)
-            self._listed[checkpoint] = given
+            self._copied.update(entry for entry in self._listed if overlap(entry[1], path))
+            self._listed[fold(event.resource), path] = given
 
     def _uses(self, line: TraceLine) -> Iterator[tuple[Folded, FoldedPath]]:
         event = line.event
@@ -100,7 +98,7 @@ class IdleCheckpoints:
                 ]
                 is_used = any(node in nodes and overlap(root, key) for node, key in self._used)
                 if others or is_used or (name, root) in self._copied:
-                    yield (name, root), [root, *others]
+                    yield (name, root), [path for _, path in self._listed if overlap(root, path)]
 
     def judged(self, report: Report) -> Report:
         """Return the report, or an undecided one if a doubtful checkpoint can explain it."""
