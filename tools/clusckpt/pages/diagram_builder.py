@@ -16,7 +16,15 @@ from clusckpt.oracle.following import (
 )
 from clusckpt.oracle.verdict import Mismatch, Violation
 from clusckpt.pages.descriptions import describe_duration, describe_status, describe_step
-from clusckpt.pages.diagram import DataMove, Diagram, DiagramStep, DrawnMove, carry_forward, losses
+from clusckpt.pages.diagram import (
+    DataMove,
+    Diagram,
+    DiagramStep,
+    DrawnMove,
+    MoveKind,
+    carry_forward,
+    losses,
+)
 from clusckpt.pages.snapshots import (
     MAX_STATES,
     NOWHERE,
@@ -281,6 +289,9 @@ class DiagramBuilder:
         self._states = [] if replayed.is_sample else [entry.state for entry in replayed.possible]
         if replayed.violation:  # The oracle goes on from what was observed, which no run explains.
             self._transfers.clear()
+        # A capture can follow from a restore on its node. A save before a move is on another node.
+        restored = {move.node for move in moves if move.kind is MoveKind.RESTORE}
+        moves.sort(key=lambda move: move.kind is MoveKind.CAPTURE and move.node in restored)
         return moves
 
     def _record_names(self, states: Sequence[ClusterState]) -> None:

@@ -46,7 +46,7 @@ class Transfers:
         self._remember(before)
 
     def follow(self, event: AnyEvent, states: Sequence[ClusterState]) -> list[DataMove]:
-        """Return the transfers that become certain in a step, in the order in which they happen."""
+        """Return the transfers that become certain in a step."""
         if isinstance(event, RestoreClusterDatabase) or not states:
             self._known = []  # The copy can now change without a capture.
         if not states:
@@ -59,8 +59,7 @@ class Transfers:
         captures = [*self._capture(states)]
         restores = [*self._restore(event, states, captures)]
         self._remember(states)
-        is_saved_first = any(move.node != other.node for move in captures for other in restores)
-        return [*captures, *restores] if is_saved_first else [*restores, *captures]
+        return [*captures, *restores]
 
     def _capture(self, states: Sequence[ClusterState]) -> Iterator[DataMove]:
         copies = [*{*map(self._copy, states)}]

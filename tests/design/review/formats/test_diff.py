@@ -59,6 +59,8 @@ resources:
 
 CHANGED = (
     f"# {BACKUP_FIRST}\n"
+    "# Do not apply this repair if 'C' is a network name, whose container protects the password "
+    "of its account.\n"
     r"""--- design.yaml
 +++ design.yaml
 @@ -20,8 +20,8 @@

@@ -95,7 +95,7 @@ class ChangeApplier:
     `collisions` returns the groups of each pair that may collide in the current `resources`.
     `temporary` gets the pairs that collide only in the middle of a script. An empty one stands for
     the states that were not analysed. `lost_containers` has, for each network name, the containers
-    that a command may remove and no later one adds.
+    that a command may remove and no later one adds, with whether that removal is certain.
     """
 
     resources: dict[Folded, PartialResource]
@@ -105,7 +105,7 @@ class ChangeApplier:
     collisions: Callable[[], Iterable[frozenset[Folded]]]
     uncounted: list[Uncounted] = field(default_factory=list)
     temporary: set[frozenset[Folded]] = field(default_factory=set)
-    lost_containers: dict[Folded, set[str]] = field(default_factory=dict)
+    lost_containers: dict[Folded, dict[str, bool]] = field(default_factory=dict)
     _held: dict[Folded, str] = field(default_factory=dict)
     _pairs: list[frozenset[Folded]] | None = None
     _analyses: int = 0
@@ -128,7 +128,10 @@ class ChangeApplier:
                     reason = f"a group can start before it, at line {change.line}"
                     self._held = dict.fromkeys(self._colliding(group), reason) | self._held
                 is_here = fold(change.cluster) in {"", fold(self.cluster)}
-                counts = self._counts(path, change, runs=is_here and scripts.runs(path, change))
+                runs = is_here and scripts.runs(path, change)
+                counts = self._counts(path, change, runs=runs)
+                if change.action is Action.ADD_CHECKPOINT:
+                    self._note_added_container(change, is_certain=runs and change.certain)
                 if (path, at) in peaks[:MAX_ANALYSES]:
                     self.temporary.update(self.collisions())
                 try:
@@ -190,9 +193,6 @@ class ChangeApplier:
                 )
             case Action.ADD_CHECKPOINT:
                 self._add(*resources_after([change]))
-                if change.certain and isinstance(change.checkpoint, str):
-                    lost = self.lost_containers.get(fold(change.resource), set())
-                    lost -= {_untyped(change.checkpoint), _UNLISTED}
             case Action.REMOVE_CHECKPOINT if resource:
                 self._remove_checkpoints(resource, change)
             case Action.ADD_ROLE if installed:
@@ -212,6 +212,14 @@ class ChangeApplier:
                 ]
                 self._remove(members, certain=change.certain)
 
+    def _note_added_container(self, change: Change, *, is_certain: bool) -> None:
+        """An addition in a branch makes up only for a removal that may be in that branch too."""
+        lost = self.lost_containers.get(fold(change.resource), {})
+        if isinstance(change.checkpoint, str):
+            for container in lost.keys() & {_untyped(change.checkpoint), _UNLISTED}:
+                if is_certain or not lost[container]:
+                    del lost[container]
+
     def _remove_checkpoints(self, resource: PartialResource, change: Change) -> None:
         listed = resource.containers()
         is_every = CheckpointKind.CRYPTO in change.kinds and change.provider is None
@@ -219,12 +227,13 @@ class ChangeApplier:
         if change.provider is not None:
             selected = containers_of(change.provider, listed)
         if is_network_name(resource.get_text("type")):
-            lost = self.lost_containers.setdefault(fold(resource.name), set())
-            lost.update(map(_untyped, selected))
+            removed = [*map(_untyped, selected)]
             if change.checkpoint and isinstance(change.checkpoint, str):
-                lost.add(_untyped(change.checkpoint))
+                removed.append(_untyped(change.checkpoint))
             elif not listed and (is_every or (change.provider and not change.checkpoint)):
-                lost.add(_UNLISTED)
+                removed.append(_UNLISTED)
+            lost = self.lost_containers.setdefault(fold(resource.name), {})
+            lost.update(dict.fromkeys(removed, change.certain))
         if not change.certain:
             return
         for checkpoint in (change.checkpoint, *selected):
