@@ -160,6 +160,7 @@ def test_doubtful_units_get_a_warning():
     assert result(HEADER.replace("0.5", "500") + write(1777636800000, 2)) == "conforms, times"
 
 
+@pytest.mark.gate_cases("345")
 @pytest.mark.parametrize("value", [345, 'é"{\\}😀', ["a"]])
 def test_cut_line_is_read_alike_whatever_follows(value):
     last = write(3, value, returned=0, done=3.5, extra=[None, -1e-9]).encode()

@@ -201,6 +201,7 @@ class _Application:
 EACH_LANGUAGE = pytest.mark.parametrize("language", ["python", "powershell"])
 
 
+@pytest.mark.gate_cases("python")
 @EACH_LANGUAGE
 def test_killed_processes_pass_and_a_lost_write_violates(language, tmp_path):
     app, n2 = _Application(language, tmp_path), tmp_path / "N2.jsonl"
@@ -319,6 +320,7 @@ def test_every_type_subkeys_and_deletions(language, tmp_path):
     assert app.check() == "violates"
 
 
+@pytest.mark.gate_cases("python")
 @EACH_LANGUAGE
 def test_a_second_process_logs_a_poll_a_death_a_request_and_a_crash(language, tmp_path):
     app, monitor = _Application(language, tmp_path), tmp_path / "N1-monitor.jsonl"
@@ -367,6 +369,7 @@ for code in CODES:
 """
 
 
+@pytest.mark.gate_cases("powershell")
 @EACH_LANGUAGE
 def test_a_failed_request_has_its_status_and_a_poll(language, tmp_path):
     app = _Application(language, tmp_path)

@@ -119,6 +119,7 @@ def test_a_reordered_legal_trace_conforms():
     assert verdicts(range(20), has_skew=True) == {"conforms": 20}
 
 
+@pytest.mark.gate_cases("ownership", "registry", "hindrances")
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_legal_trace_with_missing_events_never_violates(kind):
     """Almost all such traces are also explained."""

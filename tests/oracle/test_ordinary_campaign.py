@@ -82,6 +82,7 @@ def test_a_visible_bug_is_found_where_the_search_is_slow(seed, tmp_path):
     assert_found(simulate(seed), tmp_path)
 
 
+@pytest.mark.gate_cases("skew-137")
 @pytest.mark.parametrize(("style", "seed"), [("missing", 387), ("skew", 137)])
 def test_a_header_field_does_not_hide_a_visible_bug(style, seed, tmp_path):
     """With `missing` or `skew`, a visible bug still fails or needs an assumption."""

@@ -16,7 +16,15 @@ from clusckpt_spec.readings.named import (
     MSCS_READINGS,
     WINDOWS_OBSERVED,
 )
-from clusckpt_spec.readings.record import MSCS, Product, Reading, RestoreWhen, departures, dimension
+from clusckpt_spec.readings.record import (
+    BUILT_IN,
+    MSCS,
+    Product,
+    Reading,
+    RestoreWhen,
+    departures,
+    dimension,
+)
 from clusckpt_spec.readings.vendors import LIVE_PAIR, VCS_REGREP
 
 __all__ = [
@@ -40,9 +48,9 @@ __all__ = [
 
 _BUILT_IN: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED, VCS_REGREP, LIVE_PAIR)
 
-READINGS: Final[Mapping[str, Reading]] = MappingProxyType(
-    {reading.name: reading for reading in _BUILT_IN}
-)
+BUILT_IN.update((reading.name, reading) for reading in _BUILT_IN)
+
+READINGS: Final[Mapping[str, Reading]] = MappingProxyType(BUILT_IN)
 """Every built-in reading, by name."""
 
 READING_SOURCES: Final[Mapping[str, tuple[str, ...]]] = MappingProxyType(

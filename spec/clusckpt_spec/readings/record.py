@@ -8,7 +8,7 @@ RestoreLocally.
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, fields, replace
-from typing import Literal, TypeVar
+from typing import Final, Literal, TypeVar
 
 from clusckpt_spec.ambiguities.choices import LATER_QUESTIONS
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -139,9 +139,7 @@ class Reading(ChoicePredicates):
 
     def __repr__(self) -> str:
         """Return the name, and what differs from the nearest built-in reading."""
-        from clusckpt_spec.readings import READINGS  # noqa: PLC0415 - it imports this module
-
-        bases = [READINGS[self.name]] if self.name in READINGS else READINGS.values()
+        bases = [BUILT_IN[self.name]] if self.name in BUILT_IN else BUILT_IN.values()
         base = min(bases, key=lambda other: len(self._differences(other)))
         if differences := self._differences(base):
             return f"<Reading {self.name}: {base.name} with {', '.join(differences)}>"
@@ -168,6 +166,9 @@ class Reading(ChoicePredicates):
         """Pickle and copy the mappings as dictionaries, since a read-only view allows neither."""
         return Reading, (self.name, self.summary, {**self.choices}, {**self.reasons}, self.product)
 
+
+BUILT_IN: Final[dict[str, Reading]] = {}
+"""The built-in readings by name. They are built from this module, so the package fills it."""
 
 Answer = TypeVar("Answer")
 

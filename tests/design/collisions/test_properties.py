@@ -112,6 +112,7 @@ def test_every_resource_is_classified(cluster: Cluster) -> None:
     assert touched.isdisjoint(analysis.free)
 
 
+@pytest.mark.gate_cases("mscs-page", "windows-observed")
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize(
     "reading", [MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED], ids=lambda one: one.name

@@ -80,18 +80,13 @@ def test_the_published_log_conforms() -> None:
     ]
 
 
-def test_retried_save_is_consistent_only_with_delayed_capture() -> None:
-    """Repeated failing saves rule out readings that capture as part of the change."""
+def test_retried_save_is_consistent_with_every_reading() -> None:
+    """No source forbids a capture without a change, so a timer fits immediate captures too."""
     again = replace(NOT_SAVED, times=200, last=NOON + timedelta(seconds=597))
     trace = _trace([again])
 
     assert [line.at for line in trace.lines] == [0, 597]
-    assert judge(trace.header, trace.lines, tuple(READINGS.values())).consistent == (
-        "ms-cmrp",
-        "windows-observed",
-        "vcs-regrep",
-        "live-pair",
-    )
+    assert judge(trace.header, trace.lines, tuple(READINGS.values())).consistent == (*READINGS,)
 
 
 def test_container_is_matched_without_its_provider() -> None:

@@ -1,5 +1,7 @@
 """Tests that a rulebook contains the clauses that its reading selects."""
 
+from dataclasses import replace
+
 import pytest
 
 from clusckpt_model.rules import (
@@ -11,7 +13,7 @@ from clusckpt_model.rules import (
     rulebook,
 )
 from clusckpt_spec.ambiguities import AMBIGUITIES
-from clusckpt_spec.readings import READINGS, Reading
+from clusckpt_spec.readings import READINGS, Product, Reading
 from clusckpt_spec.register import RuleID
 
 
@@ -46,3 +48,14 @@ def test_every_clause_cites_a_rule() -> None:
 
     assert all(name.startswith("clusckpt_model.") and rules for name, rules in found.items())
     assert found["clusckpt_model.rules.capture.capture_now"][0] is RuleID.CAPTURE_ONLINE
+
+
+def test_a_rulebook_prints_its_reading_and_what_differs():
+    prompt = replace(MSCS_PAGE_RULES.reading, name="mine", product=Product(restore_force=True))
+    changed = replace(MSCS_PAGE_RULES, comparison=str.lower, of_product=True)
+
+    assert [repr(rulebook(reading)) for reading in READINGS.values()] == [
+        f"<Rulebook {name}>" for name in READINGS
+    ]
+    assert repr(changed) == "<Rulebook mscs-page, comparison=lower, of_product=True>"
+    assert repr(rulebook(prompt)) == "<Rulebook mine: mscs-page with restore_force=True>"

@@ -3,6 +3,7 @@
 import ast
 import doctest
 import inspect
+import pydoc
 import re
 from enum import Enum
 from importlib import import_module
@@ -118,3 +119,10 @@ def test_the_example_runs_in_an_empty_folder_with_public_names_only(name, tmp_pa
     assert name in source
     assert_public_imports(source)
     assert doctest.DocTestRunner(verbose=False).run(test).failed == 0
+
+
+@pytest.mark.parametrize("name", PUBLIC)
+def test_no_signature_is_longer_than_1000_characters(name):
+    text = pydoc.render_doc(PUBLIC[name], renderer=pydoc.plaintext)
+
+    assert max(map(len, text.splitlines())) <= 1000
