@@ -219,10 +219,9 @@ def test_a_literal_with_loops_evaluates_to_its_value(name):
     assert eval(literal(tree)) == tree  # noqa: S307 - our own source
 
 
-@pytest.mark.parametrize(
-    ("factory", "has_steps"), [("Merges", False), ("staticmethod(lambda *a: Merges(*a))", True)]
-)
-def test_pytest_prints_code_that_can_be_pasted(pytester, factory, has_steps):
+@pytest.mark.parametrize("factory", ["Merges", "staticmethod(lambda *a: Merges(*a))"])
+def test_pytest_prints_code_that_can_be_pasted(pytester, factory):
+    """The test has the calls, so a block for the machine would have none."""
     pytester.makepyfile(f"""
         from clusckpt.stateful import CheckpointMachine
         from tests.support.stateful.faulty_copiers import Merges
@@ -236,7 +235,7 @@ def test_pytest_prints_code_that_can_be_pasted(pytester, factory, has_steps):
     lines = report.longreprtext.splitlines()
 
     assert "def test_regression(checkpoint_oracle, checkpoint_cluster):" in lines
-    assert ("state = Machine()" in lines) is has_steps
+    assert "state = Machine()" not in lines
     assert not [line for line in lines if re.match(r"E +(state|system)\b|.*record the", line)]
 
 

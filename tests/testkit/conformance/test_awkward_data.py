@@ -134,8 +134,8 @@ def test_a_pass_is_short_and_shrinks_nothing():
     report = conform(Replicator, budget=10)
 
     # The budget, the catalogue, the first programs, and those that read only at the end, of which
-    # two are new and so also run with reads.
-    assert report.executions == 10 + 1 + 6 + 5 + 2
+    # three are new and so also run with reads.
+    assert report.executions == 10 + 1 + 6 + 5 + 3
     assert len(str(report).splitlines()) <= 9  # with a line for each reason why a rule is untested
     assert "tested: capture (rule 1), offline change (rule 2), restore (rule 3)" in str(report)
 

@@ -87,6 +87,7 @@ def _deletion_arrives(program: ProgramBuilder) -> None:
 
 
 def _offline_change(program: ProgramBuilder) -> None:
+    program.overwrites = False  # A report names rule 2 for a wrong copy only right after its write.
     program.change_online()
     program.call("offline", program.name)
     program.edit()
