@@ -138,7 +138,7 @@ def test_a_cluster_that_starts_with_containers_is_undecided(oracle, checkpoint_c
 
 class Proxy:
     def __init__(self, cluster, registry):
-        self.inner = ReferenceCluster(cluster, registry)
+        self.inner = changed(checkpoint_features=())(cluster, registry)
 
     def __getattr__(self, name):
         return getattr(self.inner, name)
