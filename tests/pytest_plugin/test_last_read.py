@@ -4,7 +4,7 @@
 from contextlib import closing, suppress
 
 import pytest
-from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import HealthCheck, Phase, assume, given, settings
 from hypothesis import strategies as st
 
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
@@ -73,7 +73,7 @@ def only_the_last_read_shows_it(system, port):
 def test_hypothesis_shrinks_to_an_example_that_fails(oracle, act):
     ports = []
 
-    @settings(FEW, phases=["generate", "shrink"], report_multiple_bugs=False)
+    @settings(FEW, phases=[Phase.generate, Phase.shrink], report_multiple_bugs=False)
     @given(st.integers(3, 7))
     def example(port):
         ports.append(port)

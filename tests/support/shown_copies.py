@@ -95,6 +95,9 @@ class RunWithCopies(PlantedRun):
                 for tree in self._online_trees(earlier - 1, root)
             ),
             "lacks the change of": lambda: seen.get(call["name"], call["value"]) != call["value"],
+            "differs from what": lambda: any(
+                seen.get(value, data) != data for value, data in self.shown[earlier][name].items()
+            ),
             "was not online": lambda: self._is_unwatched_write(earlier, seen),
             "in the stored copy, |earlier lines rule out": lambda: True,
         }.items():
