@@ -46,9 +46,9 @@ __all__ = [
     "reading",
 ]
 
-_BUILT_IN: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED, VCS_REGREP, LIVE_PAIR)
+_IN_ORDER: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED, VCS_REGREP, LIVE_PAIR)
 
-BUILT_IN.update((reading.name, reading) for reading in _BUILT_IN)
+BUILT_IN.update((reading.name, reading) for reading in _IN_ORDER)
 
 READINGS: Final[Mapping[str, Reading]] = MappingProxyType(BUILT_IN)
 """Every built-in reading, by name."""

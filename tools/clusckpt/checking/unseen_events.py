@@ -35,18 +35,19 @@ def unseen_event_advice(trace: PreparedTrace, violations: Sequence[Violation]) -
         return _missing_times(violations[0]) if trace.allows_failures else []
     log = Log(trace.header, trace.history.moments, trace.rules, None)
     polled = {group for group in log.groups.values() if not log.lines(events.Started, group)}
-    if polled:
-        for violation in violations:
-            lines = [moment.line for moment in log.moments if moment.line.number == violation.line]
-            groups = {group for line in lines for group in _groups(log, line, violation)}
-            names = ", ".join(sorted(group.name for group in polled & groups))
-            if names and all(has_existed(log, line, violation) for line in lines):
-                text = (
-                    "polls cannot show what happens between them, so an unseen failure, request or "
-                    f"delay could look the same as the violation at line {violation.line}; to tell "
-                    f"them apart, log Started and Stopped for group {names}"
-                )
-                return [escaped(text)]
+    if not polled:
+        return []
+    for violation in violations:
+        lines = [moment.line for moment in log.moments if moment.line.number == violation.line]
+        groups = {group for line in lines for group in _groups(log, line, violation)}
+        names = ", ".join(sorted(group.name for group in polled & groups))
+        if names and all(has_existed(log, line, violation) for line in lines):
+            text = (
+                "polls cannot show what happens between them, so an unseen failure, request or "
+                f"delay could look the same as the violation at line {violation.line}; to tell "
+                f"them apart, log Started and Stopped for group {names}"
+            )
+            return [escaped(text)]
     return []
 
 

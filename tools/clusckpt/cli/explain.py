@@ -41,7 +41,7 @@ from clusckpt.files.messages import quoted
 from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
-from clusckpt.files.trace_file import trace_file
+from clusckpt.files.trace_file import TraceFile, trace_file
 from clusckpt.files.unused_warning import warn_of_unused
 from clusckpt.importers.reader import describe_fault
 from clusckpt.oracle.preparation import WithImpliedFailures
@@ -181,17 +181,17 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         alternates=alternates.fact,
     )
     values = list(map(_node_value, now or ()))
-    traces = [path for path in files or () if path.is_file() and _is_trace(path)]
-    others = [path for path in files or () if path not in traces]
+    trace_paths = [path for path in files or () if path.is_file() and _is_trace(path)]
+    others = [path for path in files or () if path not in trace_paths]
     inputs = read_design(others) if others else None
     read = inputs.facts if inputs else ()
-    traced = [*map(trace_file, traces)]
-    about_key = containers.about_key(key, read, traced)
+    traces = [*map(trace_file, trace_paths)]
+    about_key = containers.about_key(key, read, traces)
     registry_key = "" if about_key else parse_key_option(key)
     names = Names(setting, registry_key, service, changed_on, running_on, right)
     incident = read_incident(facts, names, values, inputs, traces)
     if about_key or not (key or containers.shows_registry_loss(incident, read)):
-        evidence = (*about_key, *containers.losses(incident, read, traced))
+        evidence = (*about_key, *containers.losses(incident, read, traces))
         incident = replace(incident, containers=evidence)
     if at_terminal() and not (incident.observed or incident.containers):
         named = ask_names(incident)
@@ -243,7 +243,7 @@ def read_incident(
     names: Names,
     values: Sequence[tuple[str, str]],
     inputs: ReviewInput | None,
-    traces: Sequence[Path],
+    traces: Sequence[TraceFile],
 ) -> Incident:
     """Combine the options with the files. A trace that loses the setting has its own facts.
 
@@ -251,7 +251,7 @@ def read_incident(
         UnusableInput: a trace cannot be used.
     """
     incident = read_evidence(facts, names, values, inputs)
-    for trace in map(trace_file, traces):
+    for trace in traces:
         traced = incident_in_trace(trace.header, WithImpliedFailures(trace.lines))
         if traced and _is_about(traced.names, names):
             return _with_options(traced, read_evidence(facts, names, values, None), incident.notes)

@@ -146,10 +146,11 @@ def other_differences(files: list[ExportedKey], topology: Topology, setting: str
     own = (key_path(topology.key), fold(setting))
     for left, right in combinations(files, 2):
         found = compare(left, right)
-        if found:
-            for key, name, _, _ in change_rows(found):
-                if key and lies_under(root, key_path(key)) and (key_path(key), fold(name)) != own:
-                    names.add(f"{key}\\{name}")
+        if not found:
+            continue
+        for key, name, _, _ in change_rows(found):
+            if key and lies_under(root, key_path(key)) and (key_path(key), fold(name)) != own:
+                names.add(f"{key}\\{name}")
     return sorted(names)
 
 

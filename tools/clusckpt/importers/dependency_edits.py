@@ -43,7 +43,7 @@ def edits_of_command(command: Node, evaluator: Evaluator) -> tuple[DependencyEdi
     return tuple(_edit(command, each) for each in evaluator.passes(command))
 
 
-def edits_in_line(line: str) -> tuple[DependencyEdit, ...]:
+def dependency_edits_in(line: str) -> tuple[DependencyEdit, ...]:
     """Return the edits of a command line of a transcript, or none if it cannot be read."""
     script = Script(line)
     if script.root.has_error:

@@ -51,14 +51,17 @@ def _impossible_owners(cluster: Cluster) -> Iterator[Place]:
 
 def _idle_beside_another(cluster: Cluster) -> Iterator[Place]:
     idle = idle_members(cluster)
-    hosts = hosts_of_resources(cluster) if idle else {}
+    if not idle:
+        return
+    hosts = hosts_of_resources(cluster)
+    roots = {entry.name: [*roots_of(entry, cluster.platform)] for entry in cluster.resources}
     for resource, nodes in idle.items():
-        for own in roots_of(resource, cluster.platform):
+        for own in roots[resource.name]:
             sharing = [
                 other.name
                 for other in cluster.resources
                 if other.name != resource.name and nodes & hosts[fold(other.name)].at_least
-                for entry in roots_of(other, cluster.platform)
+                for entry in roots[other.name]
                 if entry.root.covers(own.root) or own.root.covers(entry.root)
             ]
             if sharing:

@@ -290,7 +290,7 @@ def network_name_caution(resource: Resource) -> str:
         return ""
     return (
         f"{DO_NOT_APPLY} if {_quoted(resource.name)} is a network name, whose container "
-        "protects the password of its account. "
+        "protects the password of its account."
     )
 
 
@@ -307,13 +307,14 @@ def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
         use = f"create and use the machine container {container}, with exportable keys"
         if container_id(change.after) in index.containers:  # as in an undo
             use = f"use the existing machine container {container}; new keys would destroy its own"
+        configure = f"Configure the application of {resource} to {use}."
+        sentences = network_name_caution(listed), configure, f"Change the setting {everywhere}."
         yield PlanStep(
             # The application encrypts its data again, so the new keys are as good as the old.
             events.CryptGenKey(owner, change.after, f"keys of {change.resource}"),
             "The container must exist and have exportable keys before it can be checkpointed.",
             RuleID.ADD_CRYPTO,
-            f"{network_name_caution(listed)}Configure the application of {resource} to {use}. "
-            f"Change the setting {everywhere}.",
+            " ".join(filter(None, sentences)),
         )
         return
     before, after = (

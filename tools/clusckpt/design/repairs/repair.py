@@ -305,7 +305,7 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
     """Yield sentences that describe the impact of a repair, for planning the maintenance."""
     rekeyed = {change.resource for change in repair.renamed if change.kind is CheckpointKind.CRYPTO}
     changed_resources = (resource for resource in cluster.resources if resource.name in rekeyed)
-    yield from filter(None, (network_name_caution(entry).rstrip() for entry in changed_resources))
+    yield from filter(None, map(network_name_caution, changed_resources))
     if any(step.manual == BACKUP for step in repair.plan):
         yield BACKUP_FIRST
     offline = {fold(change.resource): change.resource for change in repair.renamed}

@@ -22,10 +22,10 @@ from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Group
 _NOT_SHOWN = (DependencyEdit("", may_add_or=True),)
 
 
-def edits_that_matter(
+def may_join_a_pair(
     cluster: Cluster, lines: Sequence[Unread], doubts: Sequence[SourceDoubt]
-) -> list[Unread]:
-    """Return those of some lines with edits that may end the separation of a pair."""
+) -> list[bool]:
+    """Return for each line whether its edits may end the separation of a pair."""
     placements = place_groups(cluster)
     open_groups = {name for name, group in placements.items() if _depends_on_expressions(group)}
     group_of = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
@@ -40,9 +40,9 @@ def edits_that_matter(
         set[Folded]().union(*map(widened_by, line.dependency_edits or _NOT_SHOWN)) for line in lines
     ]
     if not (every := set[Folded]().union(*widened)):
-        return []
+        return [False] * len(lines)
     at_risk = {group_of[fold(name)] for name in _newly_paired(cluster, every, doubts)}
-    return [line for line, groups in zip(lines, widened, strict=True) if groups & at_risk]
+    return [bool(groups & at_risk) for groups in widened]
 
 
 def _depends_on_expressions(group: GroupPlacement) -> bool:

@@ -7,12 +7,12 @@ Possible owners that no file gives stay unknown, and so does any list that no fi
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
-from itertools import groupby
+from itertools import compress, groupby
 
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
-from clusckpt.design.review.dependency_edits import edits_that_matter
+from clusckpt.design.review.dependency_edits import may_join_a_pair
 from clusckpt.design.review.dependency_sets import (
     restricted_to,
     without_redundant_sets,
@@ -178,13 +178,8 @@ class DesignMerger:
             return []
         doubts = [doubt for facts in self._files.values() for doubt in facts.doubts]
         cluster = with_links_resolved(self._draft())
-        kept = {*map(id, edits_that_matter(cluster, [part for _, part in edits], doubts))}
-        return [
-            entry
-            for path, part in edits
-            if id(part) in kept
-            for entry in self._unless_accepted(path, part)
-        ]
+        kept = compress(edits, may_join_a_pair(cluster, [part for _, part in edits], doubts))
+        return [entry for path, part in kept for entry in self._unless_accepted(path, part)]
 
     def _add_created(self, names: Iterable[Folded]) -> None:
         """A resource that is newer than a complete list has only the checkpoints that it gets."""

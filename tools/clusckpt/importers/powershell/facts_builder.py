@@ -21,7 +21,7 @@ from clusckpt.importers.checkpoint_list import (
     could_show,
     is_certain_selection,
 )
-from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, edits_in_line
+from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, dependency_edits_in
 from clusckpt.importers.effects import NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
@@ -261,7 +261,7 @@ class _FactsBuilder:
                 lists = "dependencies of all resources"
             step = f"list the {lists} again after the command"
             unread = Unread(line, text, NOT_KNOWN[effect], effect=effect, next_step=step)
-            edits = edits_in_line(text) if effect is Effect.DEPENDENCIES else ()
+            edits = dependency_edits_in(text) if effect is Effect.DEPENDENCIES else ()
             self._unapplied[replace(unread, dependency_edits=edits)] = outdated
         adds = [command.edit for command in self._commands if command.edit and command.edit.adds]
         printed = [c for c in self._commands if c.kind == "checkpoint" and c.changes and c.prints]
@@ -290,7 +290,9 @@ class _FactsBuilder:
     def _unapplied_commands(self, text: str) -> dict[str, Effect]:
         names = unapplied_commands(text, is_command=self._output.prompted)
         call = EDITS_DEPENDENCIES.search(text) if self._output.prompted else None
-        if call and edits_in_line(text):  # The effects of cluster.exe do not include this one.
+        if call and dependency_edits_in(
+            text
+        ):  # The effects of cluster.exe do not include this one.
             names.setdefault(call[0].lower(), Effect.DEPENDENCIES)
         if self._output.objects:  # a cmdlet of another module may list them
             names = {name: names[name] for name in names if not name.startswith("get-")}

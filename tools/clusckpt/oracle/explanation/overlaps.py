@@ -54,15 +54,16 @@ class Overlaps:
         """Index the steps of a history. Other traces have one order, and may be streamed."""
         self._writes = defaultdict[tuple[Folded, Folded], _Timeline](_Timeline)
         self._calls = defaultdict[tuple[Folded | None, Folded], _Timeline](_Timeline)
-        if isinstance(run, Sequence):
-            for step in run:
-                if not isinstance(step, Step):
-                    continue
-                moment = step.moment
-                if isinstance(moment.line.event, Write):
-                    self._writes[moment.node, moment.clock].moments.append(moment)
-                elif _is_call_to_cluster(step.event):
-                    self._calls[step.node, moment.clock].moments.append(moment)
+        if not isinstance(run, Sequence):
+            return
+        for step in run:
+            if not isinstance(step, Step):
+                continue
+            moment = step.moment
+            if isinstance(moment.line.event, Write):
+                self._writes[moment.node, moment.clock].moments.append(moment)
+            elif _is_call_to_cluster(step.event):
+                self._calls[step.node, moment.clock].moments.append(moment)
 
     def writes(self, line: TraceLine, node: Folded | None) -> Iterator[events.AnyEvent]:
         """Yield the writes on a node, or on any node, that may come before or after a line."""

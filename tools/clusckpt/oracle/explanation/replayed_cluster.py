@@ -429,8 +429,9 @@ class ReplayedCluster:
     def _delete_roots(self, node: Folded, path: FoldedPath) -> None:
         """Record the roots that are deleted while online. Their last good copy may stay."""
         for root, names in self.roots.by_key.items():
-            if lies_under(path, root):
-                for name in names:
-                    if self.hosts.get(name) == Host(node, is_running=True):
-                        self.deleted_roots.add(root)
-                        self._lose_track(name, root)
+            if not lies_under(path, root):
+                continue
+            for name in names:
+                if self.hosts.get(name) == Host(node, is_running=True):
+                    self.deleted_roots.add(root)
+                    self._lose_track(name, root)

@@ -47,12 +47,13 @@ class IdleCheckpoints:
         self._listed: dict[_Checkpoint, str] = {}  # each as it is written
         self._used: set[tuple[Folded, FoldedPath]] = set()  # by node
         self._copied: set[_Checkpoint] = set()  # those stored again, from any owner's data
-        if idle:
-            for resource in cluster.resources:
-                for entry in resource.registry_checkpoints:
-                    self._listed[fold(resource.name), self._path(entry.key, entry.view)] = entry.key
-                for given in resource.crypto_checkpoints:
-                    self._listed[fold(resource.name), _container(given)] = given
+        if not idle:
+            return
+        for resource in cluster.resources:
+            for entry in resource.registry_checkpoints:
+                self._listed[fold(resource.name), self._path(entry.key, entry.view)] = entry.key
+            for given in resource.crypto_checkpoints:
+                self._listed[fold(resource.name), _container(given)] = given
 
     def _path(self, key: str, view: View = "native") -> FoldedPath:
         return key_path(key, view, self._platform)
@@ -92,13 +93,14 @@ class IdleCheckpoints:
     def _doubtful(self) -> Iterator[tuple[_Checkpoint, list[FoldedPath]]]:
         """Yield each doubtful checkpoint, with the roots whose data it may affect."""
         for name, root in self._listed:
-            if nodes := self._idle_nodes.get(name):
-                others = [
-                    path for other, path in self._listed if other != name and overlap(root, path)
-                ]
-                is_used = any(node in nodes and overlap(root, key) for node, key in self._used)
-                if others or is_used or (name, root) in self._copied:
-                    yield (name, root), [path for _, path in self._listed if overlap(root, path)]
+            nodes = self._idle_nodes.get(name)
+            if not nodes:
+                continue
+            overlapping = [(other, path) for other, path in self._listed if overlap(root, path)]
+            is_shared = any(other != name for other, _ in overlapping)
+            is_used = any(node in nodes and overlap(root, key) for node, key in self._used)
+            if is_shared or is_used or (name, root) in self._copied:
+                yield (name, root), [path for _, path in overlapping]
 
     def judged(self, report: Report) -> Report:
         """Return the report, or an undecided one if a doubtful checkpoint can explain it."""
