@@ -145,12 +145,12 @@ def describe_coverage(
     >>> from clusckpt_spec.formats.check import TreeNotRead
     >>> for heading, text in describe_coverage(RestsOn((), (TreeNotRead(4, "Software", "N2"),))):
     ...     print(f"{heading}: {text}")
-    rules tested: none; no line has a return value or observation that a rule constrains
+    rules tested: none; no return value or observation shows that a rule was followed
     not observed: Software on N2, which the cluster service wrote at line 4
     """
     if basis is None:
         return
-    nothing = "none; no line has a return value or observation that a rule constrains"
+    nothing = "none; no return value or observation shows that a rule was followed"
     tested = f"{', '.join(basis.rules) or 'none'}{_examined_part(basis)}"
     yield "rules tested", nothing if tested_nothing(basis) else tested
     places = [
