@@ -67,7 +67,7 @@ def text_of(name):
     return (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
 
 
-@pytest.mark.gate_cases("*-True", "small/*", "runs/bad-cached*", "runs/ok-crashes*")
+@pytest.mark.gate_cases("small/*", "runs/*-??-True", "runs/bad-cached*", "runs/ok-crashes*")
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize(("name", "line"), FIRST_VIOLATION.items())
 def test_verdict(name, line, strict):

@@ -21,7 +21,7 @@ CORRECT = [*range(48), 59, 2266, 2412]
 """In runs 10 and 59, the quorum is full. In the last two, only the skew allows a lost write."""
 
 
-@pytest.mark.gate_cases("*-?", "*-10", "correct-[2-9]?")
+@pytest.mark.gate_cases("*-?", "*-10")
 @pytest.mark.parametrize(
     ("kind", "seed"),
     [*(("correct", seed) for seed in CORRECT), *(("faulty", n) for n in range(2 * len(FAULTS)))],

@@ -330,6 +330,7 @@ REWORDED = json.loads((RELEASED.parent / "check-reworded.json").read_text(encodi
 """The only differences from the first release: explanatory sentences, old and new."""
 
 
+@pytest.mark.gate_cases("one-reading*")
 @pytest.mark.parametrize(
     ("then", "arguments"),
     [

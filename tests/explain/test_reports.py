@@ -11,7 +11,6 @@ from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.facts import Facts, Names
 from clusckpt.explain.output import format_answer
 from clusckpt.explain.topology import locate
-from tests.support.selection import sampled
 
 CALLS = Path(__file__).parents[1] / "data" / "calls"
 READ_ONLY = re.compile("Get-|reg export |gpresult /h |clusckpt explain")
@@ -57,8 +56,8 @@ def test_misleading_wording_does_not_mislead_the_verdict(expected, text):
     assert result(answer_to(text)) == expected
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("name", sampled(["unseen.yaml", "more.yaml"], "unseen.yaml"))
+@pytest.mark.repeated
+@pytest.mark.parametrize("name", ["unseen.yaml", "more.yaml"])
 def test_free_wording_never_gets_a_wrong_verdict(name):
     """A report that is not about a checkpoint is labelled with its real cause, such as `writer`."""
     elsewhere = {"writer", "cluster service", "share", "certificate"}

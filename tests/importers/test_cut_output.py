@@ -15,7 +15,7 @@ from tests.support.importers.printed_clusters import (
     useless_advice,
 )
 from tests.support.importers.printed_tables import table
-from tests.support.selection import repeated
+from tests.support.selection import repeated, sizes
 
 DATA = Path(__file__).parents[1] / "data" / "cut"
 DESIGN, CUT, COMMAND = (
@@ -228,7 +228,7 @@ def test_a_collision_never_gives_status_0(seeds):
     assert all(reached[kind, n] > 3 for kind in ("alone", "beside a design") for n in (1, 3))
 
 
-@pytest.mark.parametrize("seeds", SEEDS[:2], ids=str)
+@pytest.mark.parametrize("seeds", sizes(range(20), range(120)), ids=str)
 def test_true_output_never_removes_a_finding(seeds):
     reached = Counter()
 

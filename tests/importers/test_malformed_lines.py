@@ -3,11 +3,12 @@
 from pathlib import Path
 
 import pytest
-from hypothesis import HealthCheck, given, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.support.commands import run
 from tests.support.importers.reviews import EVIDENCE, review, saved
+from tests.support.selection import sizes
 
 DESIGNS = Path(__file__).parents[1] / "data" / "designs"
 BIRCH = DESIGNS / "birch.yaml"
@@ -73,20 +74,21 @@ def check(folder, name, place, line):
     assert done.returncode in ({1, 3} if name in NEVER_CLEAN else {0, 3}), (lines, done.stderr)
 
 
-@settings(
-    max_examples=300,
-    derandomize=True,
-    deadline=None,
-    suppress_health_check=[HealthCheck.function_scoped_fixture],
-)
-@given(
-    name=st.sampled_from(sorted(SAMPLES)),
-    place=st.integers(0, 40),
-    line=st.sampled_from(ODD_LINES) | st.text(st.characters(min_codepoint=32, max_codepoint=126)),
-)
-def test_malformed_line_never_hides_a_collision(tmp_path, name, place, line):
+@pytest.mark.parametrize("examples", sizes(80, 300))
+def test_malformed_line_never_hides_a_collision(tmp_path, examples):
     """The file is still read, and a collision never becomes a clean verdict."""
-    check(tmp_path, name, place, line)
+    printable = st.text(st.characters(min_codepoint=32, max_codepoint=126))
+
+    @settings(max_examples=examples, derandomize=True, deadline=None)
+    @given(
+        name=st.sampled_from(sorted(SAMPLES)),
+        place=st.integers(0, 40),
+        line=st.sampled_from(ODD_LINES) | printable,
+    )
+    def check_drawn_line(name, place, line):
+        check(tmp_path, name, place, line)
+
+    check_drawn_line()
 
 
 def test_wrapped_list_is_joined():

@@ -27,6 +27,7 @@ def answer(name, design):
     return check_invariant(query, design=DATA / design)
 
 
+@pytest.mark.repeated
 def test_no_member_stays_behind_when_its_group_moves():
     result = answer("group_move.py", "web3.json")
 

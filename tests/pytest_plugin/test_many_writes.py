@@ -13,7 +13,7 @@ from clusckpt.testkit.next_steps import regression_test
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.trace import Observation
-from tests.support.selection import sampled
+from tests.support.selection import sampled, sizes
 from tests.support.stateful.many_writes import (
     MOVE,
     ONLINE,
@@ -84,8 +84,9 @@ def failing_call(system, calls):
 
 
 @pytest.mark.parametrize("shape", SHAPES)
-def test_a_thousand_writes_are_decided(shape):
-    calls = SHAPES[shape](1000)
+@pytest.mark.parametrize("writes", sizes(200, 1000))
+def test_many_writes_are_decided(shape, writes):
+    calls = SHAPES[shape](writes)
 
     assert failing_call(Correct, calls) is None
     assert failing_call(KeepsFirstCopy, calls) == len(calls) - 1

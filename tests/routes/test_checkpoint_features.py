@@ -227,6 +227,7 @@ class WithItsOwnBackUp(CheckpointMachine):
         self.system.back_up(path)
 
 
+@pytest.mark.gate_cases("WithItsOwnBackUp")
 @pytest.mark.parametrize("base", [WithAnInvariant, WithItsOwnBackUp])
 def test_a_machine_with_its_own_steps_passes_and_tests_the_features(base):
     tested = machine_summary(base).splitlines()[1]
@@ -277,7 +278,7 @@ def test_a_mismatch_fails_the_machine_if_the_search_for_choices_is_cut_short(mon
         machine_summary(create_system=full_replicator.RecreatedNameInheritsCopies)
 
 
-@pytest.mark.gate_cases("StaysOfflineAfterRestore")
+@pytest.mark.repeated
 @pytest.mark.parametrize("kind", [ReferenceCluster, full_replicator.StaysOfflineAfterRestore])
 def test_a_class_with_every_feature_passes_the_quick_suite(kind):
     report = clusckpt.conform(kind, suite="quick", allow=["crashes", "database-restore"])

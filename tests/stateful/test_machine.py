@@ -108,6 +108,7 @@ def test_a_correct_system_passes(system):
     assert ("crash" in machine_for(system)().left_out) is (system is Replicator)
 
 
+@pytest.mark.gate_cases("Merges", "SavesWhileOffline")
 @pytest.mark.parametrize(
     "bug", [NeverSaves, pytest.param(Merges, marks=pytest.mark.interface), SavesWhileOffline]
 )

@@ -262,6 +262,7 @@ def test_sibling_keys_do_not_collide():
     assert clusckpt.review(SIBLINGS).status == 0
 
 
+@pytest.mark.gate_cases("[0-7]")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_documented_graph_rule_agrees_with_review(seed):
     """A search of the graph finds the same colliding pairs."""

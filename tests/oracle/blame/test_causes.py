@@ -263,6 +263,7 @@ def test_every_route_gives_the_cause(oracle):
     assert re.search("no restore|restore was skipped|restore merged", finding.cause)
 
 
+@pytest.mark.gate_cases("90000?")
 @pytest.mark.parametrize("number", range(900_000, 900_020))
 def test_the_report_on_a_simulated_fault_lists_it(number):
     assert simulated_report(number).lists_cause

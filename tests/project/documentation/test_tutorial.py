@@ -56,8 +56,13 @@ def matches(shown, output):
 
 @pytest.mark.parametrize(
     "path",
-    # The tutorial takes the same steps as that guide, with another bug.
-    [repeated(page) if page.stem == "test-with-hypothesis" else page for page in PAGES],
+    # The tutorial takes the same steps as those guides, with another bug.
+    [
+        repeated(page)
+        if page.stem in {"test-with-hypothesis", "verify-an-implementation"}
+        else page
+        for page in PAGES
+    ],
     ids=lambda path: path.stem,
 )
 def test_a_reader_can_follow_the_page(path, tmp_path, monkeypatch):

@@ -67,7 +67,7 @@ def test_copy_in_an_older_journal_is_restored():
     assert result.registry["N1"] == {KEY: {"Old": 1}}
 
 
-@pytest.mark.gate_cases("Down-2", "Paused-2")
+@pytest.mark.gate_cases("Paused-*")
 @pytest.mark.parametrize(("state", "start_type"), [("Down", 4), ("Down", 2), ("Paused", 2)])
 def test_stopped_node_is_left_alone(state, start_type):
     """No request and no cleanup step starts the node or changes its service."""

@@ -110,6 +110,7 @@ def test_a_foreign_key_is_not_checkpointed():
     assert "outside AllowedRoots" in send(ClusterResourceControl("R [1]", ADD, FOREIGN)).output
 
 
+@pytest.mark.gate_cases("*Else", "*Microsoft")
 @pytest.mark.parametrize(
     "root",
     [FOREIGN, FOREIGN + r"\Sub", r"Software\Microsoft", r"System\CurrentControlSet\Services"],

@@ -270,7 +270,7 @@ def test_database_program_runs_first(version):
     assert has_all(calls[: len(saved["events"])], saved["events"])
 
 
-@pytest.mark.gate_cases("conforms")
+@pytest.mark.repeated
 @in_folder
 @pytest.mark.parametrize("verdict", STATUSES)
 def test_half_finished_quick_run_resumes(verdict):

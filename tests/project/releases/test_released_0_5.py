@@ -307,7 +307,7 @@ def test_certificates_are_accepted(capsys, version, count):
     assert [line for line in failures if any(f" {name}: " in line for name in names)] == []
 
 
-@pytest.mark.gate_cases("conforms")
+@pytest.mark.repeated
 @in_folder
 @pytest.mark.parametrize("verdict", STATUSES)
 def test_half_finished_quick_run_resumes(verdict):

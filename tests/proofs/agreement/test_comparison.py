@@ -45,6 +45,8 @@ PINNED = {
 
 SMALLEST = next(scope for scope in FINITE_SCOPES if scope.name == "nested roots")
 LARGE = {
+    "observed, backup",
+    "observed, nested roots",
     "one possible owner",
     "one node, backup",
     "observed, shared root",
@@ -62,8 +64,6 @@ SLOW = {
     "two nodes, one key",
     "shared root",
     "live-pair",
-    "observed, backup",
-    "observed, nested roots",
     "nested roots, saved",
     "lost copies",
 }

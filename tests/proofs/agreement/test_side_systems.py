@@ -47,6 +47,16 @@ PINNED = {
 SCOPES = {scope.name: scope for scope in ALL_SCOPES if scope.specification is not CHECKPOINTS}
 
 
+@pytest.mark.gate_cases(
+    "lists*",
+    "calls",
+    "two containers",
+    "containers, new keys",
+    "containers, two stops",
+    "containers, two nodes",
+    "containers, *-*",
+    "containers, kb174070",
+)
 @pytest.mark.parametrize("scope", SCOPES.values(), ids=SCOPES)
 def test_model_and_side_system_agree(scope: FiniteScope) -> None:
     """In every state of a finite scope, both allow the same steps."""

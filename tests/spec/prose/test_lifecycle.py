@@ -232,6 +232,7 @@ def test_diagram_states_match_the_transition_system() -> None:
     assert set(RESOURCE.states) == set(STATUSES)
 
 
+@pytest.mark.gate_cases("mscs-page")
 @under_each_reading
 def test_resource_arrows_match_the_transitions(reading: Reading) -> None:
     assert drawn(RESOURCE, reading) == seen(reading).resource

@@ -17,7 +17,6 @@ from clusckpt.testkit.conformance.generators.awkward_data import catalogue
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_spec.formats.values import RawValue, RegistryType
 from tests.support.machines import bounded
-from tests.support.selection import repeated
 from tests.support.stateful import converting_replicator
 from tests.support.stateful.converting_replicator import BUGS, Replicator, has_line_feed
 
@@ -55,14 +54,10 @@ def test_conform_finds_the_bug_in_its_first_programs(bug):
     assert conform(with_bug(bug), budget=10, shrink=False).verdict == "violates"
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize(
     ("number", "bug"),
-    [
-        repeated(0, "long_dword"),
-        (1, "expands"),
-        repeated(2, "default_name"),
-        repeated(3, "short_type"),
-    ],
+    [(0, "long_dword"), (1, "expands"), (2, "default_name"), (3, "short_type")],
 )
 def test_machine_shrinks_to_one_value_and_prints_a_test(number, bug):
     with pytest.raises(RuleBroken) as failure:

@@ -89,7 +89,7 @@ def test_the_reference_makes_every_call_and_passes(reading):
         assert all(len(run.trace.lines) == len(run.program.events) for run in runs)
 
 
-@pytest.mark.gate_cases("FullReplicator", "ShowsOnlyData")
+@pytest.mark.gate_cases("ShowsOnlyData")
 @pytest.mark.parametrize("kind", [ReferenceCluster, FullReplicator, *VARIANTS])
 def test_a_valid_class_passes_the_programs_and_the_walks(kind):
     random_runs = [*walks(kind, seed=0, count=10)]

@@ -40,6 +40,7 @@ def adapter(habit="none", bug="none", form="named"):
     return [sys.executable, "-S", habits.__file__, habit, bug, form]
 
 
+@pytest.mark.gate_cases("*-named")
 @pytest.mark.parametrize("form", habits.EXAMPLES)
 @pytest.mark.parametrize("habit", habits.HABITS)
 def test_each_habit(habit, form):

@@ -138,6 +138,7 @@ def test_the_printed_command_reproduces_each_violation(observes, only, tmp_path)
         assert any(line.endswith(record.check) for line in text(document))
 
 
+@pytest.mark.repeated
 def test_the_printed_command_names_a_reading_file(only, tmp_path, monkeypatch):
     """The quick suite saves its findings in its default folder."""
     only("captured-while-online")

@@ -45,7 +45,7 @@ class AsciiOnly(Deleting):
         return tree | {"values": {name: v for name, v in tree["values"].items() if name.isascii()}}
 
 
-@pytest.mark.gate_cases("options0-Deleting", "options1-Replicator")
+@pytest.mark.gate_cases("options1-Replicator")
 @pytest.mark.parametrize("system", [Replicator, Deleting])
 @pytest.mark.parametrize("options", [{"budget": 35}, {"suite": "quick", "allow": ["crashes"]}])
 def test_a_correct_copier_conforms(system, options):

@@ -27,6 +27,7 @@ def test_it_passes_the_machine(examples):
     run_state_machine_as_test(Machine, settings=bounded(examples, 30))
 
 
+@pytest.mark.repeated
 def test_example_shrinks_the_collision():
     with pytest.raises(AssertionError, match="lost its data") as failure:
         runpy.run_path("docs/examples/test_two_instances.py", run_name="__main__")
