@@ -199,6 +199,9 @@ def test_an_unknown_name_is_a_key_error_that_lists_the_names(call, facts):
     assert_facts(str(error.value), *facts)
 
 
+RAW_VALUE = f" or a {RawValue.__module__}.RawValue; next"
+
+
 @pytest.mark.parametrize(
     ("mistake", "named"),
     [
@@ -207,7 +210,13 @@ def test_an_unknown_name_is_a_key_error_that_lists_the_names(call, facts):
         (lambda: ReferenceCluster(dependencies={"SLQ": []}), 'unknown resource "SLQ"'),
         (lambda: ReferenceCluster(containers={"SQL": ["Box"]}), '"Box"'),
         (lambda: ReferenceCluster(owners={"sql": "N1", "SQL": "N2"}), "duplicate group"),
-        (lambda: ReferenceCluster(registry=[KEY]), "at registry; allowed: an object"),
+        (lambda: ReferenceCluster(registry=[KEY]), "argument registry; allowed: a dict"),
+        (lambda: ReferenceCluster(reading="mscs"), 'unknown reading "mscs"; allowed: "mscs-page"'),
+        (lambda: ReferenceCluster().online(None), "None for the argument resource; allowed: text"),
+        (lambda: ReferenceCluster().online(5), "next: correct the argument$"),
+        (lambda: ReferenceCluster().move("G", "N2"), 'unknown group "G"; allowed'),
+        (lambda: ReferenceCluster().set_value("N1", KEY, "Port", 2**40), RAW_VALUE),
+        (lambda: ReferenceCluster(registry={"N1": {KEY: {"Port": 2**40}}}), RAW_VALUE),
         (lambda: ReferenceCluster(nodes=[]), "without nodes"),
         (lambda: ReferenceCluster().state(None), "the resource as text"),
         (lambda: ReferenceCluster().owner(1), "the group as text"),
@@ -250,6 +259,7 @@ def test_a_checkpoint_may_have_a_hive_prefix(hive):
         (lambda c: c.restore_backup("N1"), 'there is no backup "Backup"; call back_up first'),
         (lambda c: (c.crash("N2"), c.crash("N2")), ": N2 is down"),
         (lambda c: (c.delete_resource("SQL"), c.add_checkpoint("SQL", KEY)), '"SQL" was deleted'),
+        (lambda c: (c.delete_resource("SQL"), c.delete_resource("SQL")), '"SQL" was deleted'),
     ],
 )
 def test_a_refusal_gives_the_reason(call, reason):

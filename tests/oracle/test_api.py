@@ -32,8 +32,8 @@ from clusckpt_spec.readings import KB174070, MSCS_PAGE, UnknownReading, reading
 KEY = "Software\\Acme"
 SEE = "see docs/reference/formats.md for the format"
 VALUE = (
-    'text or an integer from 0 to 4294967295 or an object with the fields "type", "hex"; '
-    f"next: correct the value; {SEE}"
+    "text or an integer from 0 to 4294967295 or a clusckpt_spec.formats.values.RawValue; "
+    "next: use a RawValue for any other type, such as REG_QWORD"
 )
 NODE = 'a node of the cluster: "N1", "N2"; next: correct the name, or add the node to the cluster'
 A_HEADER = (
@@ -49,7 +49,8 @@ NO_VALUE = (
     "(Encoding objects of type msgspec._core.StructMeta is unsupported)"
 )
 NO_NODE = 'got unknown node "N3"'
-VIEW = f'"32", "64", "native"; next: correct the value; {SEE}'
+VIEW = '"32", "64", "native"; next: correct the argument'
+FOR = "for the argument"
 
 HEADER = Header(
     TRACE_FORMAT,
@@ -104,12 +105,16 @@ def header(**changed: object) -> Header:
             'step: got invalid value "a.toml"',
             rules("windows-observed"),
         ),
-        (lambda: step(STATE, NodeCrash("N3")), f"step: {NO_NODE} at node", NODE),
-        (lambda: step(STATE, MoveClusterGroup("GA", "N3")), f"step: {NO_NODE} at node", NODE),
-        (lambda: step(STATE, writing(1.5)), "step: got invalid value 1.5 at value", VALUE),
-        (lambda: step(STATE, writing(value=True)), "step: got invalid value true at value", VALUE),
-        (lambda: step(STATE, writing(b"1")), "step: got invalid value b'1' at value", VALUE),
-        (lambda: step(STATE, writing(1, "x64")), 'step: got invalid value "x64" at view', VIEW),
+        (lambda: step(STATE, NodeCrash("N3")), f"step: {NO_NODE}", NODE),
+        (lambda: step(STATE, MoveClusterGroup("GA", "N3")), f"step: {NO_NODE}", NODE),
+        (lambda: step(STATE, writing(1.5)), f"step: got invalid value 1.5 {FOR} value", VALUE),
+        (
+            lambda: step(STATE, writing(value=True)),
+            f"step: got invalid value True {FOR} value",
+            VALUE,
+        ),
+        (lambda: step(STATE, writing(b"1")), f"step: got invalid value b'1' {FOR} value", VALUE),
+        (lambda: step(STATE, writing(1, "x64")), f'step: got invalid value "x64" {FOR} view', VIEW),
         (lambda: step(STATE, writing(NodeCrash)), f"step: got {NO_VALUE}", PLAIN),
         (lambda: initial_state("a.yaml"), 'initial_state: got invalid value "a.yaml"', A_HEADER),
         (

@@ -93,7 +93,7 @@ class Rulebook:
         parts = [repr(self.reading).removeprefix("<Reading ").removesuffix(">")]
         for field in fields(Rulebook):
             clause = getattr(self, field.name)
-            if _name_of(clause) != _name_of(getattr(standard, field.name)):
+            if clause != getattr(standard, field.name):
                 parts.append(f"{field.name}={_name_of(clause)}")
         return f"<Rulebook {', '.join(parts)}>"
 

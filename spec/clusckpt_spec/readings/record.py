@@ -142,7 +142,8 @@ class Reading(ChoicePredicates):
         bases = [BUILT_IN[self.name]] if self.name in BUILT_IN else BUILT_IN.values()
         base = min(bases, key=lambda other: len(self._differences(other)))
         if differences := self._differences(base):
-            return f"<Reading {self.name}: {base.name} with {', '.join(differences)}>"
+            name = self.name if self.name == base.name else f"{self.name}: {base.name}"
+            return f"<Reading {name} with {', '.join(differences)}>"
         if self.name != base.name:
             return f"<Reading {self.name}: like {base.name}>"
         return f"<Reading {self.name}>"

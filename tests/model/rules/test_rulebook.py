@@ -58,4 +58,7 @@ def test_a_rulebook_prints_its_reading_and_what_differs():
         f"<Rulebook {name}>" for name in READINGS
     ]
     assert repr(changed) == "<Rulebook mscs-page, comparison=lower, of_product=True>"
+    assert "capture=" in repr(
+        replace(MSCS_PAGE_RULES, capture=rulebook(READINGS["ms-cmrp"]).capture)
+    )
     assert repr(rulebook(prompt)) == "<Rulebook mine: mscs-page with restore_force=True>"

@@ -4,12 +4,13 @@ A check yields a `Fault` with a `Location` and knows nothing about files. A `Sou
 into an exception with the file name and line.
 """
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple, Protocol, cast
+from typing import Final, NamedTuple, Protocol, cast
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import cut
+from clusckpt.files.messages import cut, invalid
 from clusckpt.files.syntax import Scalar, Token
 
 Location = tuple[str | int, ...]
@@ -52,22 +53,48 @@ class FileLine:
         return error_at(self.path, self.line, self.prefix + location, fault)
 
 
+_RAW_VALUE: Final = "a clusckpt_spec.formats.values.RawValue"
+_PYTHON_TYPES: Final = {
+    'an object with the fields "type", "hex"': _RAW_VALUE,
+    "an object": "a dict",
+    "true or false": "True or False",
+    "null": "None",
+}
+"""The types of a document, as an error names them, and their names in Python."""
+
+_PYTHON_CONSTANTS: Final = {
+    invalid(value): f"invalid value {value}" for value in (None, True, False)
+}
+
+
 @dataclass(frozen=True, slots=True)
 class PythonCall(FileLine):
     """The arguments of a call, which are validated like a trace line. `path` names the callee."""
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
         """Return the exception for a fault, in the terms of Python."""
+        location = self.prefix + location
+        if fault.came.startswith("invalid value"):
+            fault = _in_python_terms(fault)
+        if len(location) != 1:
+            return error_at(self.path, self.line, location, fault)
         argument = format_location(location)
-        if argument == "value" and fault.came.startswith("invalid value"):
-            allowed = (
-                "a str, an int from 0 to 4294967295, bytes, a list of str, or a clusckpt.RawValue"
-            )
-            advice = "use RawValue for any other type, such as REG_QWORD"
-            return UnusableInput(self.path, None, fault.came, allowed, advice)
-        is_named = not argument or fault.came.startswith(f"unknown {argument}")
+        is_named = fault.came.startswith((f"unknown {argument}", "unknown field"))
         came = fault.came if is_named else f"{fault.came} for the argument {argument}"
-        return UnusableInput(self.path, None, came, fault.allowed, fault.advice)
+        return UnusableInput(self.path, self.line, came, fault.allowed, fault.advice)
+
+
+def _in_python_terms(fault: Fault) -> Fault:
+    """Reword the fault of a value with the wrong type or range, which speaks of JSON and YAML."""
+    allowed = fault.allowed
+    for in_document, in_python in _PYTHON_TYPES.items():
+        allowed = re.sub(f"(^|(?<= or )){in_document}(?=$| or )", in_python, allowed)
+    advice = fault.advice
+    if _RAW_VALUE in allowed:
+        advice = "use a RawValue for any other type, such as REG_QWORD"
+    elif "docs/reference/formats.md" in advice or "unquoted" in advice:
+        advice = "correct the argument"
+    return Fault(_PYTHON_CONSTANTS.get(fault.came, fault.came), allowed, advice)
 
 
 def error_at(path: str, line: int | None, location: Location, fault: Fault) -> UnusableInput:

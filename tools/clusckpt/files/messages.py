@@ -89,12 +89,13 @@ def format_value(value: object) -> str:
     if isinstance(value, str):
         return quoted(value)
     if isinstance(value, Mapping):
-        return f"an object with {len(value)} fields"
+        return f"an object with {counted(len(value), 'field')}"
     if isinstance(value, Sequence) and not isinstance(value, bytes):
         return f"a list of length {len(value)}"
     if value is None or isinstance(value, bool):
         return {None: "null", True: "true", False: "false"}[value]
-    return cut(str(value))
+    text = str(value)
+    return cut(text if text.isprintable() else repr(value))  # `str` may give a whole table.
 
 
 def invalid(value: object) -> str:

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames, reference_faults
-from clusckpt.files.locations import FileLine
+from clusckpt.files.locations import PythonCall
 from clusckpt.files.messages import describe, listed
 from clusckpt.files.written_keys import read_key
 from clusckpt.testkit.systems.small_cluster import EXAMPLES
@@ -44,7 +44,7 @@ _KEYWORDS: Final[Mapping[str, tuple[type, str]]] = {
 def _checked(name: str, value: object) -> Any:  # noqa: ANN401 - its type depends on the name
     """Return the value of a keyword as built-in objects, or raise `UnusableInput`."""
     (kind, example) = _KEYWORDS[name]
-    source = FileLine(PLACE, None, (name,))
+    source = PythonCall(PLACE, None, (name,))
     try:
         return to_struct(
             plain(dict(value) if isinstance(value, Mapping) else value, source), kind, source
@@ -63,7 +63,7 @@ def described(keywords: Mapping[str, object]) -> Cluster:
     def by_name(keyword: str, kind: str, known: Iterable[str]) -> dict[Folded, Any]:
         entries = given.get(keyword, {})
         for location, fault in reference_faults(keyword, entries, KnownNames(kind, known), kind):
-            raise FileLine(PLACE).refusal(location, fault)
+            raise PythonCall(PLACE).refusal(location, fault)
         return {fold(name): value for name, value in entries.items()}
 
     groups, possible, needs, containers = (
