@@ -21,7 +21,7 @@ from math import prod
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
-from time import process_time
+from time import thread_time
 
 from rich.console import Console
 from rich.table import Table
@@ -202,9 +202,9 @@ def timed(work: Callable[[], int]) -> tuple[float, int]:
     """Call a function, and return its CPU time and its result."""
     shared_transitions.cache_clear()
     gc.collect()
-    began = process_time()
+    began = thread_time()
     answer = work()
-    return process_time() - began, answer
+    return thread_time() - began, answer
 
 
 def checked(path: Path, reading: Reading, *more: str) -> int:
