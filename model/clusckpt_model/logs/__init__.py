@@ -18,7 +18,7 @@ All other guards are our conventions for reading a log, which says less than the
 - `polls`: observed states and owners
 - `additions`: on which node a checkpoint was added
 - `restarts`: when a resource may restart after a restore of the database
-- `evidence`: what other lines show about how a run ends, and how long a start or a stop takes
+- `evidence`: what other lines show about how a lifetime ends, and how long a start or a stop takes
 
 Examples give each line as its time in seconds, followed by what it says. A is a resource of the
 group G, which begins on N1. It checkpoints a key with one value, which begins as 1 on N1.
@@ -26,6 +26,8 @@ group G, which begins on N1. It checkpoints a key with one value, which begins a
 - `2 set N1 5`: at second 2, the value is set to 5 on N1.
 - `9 Started A N2 1`: A starts on N2, and reads the value as 1. `Stopped` is written alike.
 - `3 poll A Failed`, `3 poll G N2`: a poll shows this state, or this owner.
+- `4 poll G Pending N2`: a poll shows both the state and the owner.
+- `3 NodeJoin N1`, `3 FailClusterResource A`: any other event, with its node or resource.
 - `1 online A 0`, `1 move G N2 0`: a request that returns the status 0.
 
 `definition` collects the actions of a log and searches for a run. The guards are written with

@@ -1,9 +1,10 @@
 """The guards that interpret a log. They are our conventions, and not rules of Windows.
 
 This module only describes them; the package's docstring says where each is defined. Each entry ends
-with a log that only this guard rejects, which a test checks. docs/reference/logs.md explains the
-notation, the pending time and the detection time. Here, B is a resource of another group on N2 that
-checkpoints the same key as A, and a request without a status returns 997.
+with a log that only this guard rejects, which a test checks. The package's docstring explains the
+notation, and docs/reference/logs.md the pending time and the detection time. Here, B is a resource
+of another group on N2 that checkpoints the same key as A, and a request without a status returns
+997 (ERROR_IO_PENDING).
 
 - After a death that no line logs, a poll of `Online` could still be about the lifetime that died.
   So it excuses neither a lost write nor a write that survives the next start, unless it also has

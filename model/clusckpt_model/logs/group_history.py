@@ -1,4 +1,7 @@
-"""Read the lines of one group in order, and record the news of each poll; see `unexplained`."""
+"""Read the lines of one group in order, and record the news of each poll; see `unexplained`.
+
+The examples use the notation that the package's docstring explains.
+"""
 
 import math
 from collections import defaultdict
@@ -260,7 +263,7 @@ class GroupHistory:
         self._may_have_returned = False
 
     def _has_come_back(self, poll: Poll) -> bool:
-        """Return whether a group starts on the node that it was seen leaving, after status 997.
+        """Return whether a group starts on the node that it was seen leaving, after a pending move.
 
         The move explains a stop there, but no start. So its start on the target has failed, and the
         group has come back: in order, because the stop of the move has saved its keys.
@@ -387,7 +390,8 @@ class GroupHistory:
             # Unless it was seen online since, this is the stop of that move, which should be over.
             last = self._state_poll if self._labels.get(member) == ONLINE else None
             return last is None or precedes(last, cause)
-        return label != STOPPING or kind not in {events.NodeCrash, events.NodeJoin}
+        only_starts = kind in {events.NodeCrash, events.NodeJoin}
+        return not (label == STOPPING and only_starts)
 
     def _is_new_stop(self, poll: Moment, member: Resource, label: str | None) -> bool:
         """Return whether a poll shows a stop that is a part of a restart, or is still going on.

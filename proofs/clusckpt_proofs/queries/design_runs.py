@@ -279,9 +279,8 @@ class DesignRun:
                 self._try("begin_offline", mate)
                 self._try_for_roots("save", mate)
                 self._try("complete_offline", mate)
-        for mate in (
-            mates if action in {"move", "failover"} else (dependents if action == "delete" else [])
-        ):
+        affected = {"move": mates, "failover": mates, "delete": dependents}
+        for mate in affected.get(action, []):
             self._try(action, mate, *(n for n in design.nodes if fold(n) in rest))
         if action in {"complete_online", "complete_offline"}:
             self._try_for_roots("restore" if action == "complete_online" else "save", member)

@@ -290,9 +290,8 @@ class _FactsBuilder:
     def _unapplied_commands(self, text: str) -> dict[str, Effect]:
         names = unapplied_commands(text, is_command=self._output.prompted)
         call = EDITS_DEPENDENCIES.search(text) if self._output.prompted else None
-        if call and dependency_edits_in(
-            text
-        ):  # The effects of cluster.exe do not include this one.
+        # The effects of cluster.exe do not include this one.
+        if call and dependency_edits_in(text):
             names.setdefault(call[0].lower(), Effect.DEPENDENCIES)
         if self._output.objects:  # a cmdlet of another module may list them
             names = {name: names[name] for name in names if not name.startswith("get-")}

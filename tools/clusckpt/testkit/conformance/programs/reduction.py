@@ -247,7 +247,9 @@ def _without_detours(program: Program) -> Iterator[Program]:
     """
     events = program.events
     nodes = program.start.cluster.nodes
-    for index, event in enumerate(events if len(events) > _MAX_CALLS_LEFT_ALONE else ()):
+    if len(events) <= _MAX_CALLS_LEFT_ALONE:
+        return
+    for index, event in enumerate(events):
         before = events[:index]
         is_move = isinstance(event, MoveClusterGroup | NodeCrash)
         for end in range(index + 1, min(index + _MAX_DETOUR + 1, len(events))):

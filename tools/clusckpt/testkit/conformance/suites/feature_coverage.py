@@ -46,7 +46,8 @@ def covered_items(start: ResetParams, lines: Sequence[TraceLine]) -> frozenset[C
     cluster = KnownCluster(start.cluster)
     called = list[AnyEvent]()
     is_quorum_full = False
-    for index, line in enumerate(lines[: moved[-1].line + 1] if moved else ()):
+    end = moved[-1].line + 1 if moved else 0
+    for index, line in enumerate(lines[:end]):
         if has_succeeded(line) and _has_effect(line.event, cluster, data):
             called.append(line.event)
         if isinstance(line.event, events.QuorumChange) and has_succeeded(line):
