@@ -2,6 +2,7 @@
 
 import pytest
 
+from clusckpt import check
 from clusckpt.checking import CheckOptions
 from clusckpt.checking.decision import decision_for
 from clusckpt.oracle.decision import BudgetedLines
@@ -122,3 +123,14 @@ def test_the_crash_of_another_node_does_not_hide_a_restart():
 
     assert verdicts(log.format("OnlinePending"), "N1") == ["conforms", "conforms"]
     assert verdicts(log.format("Online"), "N1") == ["conforms", "violates"]
+
+
+@pytest.mark.parametrize(
+    ("poll", "inferred"), [("Failed", "failure"), ("Online", "refused request")]
+)
+def test_an_error_is_taken_as_a_refusal_only_if_no_poll_shows_a_failure(poll, inferred):
+    log = tiny_log("1 online A 0", "3 offline A 5018", f"4 poll A {poll}")
+
+    (report,) = check(log, strict=True, other_readings=False).traces
+
+    assert [record.kind for record in report.inferred] == [inferred]

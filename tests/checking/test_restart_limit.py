@@ -15,6 +15,7 @@ from clusckpt.oracle.decision.whole_trace import BudgetedLines
 from clusckpt.oracle.preparation import prepare
 from clusckpt.pytest_plugin import CheckpointOracle
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
+from clusckpt_spec.formats.trace import Trace
 from tests.support.commands import run, unwrapped
 from tests.support.oracle.histories.database_logs import CASES
 from tests.support.oracle.histories.restart_logs import (
@@ -159,3 +160,10 @@ def test_a_restore_without_done_may_outlast_reads_of_the_registry(first, expecte
 
     assert strict_verdict(without_done(trace)) == expected
     assert strict_verdict(replace(trace, lines=tuple(lines))) == expected
+
+
+def test_a_restart_after_an_untimed_restore_needs_no_assumption():
+    trace = tiny_log(*RESTORED, "201 read N1 1")
+    lines = tuple(replace(line, at=None, done=None) for line in trace.lines)
+
+    assert strict_verdict(Trace(trace.header, lines)) == "conforms"

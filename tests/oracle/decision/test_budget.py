@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
+from clusckpt import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.explain.traces import incident_in_trace
 from clusckpt.oracle import JudgementKind, judge, with_open_choices
 from clusckpt.oracle.blame import report_of
@@ -25,6 +25,8 @@ from clusckpt.oracle.common.budget import (
     spend,
     work_budget,
 )
+from clusckpt.oracle.common.policy import Policy
+from clusckpt.oracle.decision.live import LiveCheck
 from clusckpt.oracle.evidence import evidence
 from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
@@ -241,3 +243,19 @@ def test_the_diagnosis_of_a_loss_ends_without_an_error(generated):
 
     assert full is not None
     assert results[0] is None
+
+
+def test_a_live_check_has_a_whole_budget_for_each_reading(generated):
+    trace = generated(SMALL)
+    rulebooks = WINDOWS_OBSERVED_RULES, MSCS_PAGE_RULES
+
+    def has_work_left(units):
+        live = LiveCheck(trace.header, Policy(rulebooks, budget=units / BASE_UNITS))
+        for line in trace.lines:
+            live.follow(line)
+        return not any(follower.is_undecided for follower in live.followers.values())
+
+    _, needed = within(BASE_UNITS, partial(has_work_left, 0))
+
+    assert has_work_left(0.6 * needed)
+    assert not has_work_left(0.3 * needed)

@@ -15,11 +15,14 @@ from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.bounds.one_value import OneValue, is_reducible
 from clusckpt.oracle.following.bounds.upper_bound import UpperBound, units_of
 from clusckpt.oracle.following.explicit.line import is_pending_move
+from clusckpt.oracle.following.factored.cell import Precision
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
+from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import READINGS
+from tests.support.oracle.factored import clusters
 from tests.support.oracle.factored.comparison import random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
@@ -214,3 +217,33 @@ def test_without_views_an_unwritten_value_in_the_last_line_is_still_rejected():
     rejection = follower._impossible_observation(lines)  # noqa: SLF001 - a trace needs a large group
 
     assert (rejection.line, rejection.has_unlisted) == (last.number, True)
+
+
+def test_a_view_goes_on_from_the_data_that_it_has_rejected():
+    """Otherwise each later read of the same wrong value would be another violation."""
+    header = clusters.header()
+    states = FactoredFollower(header, RULES)._now.states  # noqa: SLF001
+    unit = next(
+        unit
+        for number in states.components
+        for unit in units_of(states, number)
+        if "A" in unit.resources
+    )
+    wrong = clusters.line(events.Observe(), registry={"N1": {"S\\A": {"v": 9}}})
+    view = UpperBound(header, RULES).view(unit, None, [], wrong)
+
+    assert view.follow(wrong) is not None
+    assert view.follow(wrong) is None
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_sample_of_the_states_follows_an_ordinary_run(seed):
+    run = GroupRun(Random(seed), RULES, 2, "all")
+    run.start()
+    run.move()
+    follower = OrdinaryFollower(run.header, RULES)
+    states = follower._now.states  # noqa: SLF001
+    samples = states.mapped(states.components, lambda part: part.with_precision(Precision.SAMPLED))
+    follower._now.states = samples  # noqa: SLF001
+
+    assert report_of(follower.follow_all(run.lines)).kind is VerdictKind.CONFORMS

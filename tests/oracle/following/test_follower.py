@@ -146,3 +146,20 @@ def test_a_lower_precision_never_gives_a_wrong_verdict(random, limit):
         exact.kind,
         exact.explained,
     )
+
+
+@pytest.mark.parametrize("first", [events.RegCreateKeyEx, events.RegDeleteTree])
+@pytest.mark.parametrize("first_key", ["S", "S\\A", "T"])
+@pytest.mark.parametrize("deleted", ["S", "S\\A", "S\\A\\B"])
+def test_the_deletion_of_any_ancestor_of_a_root_in_a_burst(first, first_key, deleted):
+    """The random traces seldom delete a key above a root that no other root covers."""
+    calls = [
+        events.OnlineClusterResource("A"),
+        first("N1", first_key),
+        events.RegDeleteTree("N1", deleted),
+    ]
+    header = clusters.header({"A": ("S\\A\\B",)}, nodes=["N1"])
+
+    reference, _ = compare(header, [*map(clusters.line, calls)], rulebook(READINGS["mscs-page"]))
+
+    assert reference.kind is VerdictKind.CONFORMS

@@ -4,7 +4,9 @@ import pytest
 
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
+from clusckpt.oracle.following.factory import follow_watched
 from clusckpt.oracle.following.missing.log import IncompleteLog
+from clusckpt_spec.formats.events import OnlineClusterResource
 from tests.support.checking.ordinary_traces import online, trace_file
 
 
@@ -39,3 +41,45 @@ def test_a_backup_is_forgotten_after_its_last_use(states_after):
     products = [product for part in states.components.values() for product in part.products]
 
     assert {len(product.control.state.backups) for product in products} == {0}
+
+
+def test_a_call_that_can_finish_in_no_state_keeps_every_state(states_after):
+    states = states_after(
+        {
+            "call": "OnlineClusterResource",
+            "resource": "R",
+            "observed": {"states": {"R": "OnlinePending"}},
+        }
+    )
+    event = OnlineClusterResource("R")
+
+    for component in states.components.values():
+        kept = component.settled(event, is_partial=False, is_class=False)
+        assert len(kept.products) == len(component.products) > 0
+
+
+class _LineCounter:
+    """A watcher that counts the lines, and is done before the first one if it is told so."""
+
+    def __init__(self, *, stops):
+        self.stops = stops
+        self.is_done = False
+        self.lines = 0
+
+    def before(self, _):
+        self.is_done = self.stops
+
+    def after(self, _):
+        self.lines += 1
+
+    def finish(self, _):
+        self.is_done = True
+
+
+def test_a_watcher_that_is_done_hides_no_line_from_the_next_one(tmp_path):
+    trace = load_trace(trace_file(tmp_path, online(), online()))
+    watchers = [_LineCounter(stops=True), _LineCounter(stops=False)]
+
+    follow_watched(FactoredFollower(trace.header, WINDOWS_OBSERVED_RULES), trace.lines, watchers)
+
+    assert [watcher.lines for watcher in watchers] == [0, 2]

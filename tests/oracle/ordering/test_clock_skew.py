@@ -1,5 +1,8 @@
 """Lines from skewed clocks are checked in exactly the orders that their timestamps allow."""
 
+import pytest
+
+from clusckpt import check
 from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.preparation.history import History
@@ -18,6 +21,7 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, TraceLine
+from tests.support.oracle.histories.tiny_logs import tiny_log
 
 KEY = "Software\\Acme"
 CLUSTER = Cluster(
@@ -130,3 +134,15 @@ def test_line_without_a_timestamp_is_not_reordered() -> None:
     ]
 
     assert not History(Header(TRACE_FORMAT, CLUSTER, skew=60.0), lines).has_choices
+
+
+@pytest.mark.parametrize(("last", "verdict"), [(5, "conforms"), (7, "violates")])
+def test_a_read_on_another_clock_does_not_reorder_the_writes_of_one_node(last, verdict):
+    """The skew lets the first read follow both writes, but the 5 still replaces the 7."""
+    seen = {"registry": {"N1": {KEY: {"X": 5}}}}
+    read = {"at": 10, "done": 10, "call": "Observe", "clock": "N2", "observed": seen}
+    lines = "1 Started A N1", read, "12 set N1 7", "13 set N1 5", f"30 read N1 {last}"
+
+    (report,) = check(tiny_log(*lines, skew=5), other_readings=False).traces
+
+    assert report.verdict == verdict

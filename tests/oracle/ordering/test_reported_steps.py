@@ -1,8 +1,11 @@
 """The steps of a report show each call as the log has it, and each read where it can be true."""
 
+import pytest
+
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.decision.passes import full_report
 from clusckpt.oracle.preparation import prepare
+from clusckpt.pages.descriptions import describe_step
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats import events
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
@@ -50,3 +53,15 @@ def test_a_move_that_no_line_logs_belongs_to_the_start_that_shows_it():
     moves = [step for step in steps if isinstance(step.event, events.MoveClusterGroup)]
 
     assert [step.number for step in moves if step.event.node == "N2"] == [4]
+
+
+@pytest.mark.parametrize(("value", "has_effect"), [(5, True), (1, False)])
+def test_a_write_that_never_returned_is_without_effect_only_if_the_run_omits_it(value, has_effect):
+    lines = "1 Started A N1", "3 set N1 5 unknown", f"4 read N1 {value}", "5 Stopped A N1"
+    trace = tiny_log(*lines, "9 Started A N2 2")
+
+    report = full_report(prepare(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
+    is_marked = any(describe_step(step).startswith("Without effect") for step in report.run)
+
+    assert report.kind is VerdictKind.VIOLATES
+    assert is_marked != has_effect

@@ -52,6 +52,7 @@ TESTS: Final = (
     "tests/model/test_settling.py",
     "tests/pytest_plugin/test_watch.py",
     "tests/design/collisions/test_*.py",
+    "tests/design/review/test_key_spellings.py",
     "tests/design/review/test_resource_graph.py",
     "tests/proofs/**/test_*design*.py",
 )
