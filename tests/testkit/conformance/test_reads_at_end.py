@@ -64,7 +64,7 @@ def test_no_data_is_read_between_the_reset_and_the_last_call():
 
 
 def result_of(kind, folder, budget, **settings):
-    system = ObjectSystem(kind)
+    system = ObjectSystem(kind, plain_clusters=True)
     with without_catalogue():
         return run(system, system.initialize(), Plan(budget=budget, database=folder, **settings))
 
