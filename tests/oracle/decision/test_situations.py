@@ -45,3 +45,13 @@ def test_an_addition_that_shows_its_key_was_not_refused_for_a_missing_key(releva
 
     assert AmbiguityID.A6 in relevant(online(), write, add, WRONG_DATA)
     assert AmbiguityID.A6 not in relevant(online(), write, add | shows_key, WRONG_DATA)
+
+
+def test_a_refused_control_code_is_no_sign_of_a_failed_restore(relevant):
+    code = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
+    add = {"call": "ClusterResourceControl", "resource": "R", "code": code, "input": KEY}
+    refused = add | {"returned": "ERROR_ALREADY_EXISTS", "observed": WRONG_DATA["observed"]}
+    failed_start = online() | {"returned": "ERROR_RESOURCE_FAILED"}
+
+    assert AmbiguityID.A27 not in relevant(online(), refused)
+    assert AmbiguityID.A27 in relevant(failed_start)

@@ -79,7 +79,10 @@ def relevant_ambiguities(trace: PreparedTrace, report: Report) -> set[A]:
     else:
         found |= unanswered | ({A.A35} if part is Part.BACKUP else set())
     seen = last.observed or Observation()
-    if call_failed(last) or "Failed" in (*seen.states.values(), *seen.groups.values()):
+    # A control code restores nothing, so its error is no sign of a failed restore.
+    is_refused_code = isinstance(last.event, events.ClusterResourceControl) and part is not None
+    has_failed_call = call_failed(last) and not is_refused_code
+    if has_failed_call or "Failed" in (*seen.states.values(), *seen.groups.values()):
         found |= {A.A26, A.A27}  # A failed restore or a missing copy may be the cause.
     if places.had_blocked_start:
         found |= {A.A25, A.A26, A.A28}  # These say what follows a failed restore.
