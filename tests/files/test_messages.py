@@ -42,7 +42,7 @@ def test_long_text_is_truncated() -> None:
         (False, "false"),
         (7, "7"),
         (2.5, "2.5"),
-        ({"a": 1}, "an object with 1 fields"),
+        ({"a": 1}, "an object with 1 field"),
         ([1, 2], "a list of length 2"),
     ],
 )
