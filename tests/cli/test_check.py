@@ -222,7 +222,7 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
 
     verdict, tested, unobserved, by_number = _run(path).stdout.splitlines()
     assert verdict == f"conforms {path} (3 events, windows-observed), but no rule was tested"
-    assert_facts(tested, "  rules tested   none", "no line", "return value or observation")
+    assert_facts(tested, "  rules tested   none", "no return value or observation")
     assert by_number == "  Microsoft's rules tested: none"
     assert_facts(
         unobserved, "  not observed   SOFTWARE\\Probe", "NODE-C", "service wrote", "line 4"
