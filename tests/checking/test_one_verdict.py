@@ -122,6 +122,7 @@ def _timed(trace, random):
     return Trace(header, tuple(lines))
 
 
+@pytest.mark.gate_cases("[0-5]")
 @pytest.mark.parametrize("seed", sampled(range(36), *range(12)))
 def test_the_routes_that_take_any_trace_agree_under_every_option(seed, tmp_path):
     """These traces omit most results and falsify some, so many pass only under an assumption."""

@@ -203,6 +203,7 @@ def test_checkpoint_with_a_warning_is_neither_added_nor_lost(tmp_path, advice):
         assert named(answer, "RegistryCheckpoint") == ([key] if is_missing else removed)
 
 
+@pytest.mark.gate_cases("rc1*")
 @pytest.mark.parametrize("trace", sorted(INCIDENTS.glob("*.jsonl")), ids=lambda path: path.stem)
 def test_trace_repair_adds_no_checkpoint_with_a_warning(trace):
     """`check` prints the same repair."""

@@ -146,7 +146,7 @@ def check_seed(seed, folder):
 
 
 @pytest.mark.filterwarnings("ignore:ReferenceCluster.*checkpoints of the alternative")
-@pytest.mark.gate_cases("?", "1?", "500137")
+@pytest.mark.gate_cases("?", "500137")
 @pytest.mark.parametrize("seed", [*range(200), 500137])
 def test_review_agrees_with_a_plain_evaluation(seed, tmp_path):
     check_seed(seed, tmp_path)

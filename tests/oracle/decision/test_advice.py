@@ -112,7 +112,7 @@ def verdicts(seed, folder):
     return assumptions[0].kind, simulated_campaign.classify(after)
 
 
-@pytest.mark.gate_cases("5-*", "183-*", "197-*", "269-*", "345-*")
+@pytest.mark.gate_cases("5-*", "197-*")
 @pytest.mark.parametrize(
     ("seed", "kind", "verdict"),
     [

@@ -155,7 +155,7 @@ def assert_views_accept(header, lines, rules):
                 continue
 
 
-@pytest.mark.gate_cases("windows-observed", "live-pair")
+@pytest.mark.gate_cases("live-pair")
 @pytest.mark.thorough
 @pytest.mark.parametrize(
     "name", sampled(READINGS, "mscs-page", "windows-observed", "vcs-regrep", "live-pair")

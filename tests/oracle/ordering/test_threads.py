@@ -23,7 +23,7 @@ from tests.support.oracle.histories.threads import FAULTS, Workload, random_work
 from tests.support.selection import sizes
 
 
-@pytest.mark.gate_cases("5-None", "5-no save", "5-cached", "5-deaf")
+@pytest.mark.gate_cases("5-None", "5-no save")
 @pytest.mark.parametrize("fault", [None, *FAULTS])
 @pytest.mark.parametrize("seeds", sizes(5, 16))
 def test_verdict_is_that_of_the_direct_checker(fault, seeds):

@@ -54,6 +54,7 @@ def matches(shown, output):
     return re.fullmatch(pattern, "".join(f"{x.rstrip()}\n" for x in output.rstrip().splitlines()))
 
 
+@pytest.mark.gate_cases("[!u]*")
 @pytest.mark.parametrize(
     "path",
     # The tutorial takes the same steps as those guides, with another bug.

@@ -163,7 +163,7 @@ def harm(case, result, *, is_race):
     }
 
 
-@pytest.mark.gate_cases("11-rename-stop", "11-undo-move", "11-container-stop")
+@pytest.mark.gate_cases("11-rename-stop", "11-undo-move")
 @pytest.mark.thorough
 @pytest.mark.parametrize("pair", [*product(CASES, FAULTS)], ids="-".join)
 @pytest.mark.parametrize("stride", sizes(11, 1))

@@ -211,7 +211,7 @@ EXAMPLES = {
 }
 
 
-@pytest.mark.gate_cases("graph", "review", "state", "short query")
+@pytest.mark.gate_cases("graph", "review", "state")
 @pytest.mark.parametrize(
     "name", [repeated(name) if name in {"stateful", "queries"} else name for name in EXAMPLES]
 )

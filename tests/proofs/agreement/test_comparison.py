@@ -45,6 +45,7 @@ PINNED = {
 
 SMALLEST = next(scope for scope in FINITE_SCOPES if scope.name == "nested roots")
 LARGE = {
+    "live-pair",
     "observed, backup",
     "observed, nested roots",
     "one possible owner",
@@ -63,7 +64,6 @@ LARGE = {
 SLOW = {
     "two nodes, one key",
     "shared root",
-    "live-pair",
     "nested roots, saved",
     "lost copies",
 }

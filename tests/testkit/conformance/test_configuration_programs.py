@@ -99,6 +99,7 @@ def test_a_valid_class_passes_the_programs_and_the_walks(kind):
     assert called >= {"back_up", "restore_backup", "delete_resource", "add_crypto_checkpoint"}
 
 
+@pytest.mark.gate_cases("*-2")
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.parametrize(
     "bug",

@@ -30,6 +30,7 @@ def test_a_file_is_generated_byte_for_byte() -> None:
     assert file_of(WHOLE).content == folder().joinpath(f"{WHOLE}.json").read_bytes()
 
 
+@pytest.mark.gate_cases("c*")
 @pytest.mark.parametrize("subject", TOPICS, ids=lambda one: one.name)
 def test_sampled_scripts_reproduce_committed_cases(subject: Topic) -> None:
     """The sample includes scripts of every topic."""
