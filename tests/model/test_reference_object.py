@@ -199,7 +199,7 @@ def test_an_unknown_name_is_a_key_error_that_lists_the_names(call, facts):
     assert_facts(str(error.value), *facts)
 
 
-RAW_VALUE = f" or a {RawValue.__module__}.RawValue; next"
+RAW_VALUE = f" or a {RawValue.__module__}.RawValue"
 
 
 @pytest.mark.parametrize(
@@ -215,8 +215,12 @@ RAW_VALUE = f" or a {RawValue.__module__}.RawValue; next"
         (lambda: ReferenceCluster().online(None), "None for the argument resource; allowed: text"),
         (lambda: ReferenceCluster().online(5), "next: correct the argument$"),
         (lambda: ReferenceCluster().move("G", "N2"), 'unknown group "G"; allowed'),
-        (lambda: ReferenceCluster().set_value("N1", KEY, "Port", 2**40), RAW_VALUE),
+        (
+            lambda: ReferenceCluster().set_value("N1", KEY, "Port", 2**40),
+            f"{RAW_VALUE} or bytes or",
+        ),
         (lambda: ReferenceCluster(registry={"N1": {KEY: {"Port": 2**40}}}), RAW_VALUE),
+        (lambda: ReferenceCluster(owners={"SQL": "N7"}), 'unknown node "N7" at owners.SQL'),
         (lambda: ReferenceCluster(nodes=[]), "without nodes"),
         (lambda: ReferenceCluster().state(None), "the resource as text"),
         (lambda: ReferenceCluster().owner(1), "the group as text"),

@@ -5,14 +5,16 @@ value and the expected type, and finds the mapping key that msgspec shows only a
 """
 
 import re
+from collections.abc import Mapping
 from copy import copy
 from functools import cache
-from typing import TypeVar, cast
+from typing import Final, TypeVar, cast
 
 import msgspec
 
-from clusckpt.files.locations import Fault, LocatedFault, Location, Source, value_at
+from clusckpt.files.locations import Fault, LocatedFault, Location, PythonCall, Source, value_at
 from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
+from clusckpt_spec.formats.values import RawValue
 
 
 @cache
@@ -46,35 +48,7 @@ def fields_of(info: msgspec.inspect.Type) -> list[str]:
     return tag + [field.encode_name for field in info.fields]
 
 
-def expectation(info: msgspec.inspect.Type) -> str:  # noqa: PLR0911 - one for each type
-    """Describe in words which values a type accepts.
-
-    >>> expectation(msgspec.inspect.type_info(str | None))
-    'text or null'
-    """
-    match info:
-        case msgspec.inspect.UnionType():
-            return " or ".join(expectation(member) for member in info.types)
-        case msgspec.inspect.LiteralType(values=values) | msgspec.inspect.EnumType(cls=values):
-            return listed(str(getattr(value, "value", value)) for value in values)
-        case msgspec.inspect.StrType(pattern=str() as pattern):
-            return f"text that matches {pattern}"
-        case msgspec.inspect.IntType(ge=int() as minimum, le=int() as maximum):
-            return f"an integer from {minimum} to {maximum}"
-        case msgspec.inspect.FloatType(gt=int() | float() as limit):
-            return f"a number above {limit:g}"
-        case msgspec.inspect.StructType():
-            needed = [name for name in fields_of(info) if name not in _optional_fields(info)]
-            return f"an object with the fields {listed(needed)}" if needed else "an object"
-        case _:
-            return _SIMPLE_TYPES.get(type(info), "a JSON value")
-
-
-def _optional_fields(info: msgspec.inspect.StructType) -> set[str]:
-    return {field.encode_name for field in info.fields if not field.required}
-
-
-_SIMPLE_TYPES: dict[type[msgspec.inspect.Type], str] = {
+_DOCUMENT_TYPES: Final[Mapping[type, str]] = {
     msgspec.inspect.StrType: "text",
     msgspec.inspect.IntType: "an integer",
     msgspec.inspect.FloatType: "a number",
@@ -84,6 +58,45 @@ _SIMPLE_TYPES: dict[type[msgspec.inspect.Type], str] = {
     msgspec.inspect.VarTupleType: "a list",
     msgspec.inspect.ListType: "a list",
 }
+_PYTHON_TYPES: Final[Mapping[type, str]] = {
+    **_DOCUMENT_TYPES,
+    msgspec.inspect.BoolType: "True or False",
+    msgspec.inspect.NoneType: "None",
+    msgspec.inspect.DictType: "a dict",
+    RawValue: f"a {RawValue.__module__}.RawValue",
+}
+
+
+def expectation(  # noqa: PLR0911 - one for each type
+    info: msgspec.inspect.Type, names: Mapping[type, str] = _DOCUMENT_TYPES
+) -> str:
+    """Describe in words which values a type accepts. `names` has the words for the simple types.
+
+    >>> expectation(msgspec.inspect.type_info(str | None))
+    'text or null'
+    """
+    match info:
+        case msgspec.inspect.UnionType():
+            return " or ".join(expectation(member, names) for member in info.types)
+        case msgspec.inspect.LiteralType(values=values) | msgspec.inspect.EnumType(cls=values):
+            return listed(str(getattr(value, "value", value)) for value in values)
+        case msgspec.inspect.StrType(pattern=str() as pattern):
+            return f"text that matches {pattern}"
+        case msgspec.inspect.IntType(ge=int() as minimum, le=int() as maximum):
+            return f"an integer from {minimum} to {maximum}"
+        case msgspec.inspect.FloatType(gt=int() | float() as limit):
+            return f"a number above {limit:g}"
+        case msgspec.inspect.StructType(cls=structure) if structure in names:
+            return names[structure]
+        case msgspec.inspect.StructType():
+            needed = [name for name in fields_of(info) if name not in _optional_fields(info)]
+            return f"an object with the fields {listed(needed)}" if needed else "an object"
+        case _:
+            return names.get(type(info), "a JSON value")
+
+
+def _optional_fields(info: msgspec.inspect.StructType) -> set[str]:
+    return {field.encode_name for field in info.fields if not field.required}
 
 
 def _child_type(info: msgspec.inspect.Type, step: str | int) -> msgspec.inspect.Type | None:
@@ -106,6 +119,7 @@ def _child_type(info: msgspec.inspect.Type, step: str | int) -> msgspec.inspect.
 Structure = TypeVar("Structure")
 
 SEE_FORMAT_DOCS = "see docs/reference/formats.md for the format"
+_MAKE_A_LIST = "put the value in square brackets to make it a list"
 
 _PATH = re.compile(r" - at `(\$[^`]*)`$")
 _PATH_PART = re.compile(r"\.(?P<field>\w+)|\[(?P<index>\d+)\]|(?P<entry>\[\.\.\.\])")
@@ -128,7 +142,7 @@ def to_struct(content: object, kind: type[Structure], source: Source) -> Structu
         return msgspec.convert(content, kind)
     except msgspec.ValidationError as error:
         message = str(error)
-        raise source.refusal(*_explain(message, content, kind)) from error
+        raise source.refusal(*_explain(message, content, kind, source)) from error
 
 
 def plain(value: object, source: Source) -> object:
@@ -156,7 +170,7 @@ def plain(value: object, source: Source) -> object:
         raise source.refusal((), fault) from error
 
 
-def _explain(message: str, content: object, kind: type) -> LocatedFault:
+def _explain(message: str, content: object, kind: type, source: Source) -> LocatedFault:
     """Turn a msgspec error message into a fault and its location."""
     location = _location(message, content, kind)
     expected = type_at(kind, location)
@@ -167,7 +181,23 @@ def _explain(message: str, content: object, kind: type) -> LocatedFault:
     if message.startswith(_UNKNOWN):
         return _unknown_field(message, content, kind, location)
     value = value_at(content, location)
+    if isinstance(source, PythonCall):
+        return location, _invalid_argument(value, expected, source)
     return location, Fault(invalid(value), allowed, _advice(value, allowed))
+
+
+def _invalid_argument(value: object, expected: msgspec.inspect.Type, call: PythonCall) -> Fault:
+    """Return the fault for a wrong type or range, in the terms of Python."""
+    is_constant = value is None or isinstance(value, bool)
+    came = f"invalid value {value}" if is_constant else invalid(value)
+    allowed = expectation(expected, _PYTHON_TYPES)
+    if _PYTHON_TYPES[RawValue] in allowed:
+        if call.converts_values:
+            allowed += " or bytes or a list of str"
+        return Fault(came, allowed, "use a RawValue for any other type, such as REG_QWORD")
+    if allowed == "a list" and isinstance(value, str):
+        return Fault(came, allowed, _MAKE_A_LIST)
+    return Fault(came, allowed, "correct the argument")
 
 
 def _unknown_field(message: str, content: object, kind: type, parent: Location) -> LocatedFault:
@@ -195,7 +225,7 @@ def _advice(value: object, allowed: str) -> str:
     if wants_text and isinstance(value, (bool, int, float)):
         return "put the value in double quotes; unquoted numbers, yes and no are not read as text"
     if allowed == "a list" and isinstance(value, str):
-        return "put the value in square brackets to make it a list"
+        return _MAKE_A_LIST
     return f"correct the value; {SEE_FORMAT_DOCS}"
 
 

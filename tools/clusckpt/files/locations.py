@@ -4,13 +4,12 @@ A check yields a `Fault` with a `Location` and knows nothing about files. A `Sou
 into an exception with the file name and line.
 """
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final, NamedTuple, Protocol, cast
+from typing import NamedTuple, Protocol, cast
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import cut, invalid
+from clusckpt.files.messages import cut
 from clusckpt.files.syntax import Scalar, Token
 
 Location = tuple[str | int, ...]
@@ -53,48 +52,24 @@ class FileLine:
         return error_at(self.path, self.line, self.prefix + location, fault)
 
 
-_RAW_VALUE: Final = "a clusckpt_spec.formats.values.RawValue"
-_PYTHON_TYPES: Final = {
-    'an object with the fields "type", "hex"': _RAW_VALUE,
-    "an object": "a dict",
-    "true or false": "True or False",
-    "null": "None",
-}
-"""The types of a document, as an error names them, and their names in Python."""
-
-_PYTHON_CONSTANTS: Final = {
-    invalid(value): f"invalid value {value}" for value in (None, True, False)
-}
-
-
 @dataclass(frozen=True, slots=True)
 class PythonCall(FileLine):
-    """The arguments of a call, which are validated like a trace line. `path` names the callee."""
+    """The arguments of a call, which are validated like a trace line. `path` names the callee.
+
+    With `converts_values`, the callee also takes bytes or a list of strings as a registry value.
+    """
+
+    converts_values: bool = False
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
-        """Return the exception for a fault, in the terms of Python."""
+        """Return the exception for a fault, which names the argument."""
         location = self.prefix + location
-        if fault.came.startswith("invalid value"):
-            fault = _in_python_terms(fault)
         if len(location) != 1:
             return error_at(self.path, self.line, location, fault)
         argument = format_location(location)
         is_named = fault.came.startswith((f"unknown {argument}", "unknown field"))
         came = fault.came if is_named else f"{fault.came} for the argument {argument}"
         return UnusableInput(self.path, self.line, came, fault.allowed, fault.advice)
-
-
-def _in_python_terms(fault: Fault) -> Fault:
-    """Reword the fault of a value with the wrong type or range, which speaks of JSON and YAML."""
-    allowed = fault.allowed
-    for in_document, in_python in _PYTHON_TYPES.items():
-        allowed = re.sub(f"(^|(?<= or )){in_document}(?=$| or )", in_python, allowed)
-    advice = fault.advice
-    if _RAW_VALUE in allowed:
-        advice = "use a RawValue for any other type, such as REG_QWORD"
-    elif "docs/reference/formats.md" in advice or "unquoted" in advice:
-        advice = "correct the argument"
-    return Fault(_PYTHON_CONSTANTS.get(fault.came, fault.came), allowed, advice)
 
 
 def error_at(path: str, line: int | None, location: Location, fault: Fault) -> UnusableInput:

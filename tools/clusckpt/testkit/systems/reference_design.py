@@ -83,6 +83,9 @@ def described(keywords: Mapping[str, object]) -> Cluster:
         for name, keys in roots.items()
     )
     owners = by_name("owners", "group", names.values())
+    named_owners = [(("owners", group), node) for group, node in given.get("owners", {}).items()]
+    for location, fault in KnownNames("node", nodes).unknown(named_owners):
+        raise PythonCall(PLACE).refusal(location, fault)
     # Without an owner, the model takes the first node that can host the group.
     first = None if possible else next(iter(nodes), None)
     placed = tuple(Group(name, owners.get(folded, first)) for folded, name in names.items())
