@@ -3,6 +3,7 @@
 
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
+from threading import Thread
 
 import pytest
 
@@ -170,6 +171,15 @@ def test_a_replaced_operation_is_not_a_pass(oracle, system):
 
     with pytest.warns(UndecidedWarning, match=r"move\(\) was replaced"):
         oracle.warn()
+
+
+def test_a_thread_can_be_started_with_a_keyword(oracle):
+    system = oracle.watch(PlainCluster)
+    thread = Thread(target=system.online, args=["SQL"])
+    Thread.start(self=thread)
+    thread.join()
+
+    assert oracle.judgement.kind == "conforms"
 
 
 def test_an_operation_on_a_thread_of_the_object_is_not_a_pass(oracle):

@@ -12,9 +12,10 @@ from clusckpt.pytest_plugin.interception import wrap_function
 _STARTED_BY: Final = WeakKeyDictionary[Thread, Thread]()
 
 
-def _start(start: Callable[[Thread], None], thread: Thread) -> None:
-    _STARTED_BY[thread] = current_thread()
-    start(thread)
+def _start(start: Callable[[Thread], None], self: Thread) -> None:
+    # The parameter has the name that it has in `Thread.start`, which a caller may use as a keyword.
+    _STARTED_BY[self] = current_thread()
+    start(self)
 
 
 class Threads:
