@@ -390,8 +390,9 @@ class GroupHistory:
             # Unless it was seen online since, this is the stop of that move, which should be over.
             last = self._state_poll if self._labels.get(member) == ONLINE else None
             return last is None or precedes(last, cause)
-        only_starts = kind in {events.NodeCrash, events.NodeJoin}
-        return not (label == STOPPING and only_starts)
+        if kind in {events.NodeCrash, events.NodeJoin}:
+            return label != STOPPING  # These events start a member, but cause no orderly stop.
+        return True
 
     def _is_new_stop(self, poll: Moment, member: Resource, label: str | None) -> bool:
         """Return whether a poll shows a stop that is a part of a restart, or is still going on.
