@@ -54,16 +54,13 @@ def matches(shown, output):
     return re.fullmatch(pattern, "".join(f"{x.rstrip()}\n" for x in output.rstrip().splitlines()))
 
 
-@pytest.mark.gate_cases("[!u]*")
+# The tutorial takes the same steps as these guides, with another bug.
+LIKE_THE_TUTORIAL = {"test-with-hypothesis", "verify-an-implementation"}
+
+
 @pytest.mark.parametrize(
     "path",
-    # The tutorial takes the same steps as those guides, with another bug.
-    [
-        repeated(page)
-        if page.stem in {"test-with-hypothesis", "verify-an-implementation"}
-        else page
-        for page in PAGES
-    ],
+    [repeated(page) if page.stem in LIKE_THE_TUTORIAL else page for page in PAGES],
     ids=lambda path: path.stem,
 )
 def test_a_reader_can_follow_the_page(path, tmp_path, monkeypatch):

@@ -211,7 +211,7 @@ def assert_complete(case, result, consent="no"):
         assert (f"{group} has no node to fail over to" in result.output) == is_stuck
 
 
-@pytest.mark.gate_cases("[17]")
+@pytest.mark.gate_cases("1", "7")
 @pytest.mark.parametrize("seed", sampled(range(300), 1, 2, 5, 7, 11))
 def test_a_script_repairs_everything_or_changes_nothing(tmp_path, record_property, seed):
     random = Random(seed)  # noqa: S311 - repeatable

@@ -43,7 +43,6 @@ def outcome_of(case):
     return "passed"
 
 
-@pytest.mark.gate_cases("0.3.0*", "0.1[2-5].0*")
 @pytest.mark.parametrize("name", QUICK)
 def test_an_example_keeps_its_outcome(name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
