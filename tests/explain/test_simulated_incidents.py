@@ -56,6 +56,15 @@ def test_one_fact_decides_what_is_safe(cause, then, position, given, expected):
     assert result(check(incident, facts)) == expected
 
 
+def test_the_good_value_may_be_on_a_node_that_the_facts_do_not_mention():
+    incident = Incident("changed elsewhere", "nothing", ("N3", "N1", "N2"), "at", "App")
+    given = [*NAMES.split(), "--now N2", "--now N3", "--on-list", "--owner-right"]
+    given.remove("--changed-on")
+    answer = check(incident, {name: true_facts(incident)[name] for name in given})
+
+    assert answer["good"].startswith("Possibly in the registry of the other node")
+
+
 def test_a_stopped_service_in_the_files_rules_out_that_nothing_is_wrong():
     incident = Incident("changed while stopped", "nothing", ("N1", "N2"), "at", "App")
     given = ("--key", "--service", "--then", "--owner-right", "cluster.txt")

@@ -399,9 +399,16 @@ def _good_nodes(incident: Incident, possible: list[frozenset[str]]) -> dict[str,
     if incident.names.should_be is not None:
         good = seen.having(incident.names.should_be)
         needs_no_placeholder = good or seen.has_all_values(incident.names)
-        for node in list(nodes):
-            if node in seen.values or (isinstance(node, Placeholder) and needs_no_placeholder):
+        # Without a list of nodes, the model's node may be one that the input does not mention.
+        may_be_unseen = not good and not seen.every
+        for node, is_certain in list(nodes.items()):
+            if node in seen.values:
                 del nodes[node]
+            elif isinstance(node, Placeholder) and needs_no_placeholder:
+                if is_certain and may_be_unseen:
+                    nodes[node] = False
+                else:
+                    del nodes[node]
         nodes |= dict.fromkeys(good, True)
     if incident.facts.owner_right and not nodes and not incident.doubts:
         nodes[seen.owner or Placeholder("OWNER")] = True
