@@ -96,3 +96,9 @@ def test_the_condition_for_a_key_under_services_is_stated():
     answer = printed("--setting", "Port", "--key", key, *SERVICE, *FAILOVER, "--file", PASTED)
 
     assert "cluster resource has that same name" in str(answer["now"])
+
+
+def test_a_failed_replay_shows_a_placeholder_for_a_key_that_was_not_given():
+    answer = printed("--on-owner", "no", "--then", "nothing")
+
+    assert "wrong data in <KEY OF THE SETTING>." in answer["now"][-1]["text"]

@@ -65,6 +65,15 @@ def test_the_good_value_may_be_on_a_node_that_the_facts_do_not_mention():
     assert answer["good"].startswith("Possibly in the registry of the other node")
 
 
+@pytest.mark.parametrize(("listing", "is_assumed"), [((), True), (("cluster.txt",), False)])
+def test_the_answer_says_if_it_assumes_that_it_has_the_values_of_all_nodes(listing, is_assumed):
+    incident = Incident("changed while stopped", "failover", ("N1", "N2"), "at", "App")
+    given = [*NAMES.split(), "--now N1", "--now N2", *listing]
+    answer = check(incident, {name: true_facts(incident)[name] for name in given})
+
+    assert any("are all the nodes" in line for line in answer["assumed"]) == is_assumed
+
+
 def test_a_stopped_service_in_the_files_rules_out_that_nothing_is_wrong():
     incident = Incident("changed while stopped", "nothing", ("N1", "N2"), "at", "App")
     given = ("--key", "--service", "--then", "--owner-right", "cluster.txt")

@@ -122,7 +122,7 @@ def explain(incident: Incident) -> Answer:
         return _outside_model(incident, lookalike, understood, confirmed=confirmed)
     answer = _open(incident, diagnosis) if diagnosis.cause is None else None
     answer = answer or _decided(incident, diagnosis, confirmed=confirmed)
-    assumed = (*_inferred(incident, diagnosis.facts), *answer.assumed)
+    assumed = (*_inferred(incident, diagnosis.facts), *answer.assumed, *_assumed_nodes(incident))
     answer = replace(answer, confirmed=confirmed, understood=understood, assumed=assumed)
     if not incident.names.key and answer.verdict is not Verdict.NOTHING_WRONG:
         return replace(answer, question=f"{_WHICH_KEY} {answer.question}".rstrip())
@@ -158,6 +158,16 @@ def _inferred(incident: Incident, facts: Facts) -> Iterator[str]:
     for field, value in facts.known().items():
         if incident.observed and field in incident.observed.assumed:
             yield f"{QUESTIONS[field].text} {'yes' if value else 'no'} (not in the trace)"
+
+
+def _assumed_nodes(incident: Incident) -> Iterator[str]:
+    """Without a list of nodes, the diagnosis takes the values that it has for those of all."""
+    seen = incident.nodes
+    if seen.has_all_values(incident.names) and not seen.every:
+        yield (
+            f"{', '.join(seen.values)} are all the nodes. If the cluster has another, give its "
+            "value too, with --now."
+        )
 
 
 def _outside_model(
@@ -401,11 +411,11 @@ def _good_nodes(incident: Incident, possible: list[frozenset[str]]) -> dict[str,
         needs_no_placeholder = good or seen.has_all_values(incident.names)
         # Without a list of nodes, the model's node may be one that the input does not mention.
         may_be_unseen = not good and not seen.every
-        for node, is_certain in list(nodes.items()):
+        for node in list(nodes):
             if node in seen.values:
                 del nodes[node]
             elif isinstance(node, Placeholder) and needs_no_placeholder:
-                if is_certain and may_be_unseen:
+                if may_be_unseen:
                     nodes[node] = False
                 else:
                     del nodes[node]

@@ -19,6 +19,7 @@ from clusckpt.design.plans.replay import (
     with_captures,
 )
 from clusckpt.design.plans.required import required_by
+from clusckpt.pages.powershell import Placeholder, literal
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import FoldedPath, fold, lies_under
 from clusckpt_model.registry import RegistryKey, find
@@ -257,7 +258,8 @@ def _check_end(
             except StepRefused as error:
                 return Failure(Property.FIXES, None, f"{goal.resource} can fail{when}: {error}")
             if not all(goal.is_on(s.nodes[s.owner_of(fold(goal.resource))]) for s in states):
-                detail = f"{goal.resource} can find wrong data in {goal.key}{when}"
+                key = literal(goal.key) if isinstance(goal.key, Placeholder) else goal.key
+                detail = f"{goal.resource} can find wrong data in {key}{when}"
                 return Failure(Property.FIXES, None, detail)
     return None
 
