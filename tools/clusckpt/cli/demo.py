@@ -133,8 +133,7 @@ def _prove(console: Console) -> bool:
         "again, on any node. The exceptions are a collision, a nested root, a removal, a database "
         "restore and a lost copy.",
         "   clusckpt prove also checks the rest, such as liveness and that no claim is vacuous.",
-        "   Field reports differ from these rules: "
-        "clusckpt prove --reading windows-observed --summary",
+        "   For what field reports show, run: clusckpt prove --reading windows-observed --summary",
     )
     is_proved = all(verdict.truth is Truth.PROVED for verdict in (*formulas, theorem))
     return is_proved and prove.exit_status(verdicts) == 0
