@@ -199,14 +199,14 @@ def test_an_unknown_name_is_a_key_error_that_lists_the_names(call, facts):
     assert_facts(str(error.value), *facts)
 
 
-RAW_VALUE = f" or a {RawValue.__module__}.RawValue"
+RAW_VALUE = f" or a {RawValue.__module__}.RawValue or bytes or a list of str; next"
 
 
 @pytest.mark.parametrize(
     ("mistake", "named"),
     [
         (lambda: ReferenceCluster(possible_owners={"SQL": "N1"}), "use possible_owners="),
-        (lambda: ReferenceCluster(possible_owners={"SQL": ["N3"]}), 'unknown node "N3"'),
+        (lambda: ReferenceCluster(possible_owners={"SQL": ["N3"]}), '"N3" at possible_owners.SQL'),
         (lambda: ReferenceCluster(dependencies={"SLQ": []}), 'unknown resource "SLQ"'),
         (lambda: ReferenceCluster(containers={"SQL": ["Box"]}), '"Box"'),
         (lambda: ReferenceCluster(owners={"sql": "N1", "SQL": "N2"}), "duplicate group"),
@@ -215,10 +215,13 @@ RAW_VALUE = f" or a {RawValue.__module__}.RawValue"
         (lambda: ReferenceCluster().online(None), "None for the argument resource; allowed: text"),
         (lambda: ReferenceCluster().online(5), "next: correct the argument$"),
         (lambda: ReferenceCluster().move("G", "N2"), 'unknown group "G"; allowed'),
-        (
-            lambda: ReferenceCluster().set_value("N1", KEY, "Port", 2**40),
-            f"{RAW_VALUE} or bytes or",
-        ),
+        (lambda: ReferenceCluster().set_value("N1", KEY, "Port", 2**40), RAW_VALUE),
+        (lambda: ReferenceCluster().set_value("N1", KEY, "Port", {}), "RawValue; next"),
+        (lambda: ReferenceCluster().set_value("N1", KEY, "List", ["a", True]), "value True at"),
+        (lambda: ReferenceCluster().perform(None), "invalid value None"),
+        (lambda: ReferenceCluster(reading=None), "invalid value None"),
+        (lambda: ReferenceCluster(["N1"]), "allowed: a clusckpt_spec.formats.cluster.Cluster"),
+        (lambda: ReferenceCluster(dependencies={"SQL": ["IP"]}), '"IP" at dependencies.SQL'),
         (lambda: ReferenceCluster(registry={"N1": {KEY: {"Port": 2**40}}}), RAW_VALUE),
         (lambda: ReferenceCluster(owners={"SQL": "N7"}), 'unknown node "N7" at owners.SQL'),
         (lambda: ReferenceCluster(nodes=[]), "without nodes"),

@@ -125,7 +125,7 @@ def header(**changed: object) -> Header:
         (
             lambda: initial_state(header(registry={"N1": {KEY: {"Port": 1.5}}})),
             f"initial_state: got invalid value 1.5 at registry.N1.{KEY}.Port",
-            VALUE,
+            VALUE.replace("; next", " or bytes or a list of str; next"),
         ),
         (
             lambda: initial_state(header(cluster=Cluster(CLUSTER_FORMAT, "N1", (), ()))),
@@ -164,7 +164,7 @@ def header(**changed: object) -> Header:
             'rulebook: got invalid value "mscs-pages"',
             a_reading("mscs-page"),
         ),
-        (lambda: rulebook(None), "rulebook: got invalid value null", a_reading("windows-observed")),
+        (lambda: rulebook(None), "rulebook: got invalid value None", a_reading("windows-observed")),
     ],
 )
 def test_invalid_arguments_raise_unusable_input(

@@ -134,7 +134,7 @@ def test_begin_raises_the_violation_of_the_previous_trace(oracle: CheckpointOrac
             "got invalid value 7; allowed: a Header; ",
         ),
         (lambda one: one.saw(NodeCrash), '\'>; allowed: an event such as NodeCrash("N1"), or '),
-        (lambda one: one.saw(None), "got invalid value null; allowed: an event such as"),
+        (lambda one: one.saw(None), "got invalid value None; allowed: an event such as"),
         (lambda one: one.saw("NodeCrash", node="N1", state={}), 'did you mean "states"?'),
         (lambda one: one.saw("NodeCrash", node="N1", return_=0), 'did you mean "returned"?'),
         (lambda one: one.saw(NodeCrash("N1"), node="N2"), 'got duplicate field "node"'),
@@ -146,7 +146,7 @@ def test_begin_raises_the_violation_of_the_previous_trace(oracle: CheckpointOrac
         (lambda _: CheckpointOracle(MSCS_PAGE), "; allowed: a list of readings; next: use ["),
         (
             lambda _: CheckpointOracle([]),
-            "got invalid value null; allowed: a list of readings; next: use [",
+            "got invalid value None; allowed: a list of readings; next: use [",
         ),
         (lambda _: CheckpointOracle(["mscs-page"]), 'next: use reading("mscs-page")'),
     ],

@@ -10,7 +10,7 @@ from clusckpt.checking.options import ALL, CheckOptions, checked_budget
 from clusckpt.checking.verdict import check_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.logs import Log, grouped
-from clusckpt.files.messages import invalid
+from clusckpt.files.messages import invalid_argument
 from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle.api import checked_trace, named_reading, named_rule, require_iterable
 from clusckpt_spec.formats.check import CheckReport
@@ -81,13 +81,15 @@ def check(
         wrong = next((source for source in given if not isinstance(source, Source)), given)
         place = "check"
         allowed = "Trace objects or file paths"
-        raise UnusableInput(place, None, invalid(wrong), allowed, 'use check("trace.jsonl")')
+        raise UnusableInput(
+            place, None, invalid_argument(wrong), allowed, 'use check("trace.jsonl")'
+        )
     flags: tuple[object, ...] = (assume_failures, evidence, other_readings, strict)
     for flag in flags:
         if not isinstance(flag, bool | None):
             place = "check"
             allowed = "True or False"
-            raise UnusableInput(place, None, invalid(flag), allowed, "pass a bool")
+            raise UnusableInput(place, None, invalid_argument(flag), allowed, "pass a bool")
     require_iterable("check", require, "a list of rule IDs", 'use require=["CKPT-CAPTURE-ONLINE"]')
     chosen = None if reading is None or reading == ALL else named_reading("check", reading)
     argument = reading.name if isinstance(reading, Reading) else str(reading)

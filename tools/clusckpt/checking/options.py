@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import invalid, shell_command
+from clusckpt.files.messages import invalid_argument, shell_command
 from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt.oracle.common import Policy, is_from_system
 from clusckpt_spec.formats.trace import Header
@@ -30,7 +30,9 @@ def checked_budget(place: str, factor: object) -> float:
         or not 0 < factor <= MAX_BUDGET
     ):
         allowed = f"a number above 0, up to {MAX_BUDGET}"
-        raise UnusableInput(place, None, invalid(factor), allowed, "use 10 for ten times the work")
+        raise UnusableInput(
+            place, None, invalid_argument(factor), allowed, "use 10 for ten times the work"
+        )
     return factor
 
 

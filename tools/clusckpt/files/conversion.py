@@ -13,7 +13,8 @@ from typing import Final, TypeVar, cast
 import msgspec
 
 from clusckpt.files.locations import Fault, LocatedFault, Location, PythonCall, Source, value_at
-from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
+from clusckpt.files.messages import did_you_mean, invalid, invalid_argument, listed, quoted
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import RawValue
 
 
@@ -64,6 +65,7 @@ _PYTHON_TYPES: Final[Mapping[type, str]] = {
     msgspec.inspect.NoneType: "None",
     msgspec.inspect.DictType: "a dict",
     RawValue: f"a {RawValue.__module__}.RawValue",
+    Cluster: f"a {Cluster.__module__}.Cluster",
 }
 
 
@@ -174,7 +176,8 @@ def _explain(message: str, content: object, kind: type, source: Source) -> Locat
     """Turn a msgspec error message into a fault and its location."""
     location = _location(message, content, kind)
     expected = type_at(kind, location)
-    allowed = expectation(expected)
+    is_call = isinstance(source, PythonCall)
+    allowed = expectation(expected, _PYTHON_TYPES if is_call else _DOCUMENT_TYPES)
     if missing := _MISSING.match(message):
         problem = f"missing field {quoted(missing.group(1))}"
         return location, Fault(problem, allowed, f"add the field; {SEE_FORMAT_DOCS}")
@@ -182,14 +185,13 @@ def _explain(message: str, content: object, kind: type, source: Source) -> Locat
         return _unknown_field(message, content, kind, location)
     value = value_at(content, location)
     if isinstance(source, PythonCall):
-        return location, _invalid_argument(value, expected, source)
+        return location, _argument_fault(value, expected, source)
     return location, Fault(invalid(value), allowed, _advice(value, allowed))
 
 
-def _invalid_argument(value: object, expected: msgspec.inspect.Type, call: PythonCall) -> Fault:
+def _argument_fault(value: object, expected: msgspec.inspect.Type, call: PythonCall) -> Fault:
     """Return the fault for a wrong type or range, in the terms of Python."""
-    is_constant = value is None or isinstance(value, bool)
-    came = f"invalid value {value}" if is_constant else invalid(value)
+    came = invalid_argument(value)
     allowed = expectation(expected, _PYTHON_TYPES)
     if _PYTHON_TYPES[RawValue] in allowed:
         if call.converts_values:

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
-from clusckpt.files.locations import Fault, FileLine, Location
+from clusckpt.files.locations import Fault, FileLine, Location, PythonCall
 from clusckpt.files.messages import invalid
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats.trace import Moment, Observation
@@ -146,7 +146,7 @@ def plain_value(value: PythonValue, place: str) -> WrittenValue:
     RawValue(type='REG_BINARY', hex='41')
     """
     if isinstance(value, bytes | bytearray | memoryview | list | tuple):
-        return RawValue(**with_plain_values(value, ((),), FileLine(place)))
+        return RawValue(**with_plain_values(value, ((),), PythonCall(place, None, ("value",))))
     return value
 
 
@@ -158,7 +158,8 @@ def _converted(
             if not isinstance(item, str) or "\0" in item:
                 allowed = "text without a null character, as in any REG_MULTI_SZ"
                 advice = 'for other data, write {"type": "REG_BINARY", "hex": "00ff"}'
-                raise source.refusal((*location, index), Fault(invalid(item), allowed, advice))
+                came = source.invalid(item)
+                raise source.refusal((*location, index), Fault(came, allowed, advice))
         text = "".join(f"{item}\0" for item in content) + "\0"
         data = text.encode("utf-16-le", "surrogatepass")
         return {"type": RegistryType.REG_MULTI_SZ.name, "hex": data.hex()}

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import NamedTuple, Protocol, cast
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import cut
+from clusckpt.files.messages import cut, invalid, invalid_argument
 from clusckpt.files.syntax import Scalar, Token
 
 Location = tuple[str | int, ...]
@@ -51,6 +51,10 @@ class FileLine:
         """Return the exception for a fault at a location."""
         return error_at(self.path, self.line, self.prefix + location, fault)
 
+    def invalid(self, value: object) -> str:
+        """Describe a value of the wrong type or range, in the terms of JSON."""
+        return invalid(value)
+
 
 @dataclass(frozen=True, slots=True)
 class PythonCall(FileLine):
@@ -60,6 +64,10 @@ class PythonCall(FileLine):
     """
 
     converts_values: bool = False
+
+    def invalid(self, value: object) -> str:
+        """Describe a value of the wrong type or range, in the terms of Python."""
+        return invalid_argument(value)
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
         """Return the exception for a fault, which names the argument."""

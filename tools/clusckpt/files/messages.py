@@ -112,6 +112,19 @@ def invalid(value: object) -> str:
     )
 
 
+def invalid_argument(value: object) -> str:
+    """Describe an argument of a Python call as `invalid` does, but in the terms of Python.
+
+    >>> invalid_argument(None), invalid_argument({"a": 1})
+    ('invalid value None', 'invalid value (a dict of length 1)')
+    """
+    if value is None or isinstance(value, bool):
+        return f"invalid value {value}"
+    if isinstance(value, Mapping):
+        return f"invalid value (a dict of length {len(value)})"
+    return invalid(value)
+
+
 def listed(names: Iterable[str]) -> str:
     """Format a list of names in quotes, showing at most twelve.
 

@@ -7,7 +7,7 @@ from typing import Final, cast
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.conversion import plain
 from clusckpt.files.locations import Fault, FileLine
-from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
+from clusckpt.files.messages import did_you_mean, invalid_argument, listed, quoted
 from clusckpt.files.trace_line import LINE_CALLS
 from clusckpt.oracle.api import checked_header
 from clusckpt.testkit.systems.small_cluster import SmallCluster
@@ -68,7 +68,9 @@ def _event_fields(call: object, source: FileLine) -> Fields:
     if isinstance(call, Event | Mapping):
         return _plain(call, source)
     allowed = 'an event such as NodeCrash("N1"), or the name of a call'
-    raise source.refusal((), Fault(invalid(call), allowed, "pass an event object or a call name"))
+    raise source.refusal(
+        (), Fault(invalid_argument(call), allowed, "pass an event object or a call name")
+    )
 
 
 def _plain(given: object, source: FileLine) -> Fields:

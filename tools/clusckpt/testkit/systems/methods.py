@@ -6,7 +6,7 @@ from itertools import takewhile
 from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
+from clusckpt.files.messages import did_you_mean, invalid_argument, listed, quoted
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Capabilities
@@ -205,7 +205,7 @@ def declared_features(target: Any, *, is_watched: bool = False) -> frozenset[str
     allowed = f"a list with some of {listed(FEATURES)}"
     if isinstance(features, str | Mapping) or not isinstance(features, Collection):
         advice = 'write checkpoint_features = ["deletion"], for example'
-        raise InvalidFeatures(place, None, invalid(features), allowed, advice)
+        raise InvalidFeatures(place, None, invalid_argument(features), allowed, advice)
     for feature in map(str, features):
         if feature not in FEATURES:
             problem = f"unknown feature {quoted(feature)}"

@@ -54,6 +54,14 @@ def _checked(name: str, value: object) -> Any:  # noqa: ANN401 - its type depend
         raise UnusableInput(PLACE, None, error.came, error.allowed, advice) from None
 
 
+def _require_known(given: Mapping[str, Any], keyword: str, known: KnownNames) -> None:
+    """Check the names in a keyword's values here, so that the error names the keyword."""
+    for key, value in given.get(keyword, {}).items():
+        names = [value] if isinstance(value, str) else value
+        for location, fault in known.unknown(((keyword, key), name) for name in names):
+            raise PythonCall(PLACE).refusal(location, fault)
+
+
 def described(keywords: Mapping[str, object]) -> Cluster:
     """Return the design that keywords describe. Names in them ignore case, as everywhere."""
     given = {name: _checked(name, value) for name, value in keywords.items()}
@@ -83,9 +91,9 @@ def described(keywords: Mapping[str, object]) -> Cluster:
         for name, keys in roots.items()
     )
     owners = by_name("owners", "group", names.values())
-    named_owners = [(("owners", group), node) for group, node in given.get("owners", {}).items()]
-    for location, fault in KnownNames("node", nodes).unknown(named_owners):
-        raise PythonCall(PLACE).refusal(location, fault)
+    _require_known(given, "owners", KnownNames("node", nodes))
+    _require_known(given, "possible_owners", KnownNames("node", nodes))
+    _require_known(given, "dependencies", KnownNames("resource", roots))
     # Without an owner, the model takes the first node that can host the group.
     first = None if possible else next(iter(nodes), None)
     placed = tuple(Group(name, owners.get(folded, first)) for folded, name in names.items())
