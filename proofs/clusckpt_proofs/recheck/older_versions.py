@@ -36,6 +36,7 @@ RELEASED = {
     "0.13.0": "5f2d2ed08574 f51b80a4e71f 5cfc33ef9c7e 4460e376f817 5217330065a8 73f3e3fb65f9",
     "0.14.0": "81690a170d01 1985dd461fae c5efab910a7a 0ba97127d95b ccc665cb1d8b f7dc2a40d9e9",
     "0.15.0": "81690a170d01 1985dd461fae c5efab910a7a 0ba97127d95b ccc665cb1d8b f7dc2a40d9e9",
+    "0.16.0": "81690a170d01 1985dd461fae c5efab910a7a 0ba97127d95b ccc665cb1d8b f7dc2a40d9e9",
 }
 """For each release, the `names_digest` of the obligations that it certified under each reading.
 

@@ -180,6 +180,10 @@ DOCUMENTS = {
     "0.15.0/conformance-named-values.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.15.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
     "0.15.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.16.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.16.0/cluster.json": "clusckpt_spec.formats.cluster:Cluster",
+    "0.16.0/review-remark.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.16.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -217,6 +221,8 @@ DATA += ["0.12.0/cluster.yaml", "0.12.0/trace-backup.jsonl", "0.12.0/trace-watch
 DATA += [name for name in DOCUMENTS if name.startswith(("0.13.0/", "0.14.0/", "0.15.0/"))]
 DATA += sorted(f"0.13.0/{path.name}" for path in RELEASED.glob("0.13.0/trace*.jsonl"))
 DATA += sorted(f"0.15.0/{path.name}" for path in RELEASED.glob("0.15.0/trace*.jsonl"))
+DATA += [name for name in DOCUMENTS if name.startswith("0.16.0/")]
+DATA += sorted(f"0.16.0/{path.name}" for path in RELEASED.glob("0.16.0/trace*.jsonl"))
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"

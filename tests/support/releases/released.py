@@ -23,7 +23,7 @@ from tests.support.programs import perl
 RELEASED = Path(__file__).parents[2] / "data" / "released"
 RELEASES = (
     RELEASED,
-    *(RELEASED / f"0.{minor}.0" for minor in range(2, 16)),
+    *(RELEASED / f"0.{minor}.0" for minor in range(2, 17)),
 )
 
 

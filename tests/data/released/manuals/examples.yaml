@@ -363,7 +363,7 @@
 
 0.6.0-tool:
   source: docs/examples/test_tool.py
-  releases: [0.6.0, 0.7.0, 0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.6.0, 0.7.0, 0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [passed]
   files:
     test_tool.py: &0_6_0-tool-test_tool |
@@ -641,7 +641,7 @@
 
 0.8.0-readme:
   source: README.md
-  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [passed]
   files:
     test_example.py: *0_7_0-readme-test_example
@@ -686,7 +686,7 @@
 
 0.8.0-lost-setting-machine:
   source: docs/examples/test_lost_setting.py
-  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [RuleBroken]
   files:
     test_lost_setting.py: *0_7_0-lost-setting-machine-test_lost_setting
@@ -694,7 +694,7 @@
 
 0.8.0-replicator-machine:
   source: docs/examples/test_replicator.py
-  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [passed]
   files:
     test_replicator.py: *0_7_0-replicator-machine-test_replicator
@@ -702,7 +702,7 @@
 
 0.8.0-two-instances-machine:
   source: docs/examples/test_two_instances.py
-  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [passed, passed]
   files:
     test_two_instances.py: |
@@ -782,7 +782,7 @@
 
 0.8.0-test-with-hypothesis-machine:
   source: docs/how-to/test-with-hypothesis.md
-  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [RuleBroken]
   files:
     test_example.py: |
@@ -815,7 +815,7 @@
 
 0.8.0-tutorial-machine:
   source: docs/tutorial.md
-  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [RuleBroken]
   files:
     test_example.py: *0_7_0-tutorial-machine-test_example
@@ -832,7 +832,7 @@
 
 0.8.0-tutorial:
   source: docs/tutorial.md
-  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.8.0, 0.9.0, 0.10.0, 0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [RuleBroken]
   files:
     test_example.py: *0_7_0-tutorial-test_example
@@ -860,7 +860,7 @@
 
 0.11.0-use-the-oracle:
   source: docs/how-to/use-the-oracle.md
-  releases: [0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.11.0, 0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [RuleBroken]
   files:
     test_example.py: |
@@ -888,7 +888,7 @@
 
 0.12.0-use-the-oracle:
   source: docs/how-to/use-the-oracle.md
-  releases: [0.12.0, 0.13.0, 0.14.0, 0.15.0]
+  releases: [0.12.0, 0.13.0, 0.14.0, 0.15.0, 0.16.0]
   outcomes: [passed]
   files:
     test_example.py: |
@@ -905,7 +905,7 @@
 
 0.14.0-use-the-oracle:
   source: docs/how-to/use-the-oracle.md
-  releases: [0.14.0, 0.15.0]
+  releases: [0.14.0, 0.15.0, 0.16.0]
   outcomes: [passed]
   files:
     test_example.py: |
