@@ -1,6 +1,7 @@
 """The last read of `watch`: at the end of a test, of an example of Hypothesis, or of a block."""
-# ruff: noqa: D101
+# ruff: noqa: D101, D102
 
+import asyncio
 from contextlib import closing, suppress
 
 import pytest
@@ -168,3 +169,85 @@ def test_a_failed_last_read_names_a_call_that_helps(pytester):
     assert "Only the read that watch makes at the end of the test failed" in with_method
     assert "call close() on the object" in with_method
     assert "call checkpoint_oracle.check() and then checkpoint_oracle.close()" in without_method
+
+
+class Purges(Mine):
+    reads = 0
+
+    def __exit__(self, *_):
+        self.count()
+
+    async def __aenter__(self):
+        return self
+
+    async def __aexit__(self, *_):
+        self.count()
+
+    def read_key(self, node, key):
+        self.reads += 1
+        return super().read_key(node, key)
+
+    def count(self):
+        return len(self.keys)
+
+    def purge(self):
+        self.keys["N1"].clear()
+
+
+def after_block(system):
+    with system:
+        written(system)
+    return system
+
+
+def after_async_block(system):
+    async def block():
+        async with system:
+            written(system)
+
+    asyncio.run(block())
+    return system
+
+
+@pytest.mark.parametrize(
+    ("block", "name"), [(after_block, "__exit__()"), (after_async_block, "__aexit__()")]
+)
+def test_a_helper_after_a_block_is_followed_by_a_read(oracle, block, name):
+    system = block(oracle.watch(Purges))
+    system.count()
+    assert not oracle.undecided_reason
+
+    system.purge()
+    oracle.check_at_end()
+
+    assert f"{name} and purge()" in oracle.undecided_reason
+
+
+@pytest.mark.parametrize("block", [after_block, after_async_block])
+def test_nothing_is_read_after_a_block_without_a_later_helper(oracle, block):
+    class Stops(Purges):
+        def __exit__(self, *error):
+            self.reads = 0
+            super().__exit__(*error)
+            self.count()
+
+        async def __aexit__(self, *error):
+            self.reads = 0
+            await super().__aexit__(*error)
+            self.count()
+
+    system = block(oracle.watch(Stops))
+    oracle.check_at_end()
+
+    assert system.reads == 0
+    assert not oracle.undecided_reason
+
+
+def test_a_helper_of_an_object_that_cannot_be_read_any_more_leaves_the_test_undecided(oracle):
+    class Closes(Purges):
+        def __exit__(self, *_):
+            self.keys = {}
+
+    assert after_block(oracle.watch(Closes)).count() == 0
+
+    assert "could not be read after __exit__() and count()" in oracle.undecided_reason

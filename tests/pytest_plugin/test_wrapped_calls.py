@@ -1,15 +1,22 @@
 """What `watch` wraps can still be copied, and unusual forms of a call are still checked."""
+# ruff: noqa: D102, D107
 
 import pickle
+import subprocess
+import sys
+import threading
 from contextlib import closing
 from copy import copy, deepcopy
+from unittest import mock
 
 import pytest
 
-from clusckpt import ReferenceCluster
+from clusckpt import MemoryCopier, ReferenceCluster
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
+from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.events import RegCreateKeyEx
 from tests.support.habit_classes import KEY, WRITE, Correct
+from tests.support.selection import REPOSITORY
 
 
 @pytest.fixture
@@ -72,3 +79,96 @@ def test_a_requested_check_reads_after_the_with_block(oracle):
 
     with pytest.raises(RuleBroken):
         oracle.check()
+
+
+def test_a_stored_bound_method_equals_one_that_is_taken_after_the_test():
+    class Listens(Correct):
+        def __init__(self, *start):
+            super().__init__(*start)
+            self.listeners = {self.on_change}
+
+        def on_change(self):
+            pass
+
+    with closing(CheckpointOracle()) as oracle:
+        system = oracle.watch(Listens)
+
+    assert system.on_change in system.listeners
+
+
+class Background(Correct):
+    """Starts a thread when it is created, and at each move."""
+
+    def __init__(self, *start):
+        super().__init__(*start)
+        threading.Thread(target=int).start()
+
+    def move(self, group, node):
+        threading.Thread(target=int).start()
+        super().move(group, node)
+
+
+@pytest.mark.parametrize("autospec", [None, True])
+@pytest.mark.parametrize("is_early", [True, False], ids=["before watch", "after watch"])
+def test_a_mock_of_start_gets_its_own_arguments_and_is_not_kept(oracle, autospec, is_early):
+    real = vars(threading.Thread)["start"]
+    system = None if is_early else oracle.watch(Background)
+    with mock.patch("threading.Thread.start", autospec=autospec) as start:
+        (system or oracle.watch(Background)).move("G", "N2")
+
+    assert [len(call.args) for call in start.call_args_list] == [bool(autospec)] * (1 + is_early)
+    assert vars(threading.Thread)["start"] is real
+
+
+FIRST_WATCH = """
+import sys
+from unittest import mock
+from clusckpt.pytest_plugin import CheckpointOracle
+from tests.support.plain_cluster import PlainCluster
+
+with mock.patch("threading.Thread") as mocked:
+    CheckpointOracle().watch(PlainCluster).online("SQL")
+CheckpointOracle().watch(PlainCluster).online("SQL")
+for name, module in [*sys.modules.items()]:
+    if "main__" not in name and any(value is mocked for value in vars(module).values()):
+        sys.exit(name)
+"""
+
+
+def test_no_module_keeps_a_mock_of_thread_under_which_it_was_imported():
+    command = [sys.executable, "-c", FIRST_WATCH]
+    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, check=False)  # noqa: S603
+
+    assert (done.returncode, done.stderr) == (0, "")
+
+
+class Copies(MemoryCopier):
+    """Inherits every operation."""
+
+    def capture(self, node, root):
+        return self.read_tree(node, root)
+
+    def restore(self, node, root, copy):
+        self.delete_key(node, root)
+        self.write_tree(node, copy)
+
+
+class Overrides(Copies):
+    """Accepts what its base class accepts."""
+
+    def move(self, group, node):
+        return super().move(group, node) or None
+
+
+@pytest.mark.parametrize(("kind", "is_decided"), [(Copies, True), (Overrides, False)])
+@pytest.mark.parametrize(("node", "error"), [("N9", KeyError), ("N2", SystemFault)])
+def test_a_caught_error_is_undecided_only_for_a_method_of_the_user(
+    oracle, kind, is_decided, node, error
+):
+    system = oracle.watch(kind)
+    system.online("SQL")
+    system.crash("N2")
+    with pytest.raises(error):
+        system.move("G", node)
+
+    assert ("raised nothing" not in oracle.undecided_reason) == is_decided

@@ -2,6 +2,7 @@
 
 import re
 import runpy
+import sys
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
@@ -14,6 +15,7 @@ import pytest
 from hypothesis import Phase, settings
 from hypothesis.internal.conjecture import providers
 from hypothesis.internal.conjecture.shrinker import Shrinker
+from hypothesis.internal.scrutineer import Tracer
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 
 import clusckpt
@@ -207,3 +209,19 @@ def test_programs_do_not_depend_on_imported_modules(monkeypatch):
         nullcontext,
     )
     assert generated() != first
+
+
+@pytest.mark.parametrize("owner", ["hypothesis", "a debugger"])
+def test_only_the_tracer_of_hypothesis_is_suspended(owner):
+    tracer = Tracer(should_trace=True).trace if owner == "hypothesis" else lambda *_: None
+    earlier = sys.gettrace()
+    sys.settrace(tracer)
+    try:
+        with internals.untraced():
+            inside = sys.gettrace()
+        after = sys.gettrace()
+    finally:
+        sys.settrace(earlier)
+
+    assert inside is (None if owner == "hypothesis" else tracer)
+    assert after is tracer

@@ -18,7 +18,8 @@ Method = Callable[..., Any]
 EXITS: Final = ("__exit__", "__aexit__")
 
 _HANDLERS: Final[dict[int, Method]] = {}
-_USERS: Final = Counter["_Wrapper"]()
+_USERS: Final = Counter[int]()
+"""By the `id` of a wrapper, how many calls of `wrap_function` still need it."""
 
 
 class _Wrapper:
@@ -41,6 +42,13 @@ class _Wrapper:
 
     def __delattr__(self, name: str) -> None:
         delattr(self.__wrapped__, name)
+
+    def __eq__(self, other: object) -> bool:
+        """Keep a bound method that the object has stored equal to one that it takes later."""
+        return bool(self.__wrapped__ == other)
+
+    def __hash__(self) -> int:
+        return hash(self.__wrapped__)
 
     def __repr__(self) -> str:
         return repr(self.__wrapped__)
@@ -67,14 +75,14 @@ def wrap_function(owner: type, name: str, call: Method, undo: ExitStack) -> None
     if type(wrapper) is not _ClassWrapper:
         wrapper = _ClassWrapper(wrapper, partial(call, wrapper))
         setattr(owner, name, wrapper)
-    _USERS[wrapper] += 1
+    _USERS[id(wrapper)] += 1
     undo.callback(_unwrap, owner, name, wrapper)
 
 
 def _unwrap(owner: type, name: str, wrapper: _Wrapper) -> None:
-    _USERS[wrapper] -= 1
-    if not _USERS[wrapper]:
-        del _USERS[wrapper]
+    _USERS[id(wrapper)] -= 1
+    if not _USERS[id(wrapper)]:
+        del _USERS[id(wrapper)]
         if vars(owner).get(name) is wrapper:
             setattr(owner, name, wrapper.__wrapped__)
 

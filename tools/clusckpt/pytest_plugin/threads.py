@@ -1,21 +1,56 @@
-"""Tell the threads of a watched object from those of its test."""
+"""Tell the threads of a watched object from those of its test.
 
+A test may mock `threading.Thread` or its `start` at any time, even before this module is imported.
+So nothing here takes the class from that name.
+"""
+
+from __future__ import annotations
+
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
-from threading import Thread, current_thread
-from threading import enumerate as running_threads
-from typing import Final
+from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
 
 from clusckpt.pytest_plugin.interception import wrap_function
 
-_STARTED_BY: Final = WeakKeyDictionary[Thread, Thread]()
+if TYPE_CHECKING:
+    from threading import Thread
+
+_STARTED_BY: Final[WeakKeyDictionary[Thread, Thread]] = WeakKeyDictionary()
 
 
 def _start(start: Callable[[Thread], None], self: Thread) -> None:
     # The parameter has the name that it has in `Thread.start`, which a caller may use as a keyword.
-    _STARTED_BY[self] = current_thread()
+    _STARTED_BY[self] = threading.current_thread()
     start(self)
+
+
+def _thread_class() -> type:
+    *_, real, _ = type(threading.main_thread()).__mro__
+    return real
+
+
+@contextmanager
+def unmocked_threads() -> Iterator[None]:
+    """Restore `threading.Thread` for an import, because a module would keep a mock for ever."""
+    present = threading.Thread
+    vars(threading)["Thread"] = _thread_class()
+    try:
+        yield
+    finally:
+        vars(threading)["Thread"] = present
+
+
+@contextmanager
+def _recording_starts() -> Iterator[None]:
+    """Record which thread starts which, unless the test has replaced `Thread.start`."""
+    thread_class = _thread_class()
+    start = vars(thread_class)["start"]
+    with ExitStack() as undo:
+        if getattr(start, "__globals__", None) is vars(threading):
+            wrap_function(thread_class, "start", _start, undo)
+        yield
 
 
 class Threads:
@@ -25,9 +60,8 @@ class Threads:
         own: the threads of the object.
     """
 
-    def __init__(self, undo: ExitStack) -> None:
-        """Record which thread starts which, until `undo` is closed."""
-        wrap_function(Thread, "start", _start, undo)
+    def __init__(self) -> None:
+        """Start without any thread of the object."""
         self.own: set[Thread] = set()
         self._bystanders: set[Thread] | None = None
         self._of_call: set[Thread] = set()
@@ -47,12 +81,13 @@ class Threads:
     @contextmanager
     def call(self) -> Iterator[None]:
         """Run the object's code. The threads that it starts in this block are its own."""
-        self._of_call = {current_thread(), *self.own}
-        before = set(running_threads())
-        self._bystanders = before - self._of_call
-        try:
-            yield
-        finally:
-            started = set(running_threads()) - before
-            self.own = (self.own & before) | {t for t in started if not self.is_bystander(t)}
-            self._bystanders = None
+        with _recording_starts():
+            self._of_call = {threading.current_thread(), *self.own}
+            before = set(threading.enumerate())
+            self._bystanders = before - self._of_call
+            try:
+                yield
+            finally:
+                started = set(threading.enumerate()) - before
+                self.own = (self.own & before) | {t for t in started if not self.is_bystander(t)}
+                self._bystanders = None
