@@ -31,11 +31,24 @@ _ADDRESS: Final = re.compile(
 )
 """Matches "IPv6 Tunnel Address", a translation such as "IP-Adresse", "PayIP2" and "AG_10.0.0.5"."""
 
+_IP_NUMBER: Final = re.compile(
+    r"[0-9]{1,3}(?:\.[0-9]{1,3}){3} | [0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2}",
+    re.IGNORECASE | re.VERBOSE,
+)
+"""Matches an IPv4 number, and the start of an IPv6 number such as "fd00::5"."""
+
 
 def is_address(resource: Resource) -> bool:
-    """Return whether a resource is an IP address. Without a type, its name may show that."""
-    name = "" if resource.registry_checkpoints else resource.name  # such as "VoIP Gateway"
-    return _ADDRESS.search(resource.type or name) is not None
+    """Return whether a resource is an IP address. Without a type, its name may show that.
+
+    Addresses rarely have checkpoints. So "IP Camera Service" with a checkpoint is none, and only a
+    number, as in "IP Address 10.0.1.5", shows that such a resource is one.
+    """
+    if resource.type:
+        return _ADDRESS.search(resource.type) is not None
+    if resource.registry_checkpoints and not _IP_NUMBER.search(resource.name):
+        return False
+    return _ADDRESS.search(resource.name) is not None
 
 
 def is_network_name(resource_type: str) -> bool:
