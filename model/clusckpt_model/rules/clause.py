@@ -20,14 +20,20 @@ from clusckpt_spec.register.record import RuleID
 
 Function = TypeVar("Function", bound=Callable[..., Any])
 
-_CLAUSES: dict[str, tuple[RuleID, ...]] = {}
+_CLAUSES: dict[Callable[..., Any], tuple[RuleID, ...]] = {}
 
 
 def clause(*rules: RuleID) -> Callable[[Function], Function]:
-    """Return a decorator that registers a function as implementing the given rules."""
+    """Return a decorator that registers a function as implementing the given rules.
+
+    The decorator raises `ValueError` for a function that is a clause already.
+    """
 
     def mark(function: Function) -> Function:
-        _CLAUSES[f"{function.__module__}.{function.__qualname__}"] = rules
+        if function in _CLAUSES:
+            message = f"{function.__qualname__} has @clause twice; list all of its rules in one"
+            raise ValueError(message)
+        _CLAUSES[function] = rules
         return function
 
     return mark
@@ -40,7 +46,11 @@ def clauses() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
     >>> [str(rule) for rule in dict(clauses())["clusckpt_model.rules.capture.capture_now"]]
     ['CKPT-CAPTURE-ONLINE', 'CKPT-KB-CAPTURE-ONLINE']
     """
-    yield from sorted(_CLAUSES.items())
+    named = {
+        f"{function.__module__}.{function.__qualname__}": rules
+        for function, rules in _CLAUSES.items()
+    }
+    yield from sorted(named.items())
 
 
 class LogEntry(Struct, frozen=True):

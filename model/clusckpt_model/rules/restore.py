@@ -158,7 +158,6 @@ def with_restored(
     return state.with_resource(name, replace(state.resources[name], restored=restored))
 
 
-@clause(RuleID.CRYPTO_CONTAINERS)
 @clause(RuleID.RESTORE_BEFORE_ONLINE)
 def without_overlapping_restores(
     state: ClusterState, name: Folded, dropped: CheckpointName
@@ -176,6 +175,7 @@ def without_overlapping_restores(
     return with_restored(state, name, frozenset(kept))
 
 
+@clause(RuleID.CRYPTO_CONTAINERS)
 def _restore_container(
     transition: Transition, node: Folded, checkpoint: Checkpoint, copy: Container
 ) -> Transition:

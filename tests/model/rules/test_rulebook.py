@@ -12,6 +12,8 @@ from clusckpt_model.rules import (
     clauses,
     rulebook,
 )
+from clusckpt_model.rules.capture import capture_now
+from clusckpt_model.rules.clause import clause
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import READINGS, Product, Reading
 from clusckpt_spec.register import RuleID
@@ -48,6 +50,11 @@ def test_every_clause_cites_a_rule() -> None:
 
     assert all(name.startswith("clusckpt_model.") and rules for name, rules in found.items())
     assert found["clusckpt_model.rules.capture.capture_now"][0] is RuleID.CAPTURE_ONLINE
+
+
+def test_a_function_cannot_be_a_clause_twice():
+    with pytest.raises(ValueError, match="capture_now has @clause twice"):
+        clause(RuleID.INSTANCES)(capture_now)
 
 
 def test_a_rulebook_prints_its_reading_and_what_differs():
