@@ -5,6 +5,10 @@ from z3 import And, Implies, Not
 
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import invariant, step_property
+from clusckpt_proofs.queries.design_parts import PartChooser
+from tests.support.selection import REPOSITORY
+
+OFFICE = REPOSITORY / "tests" / "data" / "queries" / "office.yaml"
 
 
 @step_property(r="resource", q="resource", p="key", j="key", k="key", i="key")
@@ -26,3 +30,20 @@ def test_the_report_of_a_failed_induction_names_the_option_for_another_size():
 
     assert result.verdict == "not inductive"
     assert "--scope" in str(result)
+
+
+@invariant(p="key", k="key")
+def fax_data_never_enters_the_spooler_copy(s, p, k):
+    return Implies(s.stored("Spooler", p), Not(s.copy_origin("Spooler", p, k, "Fax")))
+
+
+def test_the_first_part_of_a_design_has_no_resource_that_the_query_does_not_need(monkeypatch):
+    def first_part(chooser, effort):
+        raise LookupError(next(parts(chooser, effort)))
+
+    parts = PartChooser.parts
+    monkeypatch.setattr(PartChooser, "parts", first_part)
+    with pytest.raises(LookupError) as raised:
+        check_invariant(fax_data_never_enters_the_spooler_copy, design=OFFICE, steps=8)
+
+    assert {member.name for member in raised.value.args[0].members} == {"Spooler", "Fax"}

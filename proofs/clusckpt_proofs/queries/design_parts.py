@@ -149,13 +149,16 @@ class PartChooser:
         if "Key" in self._universal:
             for r in resources:
                 terms.append(facts.has_first_root(r))
-        stay = [s.owner(r) == FIRST_OWNER(r) for r in (*resources, *facts.resources.values())]
+        chosen = [*resources, *facts.resources.values()]
+        stay = [s.owner(r) == FIRST_OWNER(r) for r in chosen]
         preferred = [z3.And([*map(IS_ROOT, keys)]), z3.Or(not stay, *stay), z3.And(stay)]
-        model = _preferred_model(terms, preferred, effort)
+        # An unrelated key would add its own resource to the part, and slow down the search.
+        related = [z3.Or([s.covers(r, k) for r in chosen]) for k in keys if chosen]
+        model = _preferred_model(terms, preferred, related, effort)
         yield self._choice(model, self._witnesses if model else [])
         while model and resources:
             terms.append(z3.Or([NUMBER(r) != model.eval(NUMBER(r)) for r in resources]))
-            if model := _preferred_model(terms, preferred, effort):
+            if model := _preferred_model(terms, preferred, related, effort):
                 yield self._choice(model, self._witnesses)
 
     def _choice(self, model: z3.ModelRef, witnesses: Sequence[Term]) -> _Choice:
@@ -222,16 +225,26 @@ class PartChooser:
         return replace(part, nodes=_few_nodes(design, part, choice.nodes))
 
 
-def _preferred_model(terms: list[Term], preferred: list[Term], effort: Effort) -> z3.ModelRef:
-    """Return a model of `terms` and of the longest possible prefix of `preferred`, or None."""
+def _preferred_model(
+    terms: list[Term], preferred: list[Term], optional: list[Term], effort: Effort
+) -> z3.ModelRef:
+    """Return a model of `terms` and of the longest possible prefix of `preferred`, or None.
+
+    If it can, the model also satisfies the `optional` terms.
+    """
+    model = None
     deadline = min(effort.now() + _SECONDS_PER_STATE, effort.after(0.25))
     with suppress(TimeoutError):
         for count in reversed(range(len(preferred) + 1)):
             solver = z3.Solver()
             solver.add(*terms, *preferred[:count])
             if effort.is_satisfiable(solver, deadline):
-                return solver.model()
-    return None
+                model = solver.model()
+                solver.add(*optional)
+                if optional and effort.is_satisfiable(solver, deadline):
+                    model = solver.model()
+                break
+    return model
 
 
 def _nested_roots(members: Sequence[Member]) -> Iterator[str]:
