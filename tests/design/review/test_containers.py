@@ -133,6 +133,19 @@ def test_explain_keeps_the_cause_of_a_registry_key_beside_a_lost_container():
     assert "not on the checkpoint list" in unwrapped(done.stdout)
 
 
+@pytest.mark.parametrize(
+    "options", ["", "--service Billing", "--service Payroll --now N1=1 --should-be 2"]
+)
+def test_explain_only_notes_an_event_that_need_not_be_the_described_incident(options):
+    facts = "--then failover --online no --on-list yes"
+    done = run("explain", "--file", "03-event-1121.txt", *facts.split(), *options.split())
+    report = unwrapped(done.stdout)
+
+    assert done.returncode == 0
+    assert "while the service was stopped" in report
+    assert "Event 1121 shows" in report
+
+
 @pytest.mark.parametrize("hidden", [False, True], ids=["names", "pseudonyms"])
 @pytest.mark.parametrize(
     ("first", "second", "status"),

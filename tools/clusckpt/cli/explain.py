@@ -190,9 +190,11 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     registry_key = "" if about_key else parse_key_option(key)
     names = Names(setting, registry_key, service, changed_on, running_on, right)
     incident = read_incident(facts, names, values, inputs, traces)
-    if about_key or not (key or containers.shows_registry_loss(incident, read)):
-        evidence = (*about_key, *containers.losses(incident, read, traces))
-        incident = replace(incident, containers=evidence)
+    has_values = bool(key or values) or right is not None
+    if about_key or not (has_values or containers.shows_registry_loss(incident, read)):
+        is_described = bool(facts.known() or question) and not about_key
+        lost = containers.losses(incident, read, traces, service=service, is_described=is_described)
+        incident = replace(incident, containers=(*about_key, *lost))
     if at_terminal() and not (incident.observed or incident.containers):
         named = ask_names(incident)
         answers = ask_facts(read_incident(facts, named, values, inputs, traces)).facts
@@ -201,6 +203,8 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         incident = ask_placeholders(replace(incident, text=question or ""))
     else:
         incident = replace(incident, text=_description(incident, question))
+    if not incident.containers:
+        incident = replace(incident, notes=(*incident.notes, *containers.notes(read)))
     repeated = [("--file", str(path)) for path in files or ()]
     repeated += (("--now", value) for value in now or ())
     incident = replace(incident, repeated=tuple(repeated))

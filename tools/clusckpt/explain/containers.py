@@ -1,6 +1,6 @@
 """Recognize an incident that is about a key container, which `explain` does not diagnose."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 
 from clusckpt.explain.diagnosis import Incident
@@ -61,17 +61,41 @@ def _sightings(incident: Incident, files: Sequence[FileFacts]) -> Iterator[Sight
                 yield entry
 
 
-def losses(
-    incident: Incident, files: Sequence[FileFacts], traces: Sequence[TraceFile]
-) -> list[str]:
-    """Return what the files show of lost keys."""
-    evidence = [
+def _failed_restores(sightings: Iterable[Sighting]) -> list[str]:
+    sentences = (
         f"Event {entry.event} shows that the keys of {entry.resource or 'a resource'} were not "
         f"restored to the container {entry.about or 'that it names'}."
-        for entry in _sightings(incident, files)
+        for entry in sightings
         if entry.event == CRYPTO_RESTORE_FAILED
-    ]
-    return [*dict.fromkeys((*evidence, *(text for trace in traces for text in _in_trace(trace))))]
+    )
+    return [*dict.fromkeys(sentences)]
+
+
+def losses(
+    incident: Incident,
+    files: Sequence[FileFacts],
+    traces: Sequence[TraceFile],
+    *,
+    service: str,
+    is_described: bool,
+) -> list[str]:
+    """Return what the files show of lost keys, if that may be the user's incident.
+
+    A System log often has an event 1121 that has nothing to do with it. So if the user has
+    described a loss, an event counts only if it names the `service` that the user named.
+    """
+    sightings = _sightings(incident, files)
+    if is_described:
+        named = {fold(service), fold(incident.names.service)} if service else set()
+        sightings = (entry for entry in sightings if fold(entry.resource) in named)
+    in_traces = (text for trace in traces for text in _in_trace(trace))
+    return [*dict.fromkeys((*_failed_restores(sightings), *in_traces))]
+
+
+def notes(files: Sequence[FileFacts]) -> list[str]:
+    """Return a note on each event 1121, for the diagnosis of a registry value."""
+    sightings = (entry for facts in files for entry in facts.sightings)
+    return [f"{text} This diagnosis does not cover that." for text in _failed_restores(sightings)]
 
 
 def shows_registry_loss(incident: Incident, files: Sequence[FileFacts]) -> bool:
