@@ -10,7 +10,13 @@ from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
 from clusckpt_model.names import fold
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_model.state import CheckpointKind, CheckpointName
-from clusckpt_spec.formats.events import CaptureDelayPasses, LoseStoredCopy
+from clusckpt_spec.formats.events import (
+    BackupClusterDatabase,
+    CaptureDelayPasses,
+    LoseStoredCopy,
+    RegOpenKeyEx,
+    RestoreClusterDatabase,
+)
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.register import RuleID
 from tests.support.pages.traces import (
@@ -86,6 +92,23 @@ def test_a_move_restores_on_the_new_owner() -> None:
 
     assert shown(moving, OWNER, ON_N2) == ("N2", "A")
     assert moved(moving) == [("restore", "N2", "A"), ("lost", "N2", "B")]
+
+
+@pytest.mark.parametrize(("value", "is_drawn"), [("old", True), ("new", False)])
+def test_a_blocked_restore_is_drawn_only_if_it_has_succeeded(value, is_drawn):
+    seen = Observation(states={"R": "Online"}, registry={"N2": {ROOT: {"v": value}}})
+    *_, moving = steps(WINDOWS_OBSERVED_RULES, ONLINE, RegOpenKeyEx("N2", ROOT), (MOVE, seen))
+
+    assert (("restore", "N2", "A") in moved(moving)) == is_drawn
+
+
+def test_the_start_after_a_restore_of_the_database_restores():
+    backup = BackupClusterDatabase("C:\\b")
+    restore = RestoreClusterDatabase("C:\\b", "N1", force=True)
+    start = ONLINE, Observation(states={"R": "Online"})
+    events = start, backup, write("later"), CaptureDelayPasses(), restore, start
+
+    assert ("restore", "N1", "A") in moved(steps(WINDOWS_OBSERVED_RULES, *events)[-1])
 
 
 def test_a_lost_copy_is_marked() -> None:

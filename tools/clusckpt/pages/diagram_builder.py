@@ -285,7 +285,7 @@ class DiagramBuilder:
         for root in self.roots:
             if root not in self._transfers:
                 self._transfers[root] = Transfers(root, self._states)
-            moves += self._transfers[root].follow(replayed.line.event, allowed)
+            moves += self._transfers[root].follow(replayed.line, allowed)
         self._states = [] if replayed.is_sample else [entry.state for entry in replayed.possible]
         if replayed.violation:  # The oracle goes on from what was observed, which no run explains.
             self._transfers.clear()

@@ -12,16 +12,34 @@ leaves no trace in them.
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
 
+from clusckpt.files.trace_line import has_succeeded
+from clusckpt.oracle.common.steps import source_of
 from clusckpt.pages.diagram import DataMove, MoveKind
 from clusckpt.pages.snapshots import NOWHERE, Place, Root
 from clusckpt_model.names import Folded, fold, overlap
 from clusckpt_model.rules.capture import local_copy
+from clusckpt_model.rules.restore import find_blocker
 from clusckpt_model.state import ClusterState, Copy
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import AnyEvent, RestoreClusterDatabase
+from clusckpt_spec.formats.trace import TraceLine
 
 _STOPPED = (ResourceState.OFFLINE, ResourceState.FAILED)
+
+
+@dataclass(slots=True)
+class _AwaitedRestore:
+    """What the runs may have restored on one node.
+
+    Attributes:
+        copies: the stored copies that they may have used. None is a root without a copy.
+        is_unproved: whether the states can no longer show what was restored, if anything was.
+    """
+
+    copies: set[Copy | None] = field(default_factory=set)
+    is_unproved: bool = False
 
 
 class Transfers:
@@ -32,7 +50,7 @@ class Transfers:
         _known: the last stored copy that all runs had, as a list of one, or an empty list.
         _owners: the nodes that may have owned the resource since then.
         _holders: by contents, the nodes that had them since then while the copy did not.
-        _restorable: for each node on which a restore is awaited, what a run may have restored.
+        _awaited: the nodes on which some run has not restored the root yet.
     """
 
     def __init__(self, root: Root, before: Sequence[ClusterState]) -> None:
@@ -41,16 +59,20 @@ class Transfers:
         self._known: list[Copy | None] = []
         self._owners: set[Folded] = set()
         self._holders = defaultdict[Copy | None, set[Folded]](set)
-        self._restorable: dict[Folded, set[Copy | None]] = {}
+        self._awaited: dict[Folded, _AwaitedRestore] = {}
         self._before: Sequence[ClusterState] = ()
         self._remember(before)
 
-    def follow(self, event: AnyEvent, states: Sequence[ClusterState]) -> list[DataMove]:
+    def follow(self, line: TraceLine, states: Sequence[ClusterState]) -> list[DataMove]:
         """Return the transfers that become certain in a step."""
+        event = line.event
         if isinstance(event, RestoreClusterDatabase) or not states:
             self._known = []  # The copy can now change without a capture.
         if not states:
-            self._restorable = {}
+            self._awaited = {}
+        elif isinstance(event, RestoreClusterDatabase) and has_succeeded(source_of(line)):
+            # Every run has stopped the resource, although some have already started it again.
+            self._awaited = {node: _AwaitedRestore() for node in states[0].nodes}
         self._owners.update(map(self._owner, states))
         if event.traits.is_write:
             node = fold(getattr(event, "node", ""))
@@ -76,14 +98,18 @@ class Transfers:
     def _restore(
         self, event: AnyEvent, states: Sequence[ClusterState], captures: Sequence[DataMove]
     ) -> Iterator[DataMove]:
-        for node, contents in [*self._restorable.items()]:
+        for node, awaited in [*self._awaited.items()]:
+            contents = awaited.copies
             done = [state for state in states if self._has_restored(state, node)]
+            awaited.is_unproved |= any(self._may_have_failed(state, node) for state in done)
             if not contents and done:
                 # A capture on this node follows the restore, and one on another precedes it.
                 is_captured = event.traits.is_write or any(move.node == node for move in captures)
                 contents.update(map(self._copy, self._before if is_captured else done))
             if done and len(done) == len(states):
-                del self._restorable[node]
+                del self._awaited[node]
+                if awaited.is_unproved:
+                    return
                 is_changed = None in contents or event.traits.is_write
                 if len(contents) > 1 and not (is_changed or any(map(self._is_shared, done))):
                     contents &= {self._tree(state, node) for state in done}  # A read has decided.
@@ -91,7 +117,7 @@ class Transfers:
                     yield self._restored(node, copy)
                 return
             if len(contents) > 1 and event.traits.is_write:
-                contents.add(None)  # The tree no longer shows which copy was restored.
+                awaited.is_unproved = True  # The tree no longer shows which copy was restored.
             if contents:
                 waiting = (s for s in states if self._owner(s) == node and s not in done)
                 contents.update(map(self._copy, waiting))
@@ -122,7 +148,7 @@ class Transfers:
         if states:
             for node in states[0].nodes:
                 if not any(self._has_restored(state, node) for state in states):
-                    self._restorable[node] = set()
+                    self._awaited[node] = _AwaitedRestore()
                 for state in states:
                     if (tree := self._tree(state, node)) != self._copy(state):
                         self._holders[tree].add(node)
@@ -148,6 +174,16 @@ class Transfers:
             resource.state not in _STOPPED
             and self._root.name in resource.restored - resource.failed
         )
+
+    def _may_have_failed(self, state: ClusterState, node: Folded) -> bool:
+        """Return whether a restore was blocked, unless the tree shows that it has happened."""
+        name = self._root.resource
+        checkpoint = state.resources[name].checkpoints.get(self._root.name)
+        if checkpoint is None or find_blocker(state, name, node, checkpoint) is None:
+            return False
+        copy = self._copy(state)
+        was_same = any(self._tree(earlier, node) == copy for earlier in self._before)
+        return was_same or self._tree(state, node) != copy
 
     def _is_shared(self, state: ClusterState) -> bool:
         """Return whether the restore of another resource can change the tree."""
