@@ -30,11 +30,11 @@ def control(verb, **fields):
     return call | (fields or {"input": KEY})
 
 
-def report(lines, *others, owner="A1"):
+def report(lines, *others, owner="A1", sites=(["A1"], ["B1"])):
     agent = {"registry_checkpoints": [{"key": KEY}], "crypto_checkpoints": [BOX]}
     resources = [
-        {"name": "Agent A", "group": "Pay", "possible_owners": ["A1"], **agent},
-        {"name": "Agent B", "group": "Pay", "possible_owners": ["B1"]},
+        {"name": "Agent A", "group": "Pay", "possible_owners": sites[0], **agent},
+        {"name": "Agent B", "group": "Pay", "possible_owners": sites[1]},
         {"name": "Payroll", "group": "Pay", "dependency_sets": [["Agent A", "Agent B"]]},
         *others,
     ]
@@ -84,10 +84,9 @@ def test_after_a_move_to_the_idle_node(lines, status):
 
 
 def test_an_alternative_is_also_idle_on_a_first_owner_that_is_no_target():
-    write = {"call": "RegSetValueEx", "node": "B1", "key": KEY, "name": "Who", "value": "new"}
     disk = {"name": "Disk", "group": "Pay", "possible_owners": ["A1"]}
 
-    assert report([write, ONLINE, read("B1", "B1")], disk, owner="B1").status == 3
+    assert report([write("B1"), ONLINE, read("B1", "B1")], disk, owner="B1").status == 3
 
 
 def test_a_service_on_two_nodes_is_still_a_violation():
@@ -100,3 +99,36 @@ def test_a_service_on_two_nodes_is_still_a_violation():
     ]
 
     assert report(lines).status == 1
+
+
+@pytest.mark.parametrize(("value", "status"), [("A1", 3), ("B1", 0)])
+def test_a_first_copy_need_not_come_from_the_idle_node(value, status):
+    assert report([ONLINE, move("A1"), read("A1", value)], owner="B1").status == status
+
+
+def write(node):
+    return {"call": "RegSetValueEx", "node": node, "key": KEY, "name": "Who", "value": "new"}
+
+
+A_IS_OFFLINE = seen(states={"Agent A": "Offline"})
+FAILED_START = ONLINE | {"resource": "Agent A", "returned": 5038}
+STOP = ONLINE | {"call": "OfflineClusterResource"}
+SURVIVES = [write("B1"), move("A1"), read("A1", "new")]
+
+WITHOUT_OWNERS = {
+    "polled": ([ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES], 3),
+    "polled later": ([ONLINE, move("B1"), *SURVIVES, move("B1"), A_IS_OFFLINE], 3),
+    "failed start": ([ONLINE, move("B1"), FAILED_START, *SURVIVES], 3),
+    "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
+    "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
+    "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),
+    "used only at home": (
+        [ONLINE, write("A1"), move("B1"), A_IS_OFFLINE, move("A1"), read("A1", "new")],
+        0,
+    ),
+}
+
+
+@pytest.mark.parametrize(("lines", "status"), WITHOUT_OWNERS.values(), ids=WITHOUT_OWNERS)
+def test_an_alternative_that_can_run_anywhere_is_idle_where_it_is_seen_so(lines, status):
+    assert report(lines, sites=(None, None)).status == status

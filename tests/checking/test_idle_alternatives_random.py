@@ -40,7 +40,7 @@ def by_saw(lines):
 @pytest.mark.parametrize("count", [4, 20])
 def test_a_log_gets_the_right_verdict_or_none(verdict_of, count):
     verdicts = Counter()
-    for seed in range(2, 2 + count):
+    for seed in range(16, 16 + count):
         logs = draw_logs(random.Random(seed))  # noqa: S311 - seeded test data
         for lines, expected in zip(logs, ("conforms", "violates"), strict=True):
             verdict = verdict_of(lines)

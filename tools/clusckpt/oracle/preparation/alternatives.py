@@ -30,7 +30,7 @@ class Alternatives:
         cluster = header.cluster
         self.header = replace(header, cluster=without_dependency_sets(cluster))
         # A class or an adapter is tested on the widened design itself.
-        self.idle = IdleCheckpoints(self.header.cluster if header.conform else cluster)
+        self.idle = IdleCheckpoints(self.header if header.conform else header)
         self._dependents = [*filter(sets_of_alternatives, cluster.resources)]
         self._groups = {fold(resource.group) for resource in self._dependents}
         self._optional: dict[Folded, Resource] = {}
@@ -87,4 +87,5 @@ class _RewrittenLines:
     lines: Iterable[TraceLine]
 
     def __iter__(self) -> Iterator[TraceLine]:
+        self.alternatives.idle.rewind()
         return map(self.alternatives.line, self.lines)

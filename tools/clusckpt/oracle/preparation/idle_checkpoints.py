@@ -7,21 +7,25 @@ A real cluster does not. That can only matter if somebody else uses the key on s
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
+from functools import cached_property
 from typing import Final
 
 from clusckpt.files.messages import quoted
 from clusckpt.oracle.common.calls import input_text
+from clusckpt.oracle.preparation.seen_idle import SeenIdle
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.containers import container_id
+from clusckpt_model.hosts import NO_NODES
+from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, overlap
-from clusckpt_model.placement import idle_members
-from clusckpt_model.registry import key_path
+from clusckpt_model.placement import idle_members, sets_of_alternatives
+from clusckpt_model.registry import find, key_path
 from clusckpt_model.rules import Part
-from clusckpt_model.state import CheckpointName
+from clusckpt_model.state import CheckpointName, ClusterState
 from clusckpt_spec.api.control_codes import control_code
-from clusckpt_spec.formats.cluster import Cluster, View
+from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.events import ClusterResourceControl, RecreateCheckpoints
-from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.register import RuleID
 
 _ABOUT_STATES: Final = (
@@ -38,16 +42,20 @@ _Checkpoint = tuple[Folded, FoldedPath]
 class IdleCheckpoints:
     """Collects the doubtful checkpoints of one trace, line by line."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        """Start with the checkpoints of a design that still has its dependency sets."""
+    def __init__(self, header: Header) -> None:
+        """Start with the checkpoints of a header that still has its dependency sets."""
+        cluster = header.cluster
+        self._header = header
         self._platform = cluster.platform
         idle = idle_members(cluster)
         self._idle_nodes = {fold(resource.name): nodes for resource, nodes in idle.items()}
-        self._names = {fold(resource.name): resource.name for resource in idle}
+        self._names = {fold(resource.name): resource.name for resource in cluster.resources}
+        has_alternatives = any(map(sets_of_alternatives, cluster.resources))
+        self._seen_idle = SeenIdle(header) if has_alternatives else None
         self._listed: dict[_Checkpoint, str] = {}  # each as it is written
         self._used: set[tuple[Folded, FoldedPath]] = set()  # by node
         self._copied: set[_Checkpoint] = set()  # those stored again, from any owner's data
-        if not idle:
+        if not has_alternatives:
             return
         for resource in cluster.resources:
             for entry in resource.registry_checkpoints:
@@ -58,10 +66,18 @@ class IdleCheckpoints:
     def _path(self, key: str, view: View = "native") -> FoldedPath:
         return key_path(key, view, self._platform)
 
+    def rewind(self) -> None:
+        """Expect the first line again."""
+        self._seen_idle = self._seen_idle and SeenIdle(self._header)
+
     def note(self, line: TraceLine) -> None:
-        """Record the keys that a line uses, and a checkpoint that it may add."""
-        if not self._idle_nodes:
+        """Record the keys that a line uses, a checkpoint that it may add, and what is idle."""
+        if not self._seen_idle:
             return
+        for name, owners in self._seen_idle.read(line):
+            known = self._idle_nodes.get(name, NO_NODES)
+            if known.isdisjoint(owners):  # Otherwise the group may be where it is known to be idle.
+                self._idle_nodes[name] = known | owners
         with suppress(InvalidPath):  # A control code may have any input.
             self._used.update(self._uses(line))
             event = line.event
@@ -90,7 +106,7 @@ class IdleCheckpoints:
             for name, containers in seen.containers.items():
                 yield from ((fold(name), _container(given)) for given in containers)
 
-    def _doubtful(self) -> Iterator[tuple[_Checkpoint, list[FoldedPath]]]:
+    def _doubtful(self, *, is_rejected: bool) -> Iterator[tuple[_Checkpoint, list[FoldedPath]]]:
         """Yield each doubtful checkpoint, with the roots whose data it may affect."""
         for name, root in self._listed:
             nodes = self._idle_nodes.get(name)
@@ -99,12 +115,31 @@ class IdleCheckpoints:
             overlapping = [(other, path) for other, path in self._listed if overlap(root, path)]
             is_shared = any(other != name for other, _ in overlapping)
             is_used = any(node in nodes and overlap(root, key) for node, key in self._used)
-            if is_shared or is_used or (name, root) in self._copied:
+            # The first copy may well be the owner's, so that gives no reason to doubt a pass.
+            may_differ = is_rejected and self._has_idle_first_copy(name, root)
+            if is_shared or is_used or may_differ or (name, root) in self._copied:
                 yield (name, root), [path for _, path in overlapping]
+
+    @cached_property
+    def _start(self) -> ClusterState:
+        return initial_state(self._header)
+
+    def _has_idle_first_copy(self, name: Folded, root: FoldedPath) -> bool:
+        """Return whether the model takes the first copy from an idle node that has its own data."""
+        start = self._start
+        idle = self._idle_nodes[name]
+        if name not in start.resources or start.owner_of(name) not in idle:
+            return False
+        data = {
+            node: find(host.registry, root) if root[0] else host.containers.get(root[1])
+            for node, host in start.nodes.items()
+        }
+        first = data[start.owner_of(name)]
+        return first is not None and any(data[node] != first for node in data.keys() - idle)
 
     def judged(self, report: Report) -> Report:
         """Return the report, or an undecided one if a doubtful checkpoint can explain it."""
-        doubtful = dict(self._doubtful())
+        doubtful = dict(self._doubtful(is_rejected=bool(report.violations)))
         if not doubtful or report.kind is VerdictKind.UNDECIDED:
             return report
         roots = [root for affected in doubtful.values() for root in affected]
