@@ -10,6 +10,7 @@ from random import Random
 from tests.support.simulation.cluster import BOX, EVENTFUL_FAULTS, FAULTS, Cluster
 from tests.support.simulation.maintenance import MAINTENANCE_FAULTS, Maintainer
 from tests.support.simulation.operations import IDLE, Operator
+from tests.support.simulation.stray_writes import write_around_transitions
 from tests.support.simulation.truth import shows_fault, shows_fault_to_operator
 
 KEY, SUBKEY, OTHER = "Software\\Acme", "Software\\Acme\\Sub", "Software\\Other"
@@ -35,6 +36,8 @@ LAYOUTS = {
     "nested keys": {"A": _A, "B": ("H", [SUBKEY], [], True)},
 }
 """For each resource: its group, its roots, its providers, and whether it keeps a log."""
+
+UNSHARED_LAYOUTS = [name for name in LAYOUTS if name not in {"shared key", "nested keys"}]
 
 SIBLING_LAYOUTS = {
     "sibling": {"Disk": _DISK, "Address": _DISK, "A": ("G", [KEY], ["Disk"], True)},
@@ -122,8 +125,7 @@ class Settings:
 
     def prepare_maintenance(self, rng):
         """Leave out what would excuse wrong data afterwards: shared keys and the `RARE` actions."""
-        names = [name for name in LAYOUTS if name not in {"shared key", "nested keys"}]
-        self.layout = LAYOUTS[rng.choice(names)]
+        self.layout = LAYOUTS[rng.choice(UNSHARED_LAYOUTS)]
         self.actions = COMMON + rng.choice([(), FAILURES, EVENTFUL])
         # If an application rarely writes, a node that it has left still has the data of its copy.
         # A lost edit then looks like a checkpoint that was added on that node.
@@ -142,7 +144,10 @@ class Settings:
 
 
 class Run:
-    """One run, which has ended. Its `kind` is "plain", "eventful", "maintenance" or "vendor"."""
+    """One run, which has ended.
+
+    Its `kind` is "plain", "eventful", "maintenance", "vendor" or "stray writes".
+    """
 
     def __init__(self, seed, fault=None, kind="plain"):
         rng = Random(seed)  # noqa: S311 - repeatable
@@ -153,7 +158,14 @@ class Run:
             self.settings.prepare_maintenance(rng)
         elif kind == "vendor":
             self.settings.actions, self.settings.requests_block = OF_VENDOR, False
+        elif kind == "stray writes":
+            self.settings.has_unique_values = True
+            self.settings.layout = LAYOUTS[rng.choice(UNSHARED_LAYOUTS)]
+            self.settings.actions = rng.choice([("move", "restart"), COMMON, COMMON + FAILURES])
         self.cluster = Cluster(self.settings, rng)
+        self.pending_writes = []
+        if kind == "stray writes":
+            self.cluster.spawn(write_around_transitions(self.cluster, self.pending_writes))
         self.operator = (Maintainer if kind == "maintenance" else Operator)(self.cluster)
         self._header = self._first_header()
         self.cluster.run(self.operator.script())

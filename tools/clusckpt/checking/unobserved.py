@@ -11,7 +11,9 @@ from typing import Final, NamedTuple
 
 from clusckpt.files.messages import counted, quoted
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, is_refused_write
+from clusckpt.oracle.common.calls import may_be_pending
 from clusckpt.oracle.explanation import added_root
+from clusckpt_model.logs.cluster import PENDING
 from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, fold, parse_path
 from clusckpt_model.registry import canonical, key_path
@@ -52,6 +54,11 @@ class WriteCoverage:
         """Return whether any line observes a stored copy."""
         scan = self._whole_scan()
         return bool(scan and scan.has_stored_copies)
+
+    def has_pending_work(self) -> bool:
+        """Return whether any line shows an unfinished start, stop or move."""
+        scan = self._whole_scan()
+        return bool(scan and scan.has_pending_work)
 
     def _whole_scan(self) -> "_Scan | None":
         if self._finished is None:
@@ -109,6 +116,7 @@ class _Scan:
         self._started: dict[Folded, int] = {}
         self._failures = self._first_failure = 0
         self.has_stored_copies = False
+        self.has_pending_work = False
 
     def read(self, index: int, line: TraceLine) -> None:
         event = line.event
@@ -133,6 +141,7 @@ class _Scan:
             root = added_root(event, self._platform)
             if root and line.returned in SUCCESS_OR_OMITTED:
                 self._roots[root].add(fold(event.resource))
+        self.has_pending_work |= may_be_pending(line) or event.traits.origin == "service"
         if line.observed:
             self._observe(index, line.observed)
 
@@ -154,6 +163,8 @@ class _Scan:
 
     def _observe(self, index: int, seen: Observation) -> None:
         self.has_stored_copies |= bool(seen.stored)
+        for state in (*seen.states.values(), *seen.groups.values()):
+            self.has_pending_work |= state.endswith(PENDING)
         for tree in seen.registry.values():
             for key, values in tree.items():
                 is_whole = seen.whole_tree or values is None

@@ -38,7 +38,7 @@ from clusckpt.oracle.decision import (
     crash_after_stop,
     longer_time,
 )
-from clusckpt.oracle.explanation import header_hint
+from clusckpt.oracle.explanation import header_hint, writes_in_transitions
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt_spec.readings import MS_CMRP
@@ -224,12 +224,17 @@ class _Check:
         advice = []
         with self._part("look for overwritten instances"):
             advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
-        if found.report.inferred or has_failure(trace):
-            with self._part("look for lost writes"):
+        with self._part("look for lost writes"):
+            may_overlap = found.trace.history or self._coverage.has_pending_work()
+            pending = writes_in_transitions(found.trace) if may_overlap else {}
+            has_failed = bool(found.report.inferred) or has_failure(trace)
+            if has_failed or pending:
                 advice += loss_advice(
                     trace,
                     found.lines,
                     found.report.inferred,
+                    pending,
+                    has_failure=has_failed,
                     has_assumptions=bool(checked.assumptions),
                 )
         with self._part("look for a lagging stored copy"):

@@ -37,3 +37,11 @@ def call_failed(line: TraceLine) -> bool:
     succeeded = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
     returned = line.returned
     return returned is not None and returned != UNKNOWN and status_number(returned) not in succeeded
+
+
+def may_be_pending(line: TraceLine) -> bool:
+    """Return whether a line's call may have left its work unfinished."""
+    returned = line.returned
+    if not returned:
+        return False
+    return returned == UNKNOWN or status_number(returned) == Status.ERROR_IO_PENDING

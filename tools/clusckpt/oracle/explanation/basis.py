@@ -86,17 +86,17 @@ def verdict_basis(
     report = report_of(
         follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
     )
-    # A follower can also be undecided at a logged capture that its rules do not allow.
-    is_stuck = report.kind is VerdictKind.UNDECIDED and watcher.is_at_capture
-    if report.violation or (is_stuck and not rules.harmless_captures):
+    # A follower can also be undecided at or after a logged capture that its rules do not allow.
+    is_stuck = report.kind is VerdictKind.UNDECIDED and watcher.has_capture
+    if report.violation or (is_stuck and not (rules.harmless_captures or is_out_of_work())):
         return None
     return watcher.basis(lines)
 
 
-def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> VerdictBasis:
+def _extend_empty_basis(basis: VerdictBasis, rest: Iterable[TraceLine]) -> VerdictBasis:
     """Extend a basis without rules to the whole trace if no later line records a result."""
     number = basis.lines
-    for line in islice(lines, number, None):
+    for line in rest:
         if has_service_status(line) or line.observed not in (None, Observation()):
             return basis
         number += 1
@@ -115,8 +115,9 @@ class _BasisWatcher:
     ) -> None:
         """Start with no rule tested."""
         self.is_done = self._is_whole = False
-        self.is_at_capture = False
+        self.has_capture = False
         self._states = self._lines = 0
+        self._numbers: set[int] = set()  # A run can have several steps for one line of the log.
         self._coverage = coverage
         self._rules = rules
         self._required = required
@@ -130,7 +131,7 @@ class _BasisWatcher:
         is_enough = bool(self._coverage.exercised) and self._lines >= MAX_BASIS_LINES
         is_at_limit = is_enough or self._states > MAX_BASIS_STATES
         self.is_done = is_at_limit and self._required <= self._coverage.tested
-        self.is_at_capture = isinstance(position.line.event, events.CaptureCheckpoint)
+        self.has_capture |= isinstance(position.line.event, events.CaptureCheckpoint)
         is_write = isinstance(position.line.event, events.RegistryWrite)
         is_needed = position.may_restore and not (self.is_done or is_write)
         self._before = position.sample() if is_needed else None
@@ -141,6 +142,7 @@ class _BasisWatcher:
         line = position.line
         self._states += follower.breadth
         self._lines += 1
+        self._numbers.add(line.number)
         if self._before is not None:
             self._note_owners(self._before)
             self._note_owners(position.sample())
@@ -176,9 +178,9 @@ class _BasisWatcher:
             return VerdictBasis(rules, tuple(sorted(self._unread.values())), self._lines)
         # Report no unread trees: a later line may still read them.
         basis = VerdictBasis(
-            rules, (), self._lines, is_whole=False, is_out_of_work=is_out_of_work()
+            rules, (), len(self._numbers), is_whole=False, is_out_of_work=is_out_of_work()
         )
-        return basis if rules else _extend_empty_basis(basis, lines)
+        return basis if rules else _extend_empty_basis(basis, islice(lines, self._lines, None))
 
 
 def _changed_trees(

@@ -1,4 +1,4 @@
-"""Find the writes that a failure has lost in a run which explains a trace.
+"""Find the writes that a failure, a start or a stop has lost in a run which explains a trace.
 
 The run may place an inferred failure or failover before a write, which is then an offline change.
 The log cannot tell that from a write that was not captured, so both count as lost.
@@ -22,12 +22,14 @@ from clusckpt.oracle.blame.seen_trees import (
     node_slots,
 )
 from clusckpt.oracle.common.calls import call_failed
-from clusckpt.oracle.common.steps import source_of
+from clusckpt.oracle.common.steps import Step, precedes, source_of
+from clusckpt.oracle.explanation.transitions import PendingWrites
 from clusckpt.oracle.explanation.written_data import written_slot
 from clusckpt_model.backups import backup_id
 from clusckpt_model.initial import initial_state
-from clusckpt_model.logs.cluster import Write
+from clusckpt_model.logs.cluster import STARTING, Write
 from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_model.registry import RegistryKey
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import InferenceRecord
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -49,29 +51,50 @@ class _Inference(NamedTuple):
 
 @dataclass(slots=True)
 class _Change:
-    """A write. It `is_at_risk` once a failure, or the `inference`, may have lost it."""
+    """A write. It `is_at_risk` once a failure, or the `inference`, may have lost it.
 
-    number: int
+    `pending` is the state that its resource may have had, if that is `STARTING` or `STOPPING`.
+    `is_unwatched` is true if the run has such a write where the resource is not online.
+    """
+
+    line: TraceLine
     position: int
     old: Data
     new: Data
+    pending: str = ""
+    is_unwatched: bool = False
     is_at_risk: bool = False
     inference: InferenceRecord | None = None
 
 
 class Loss(NamedTuple):
-    """The numbers of the lines whose writes a root has lost, and of the line that shows it."""
+    """The numbers of the lines whose writes a root has lost, and of the line that shows it.
+
+    If `is_in_transition`, no failure is needed to explain it, and `writes` has only the first.
+    """
 
     root: str
     writes: list[int]
     shown_by: int
     inference: InferenceRecord | None
+    is_in_transition: bool = False
 
 
 def find_losses(
-    header: Header, lines: Iterable[TraceLine], inferred: Sequence[InferenceRecord]
+    header: Header,
+    lines: Iterable[TraceLine],
+    inferred: Sequence[InferenceRecord],
+    pending: PendingWrites | None = None,
 ) -> Iterator[Loss]:
-    """Yield each loss that a read shows. `inferred` is what the run of `lines` infers."""
+    """Yield each loss that a read shows.
+
+    Args:
+        header: the cluster at the start.
+        lines: a run that explains the trace.
+        inferred: what that run infers.
+        pending: the writes that may overlap a start or a stop.
+    """
+    pending = pending or {}
     trees = SeenTrees(initial_state(header))
     inferences = _by_resource(lines, inferred)
     roots = {id(own): _Root(own, inferences[own.resource]) for own in trees.histories}
@@ -84,7 +107,8 @@ def find_losses(
             slot, data = written_slot(header, event)
             for history in trees.covering(slot[0]):
                 roots[id(history)].follow(position)
-                change = _Change(line.number, position, data_at(before[node], slot), data)
+                state = pending.get((line.number, history.resource), "")
+                change = _Change(line, position, data_at(before[node], slot), data, state)
                 roots[id(history)].write(node, slot, change)
         if line.observed or not event.traits.is_write:
             for root in roots.values():
@@ -94,7 +118,8 @@ def find_losses(
             for node in sorted({*map(fold, (*seen.registry, *seen.containers))}):
                 slots = node_slots(seen, node)
                 for root in roots.values():
-                    yield from root.read(node, slots, line.number)
+                    yield from root.read(node, slots, line)
+                    yield from root.read_before_start(node, slots, line, trees.nodes[node])
         trees.accept(line)
 
 
@@ -122,6 +147,9 @@ class _Root:
         self._version = history.versions[-1]
         self._changes: dict[Slot, list[_Change]] = defaultdict(list)
         self._since_start: list[_Change] = []
+        # By node, the writes that the next start there may overwrite.
+        self._before_start = defaultdict[Folded | None, dict[Slot, list[_Change]]](dict)
+        self._is_edited = False  # whether the node of the last start has had an offline change
         self._left: dict[Folded | None, _Inference] = {}  # by node, the inferred end of a run
         # For each backup, whether the write at each earlier position was at risk.
         self._backups: dict[Folded, dict[int, bool]] = {}
@@ -134,6 +162,8 @@ class _Root:
         for kind, line, _ in reversed(new):
             if kind == "start":
                 self._since_start = []
+                self._is_edited = False
+                self._add_overwritten(self._before_start.pop(self._history.restored_on, {}))
             elif kind in {"other start", "add"}:
                 # Each replaces the copy without a failure. `overwrites` reports the first.
                 self._changes.clear()
@@ -185,6 +215,7 @@ class _Root:
                     if change.position in at_risk
                 ]
             self._since_start = []
+            self._before_start.clear()
             # The history has gone back to the backup's versions, which `follow` has taken already.
             self._version = self._history.versions[-1]
 
@@ -197,15 +228,41 @@ class _Root:
         """Record a write, unless the lines themselves show that it is an offline change."""
         left = self._left.get(node)
         last = self._version
-        if last.kind == "write" and last.line and last.line.number == change.number:
+        if last.kind == "write" and last.line and last.line.number == change.line.number:
             change.old = data_at(self._history.versions[-2].tree, slot)  # after the restore
             self._since_start.append(change)
         elif not (left and change.position < left.before):
+            self._write_unwatched(node, slot, change)
             return
         if left and change.position < left.before:
             change.is_at_risk = True
             change.inference = left.record
+        self._add(slot, change)
+
+    def _write_unwatched(self, node: Folded, slot: Slot, change: _Change) -> None:
+        """Record a write that the run makes where the resource is not online."""
+        if change.pending == STARTING:  # Until that start, a read on another node shows nothing.
+            self._before_start[node].setdefault(slot, []).append(change)
+        elif change.pending:
+            self._add_unwatched(slot, change)
+        self._is_edited |= node == self._history.restored_on
+
+    def _add_overwritten(self, by_slot: dict[Slot, list[_Change]]) -> None:
+        writes = [(slot, change) for slot, own in by_slot.items() for change in own]
+        for slot, change in sorted(writes, key=lambda write: write[1].position):
+            self._add_unwatched(slot, change)
+
+    def _add_unwatched(self, slot: Slot, change: _Change) -> None:
+        change.is_unwatched = True
+        earlier = self._changes.get(slot)
+        change.old = earlier[-1].new if earlier else data_at(self._version.tree, slot)
+        self._add(slot, change)
+
+    def _add(self, slot: Slot, change: _Change) -> None:
         self._forget_undone(slot, change)
+        earlier = self._changes.get(slot)
+        if earlier and earlier[-1].is_unwatched:
+            change.old = earlier[-1].new  # which the trees of the run lack
         if change.old != change.new:
             self._changes[slot].append(change)
 
@@ -221,22 +278,58 @@ class _Root:
                 if changes and changes[-1].new is None:
                     changes.clear()
 
-    def read(self, node: Folded, slots: Slots, number: int) -> Iterator[Loss]:
+    def read(self, node: Folded, slots: Slots, line: TraceLine) -> Iterator[Loss]:
         """Yield the losses that a read shows, if the resource has last started on its node."""
-        if node != self._history.restored_on:
+        if node != self._history.restored_on or self._is_edited:
             return
         missing = [path for (path, name), data in slots.items() if name is None and data is None]
         below = (slot for path in missing for slot in self._changes if lies_under(path, slot[0]))
         lost: list[_Change] = []
+        in_transition: list[_Change] = []
         for slot, data in (dict.fromkeys(below) | slots).items():
             changes = self._changes.get(slot)
             if changes and changes[-1].new != data:
                 undone = (n for n in reversed(range(len(changes))) if changes[n].old == data)
                 first = next(undone, len(changes))
-                lost += (change for change in changes[first:] if change.is_at_risk)
-                del changes[first:]
+                gone = changes[first:]
+                lost += (change for change in gone if change.is_at_risk)
+                others = [change for change in gone if change.pending and not change.is_at_risk]
+                # The read may have come first, and of two concurrent writes either may remain.
+                others = [
+                    change
+                    for change in others
+                    if first == 0 or _precedes(changes[first - 1].line, change.line)
+                ]
+                in_transition += (change for change in others if _precedes(change.line, line))
+                changes[first:] = [change for change in others if not _precedes(change.line, line)]
         by_cause = defaultdict(list)
         for change in sorted(lost, key=attrgetter("position")):
-            by_cause[change.inference].append(change.number)
+            by_cause[change.inference].append(change.line.number)
         for inference, writes in by_cause.items():
-            yield Loss(self._history.entry.given, writes, number, inference)
+            yield Loss(self._history.entry.given, writes, line.number, inference)
+        if in_transition:
+            yield self._loss_in_transition(in_transition, line)
+
+    def read_before_start(
+        self, node: Folded, slots: Slots, line: TraceLine, written: RegistryKey
+    ) -> Iterator[Loss]:
+        """Yield a loss on a node where only the read itself shows that a restore has happened."""
+        waiting = self._before_start.get(node, {})
+        lost = []
+        for slot in waiting.keys() & slots.keys():
+            last = waiting[slot][-1]
+            is_gone = last.new == data_at(written, slot) != slots[slot]
+            if is_gone and _precedes(last.line, line):
+                lost.append(waiting.pop(slot)[-1])
+        if lost:
+            yield self._loss_in_transition(lost, line)
+
+    def _loss_in_transition(self, lost: list[_Change], read: TraceLine) -> Loss:
+        root = self._history.entry.given
+        first = min(lost, key=attrgetter("position"))
+        return Loss(root, [first.line.number], read.number, None, is_in_transition=True)
+
+
+def _precedes(first: TraceLine, second: TraceLine) -> bool:
+    """Return whether a line of the run is before a later one in every order."""
+    return not (isinstance(first, Step) and isinstance(second, Step)) or precedes(first, second)
