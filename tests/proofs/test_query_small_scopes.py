@@ -46,4 +46,5 @@ def test_the_first_part_of_a_design_has_no_resource_that_the_query_does_not_need
     with pytest.raises(LookupError) as raised:
         check_invariant(fax_data_never_enters_the_spooler_copy, design=OFFICE, steps=8)
 
-    assert {member.name for member in raised.value.args[0].members} == {"Spooler", "Fax"}
+    roots = {member.name: len(member.roots) for member in raised.value.args[0].members}
+    assert roots == {"Spooler": 1, "Fax": 1}

@@ -154,6 +154,8 @@ class PartChooser:
         preferred = [z3.And([*map(IS_ROOT, keys)]), z3.Or(not stay, *stay), z3.And(stay)]
         # An unrelated key would add its own resource to the part, and slow down the search.
         related = [z3.Or([s.covers(r, k) for r in chosen]) for k in keys if chosen]
+        # A resource gets only its roots above the keys. Without one, it cannot affect any data.
+        related += (z3.Or([s.covers(r, k) for k in keys]) for r in chosen if keys)
         model = _preferred_model(terms, preferred, related, effort)
         yield self._choice(model, self._witnesses if model else [])
         while model and resources:
@@ -230,7 +232,7 @@ def _preferred_model(
 ) -> z3.ModelRef:
     """Return a model of `terms` and of the longest possible prefix of `preferred`, or None.
 
-    If it can, the model also satisfies the `optional` terms.
+    The model also satisfies as many `optional` terms as it can, from the first on.
     """
     model = None
     deadline = min(effort.now() + _SECONDS_PER_STATE, effort.after(0.25))
@@ -240,8 +242,10 @@ def _preferred_model(
             solver.add(*terms, *preferred[:count])
             if effort.is_satisfiable(solver, deadline):
                 model = solver.model()
-                solver.add(*optional)
-                if optional and effort.is_satisfiable(solver, deadline):
+                for term in optional:
+                    solver.add(term)
+                    if not effort.is_satisfiable(solver, deadline):
+                        break
                     model = solver.model()
                 break
     return model
