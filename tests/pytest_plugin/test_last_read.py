@@ -243,6 +243,17 @@ def test_nothing_is_read_after_a_block_without_a_later_helper(oracle, block):
     assert not oracle.undecided_reason
 
 
+def test_an_async_helper_after_a_block_is_followed_by_a_read_too(oracle):
+    class Later(Purges):
+        async def purge_later(self):
+            self.keys["N1"].clear()
+
+    asyncio.run(after_block(oracle.watch(Later)).purge_later())
+    oracle.check_at_end()
+
+    assert "__exit__() and purge_later()" in oracle.undecided_reason
+
+
 def test_a_helper_of_an_object_that_cannot_be_read_any_more_leaves_the_test_undecided(oracle):
     class Closes(Purges):
         def __exit__(self, *_):

@@ -160,6 +160,18 @@ class Overrides(Copies):
         return super().move(group, node) or None
 
 
+@pytest.mark.parametrize("call", [("join", "N1"), ("join", "N9"), ("add_checkpoint", "SQL", KEY)])
+def test_an_invalid_call_of_the_base_class_has_no_effect(oracle, call):
+    system = oracle.watch(Copies)
+    system.set_value("N1", KEY, "Port", 2)
+    with pytest.raises((KeyError, SystemFault)):
+        getattr(system, call[0])(*call[1:])
+    system.online("SQL")
+    system.crash("N1")
+
+    assert not oracle.undecided_reason
+
+
 @pytest.mark.parametrize(("kind", "is_decided"), [(Copies, True), (Overrides, False)])
 @pytest.mark.parametrize(("node", "error"), [("N9", KeyError), ("N2", SystemFault)])
 def test_a_caught_error_is_undecided_only_for_a_method_of_the_user(

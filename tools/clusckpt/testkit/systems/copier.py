@@ -73,6 +73,7 @@ class Copier(ABC):
     excluded_inputs: Collection[Exclusion] = ()
 
     __resources: dict[str, Resource] = SET_BY_INIT
+    __nodes: tuple[str, ...] = SET_BY_INIT
     __up: list[str] = SET_BY_INIT
     __owners: dict[str, str] = SET_BY_INIT
     __roots: dict[str, dict[Folded, str]] = SET_BY_INIT
@@ -83,6 +84,7 @@ class Copier(ABC):
         cluster = without_dependency_sets(cluster)
         # These names are mangled, so that a subclass can use any name of its own.
         self.__resources = {resource.name: resource for resource in cluster.resources}
+        self.__nodes = cluster.nodes
         self.__up = [*cluster.nodes]
         self.__owners = {g.name: g.owner or self.__hosts(g.name)[0] for g in cluster.groups}
         self.__roots = {name: {} for name in self.__resources}
@@ -205,13 +207,15 @@ class Copier(ABC):
 
     def join(self, node: str) -> None:
         """Start a crashed node again."""
-        self.__up.append(node)
-        self.__recover()
+        if node in self.__nodes and node not in self.__up:
+            self.__up.append(node)
+            self.__recover()
 
     def add_checkpoint(self, resource: str, root: str) -> None:
         """Add a root, and capture it."""
-        self.__roots[resource][fold(root)] = root
-        self.__save(resource, [root])
+        if fold(root) not in self.__roots[resource]:
+            self.__roots[resource][fold(root)] = root
+            self.__save(resource, [root])
 
     def remove_checkpoint(self, resource: str, root: str) -> None:
         """Remove a root and its copy."""
