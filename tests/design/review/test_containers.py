@@ -113,6 +113,7 @@ def test_status_and_text_of_a_command(command, status, text):
         (f"--file design.yaml --key '{CONTAINER}' {FAILOVER}", CONTAINER),
         (f"--file design.yaml --key AcmeKeys {FAILOVER}", CONTAINER),
         (f"{EVENT} --service Payroll --then failover", "Event 1121"),
+        ("--file 03-event-1121.txt 'The private key is gone after the failover'", "Event 1121"),
         ("--file 03-lost-container.jsonl", "Line 3 of the trace"),
     ],
 )

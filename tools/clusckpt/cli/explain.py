@@ -192,7 +192,7 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     incident = read_incident(facts, names, values, inputs, traces)
     has_values = bool(key or values) or right is not None
     if about_key or not (has_values or containers.shows_registry_loss(incident, read)):
-        is_described = bool(facts.known() or question) and not about_key
+        is_described = containers.describes_setting(facts, question) and not about_key
         lost = containers.losses(incident, read, traces, service=service, is_described=is_described)
         incident = replace(incident, containers=(*about_key, *lost))
     if at_terminal() and not (incident.observed or incident.containers):

@@ -1,9 +1,12 @@
 """Recognize an incident that is about a key container, which `explain` does not diagnose."""
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
+from typing import Final
 
 from clusckpt.explain.diagnosis import Incident
+from clusckpt.explain.facts import Facts
 from clusckpt.explain.traces import MAX_LINES
 from clusckpt.files.key_checks import crypto_fault
 from clusckpt.files.trace_file import TraceFile
@@ -21,6 +24,8 @@ from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+
+_ABOUT_KEYS: Final = re.compile("crypt|container|certificate|private key|key pair", re.IGNORECASE)
 
 
 def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile]) -> list[str]:
@@ -69,6 +74,11 @@ def _failed_restores(sightings: Iterable[Sighting]) -> list[str]:
         if entry.event == CRYPTO_RESTORE_FAILED
     )
     return [*dict.fromkeys(sentences)]
+
+
+def describes_setting(facts: Facts, text: str | None) -> bool:
+    """Return whether the user has described a loss, in words that do not suggest a container."""
+    return bool(facts.known() or text) and not _ABOUT_KEYS.search(text or "")
 
 
 def losses(
