@@ -113,12 +113,24 @@ def write(node):
 A_IS_OFFLINE = seen(states={"Agent A": "Offline"})
 FAILED_START = ONLINE | {"resource": "Agent A", "returned": 5038}
 STOP = ONLINE | {"call": "OfflineClusterResource"}
+PENDING, IS_ONLINE = {"returned": 997}, seen(states={"Payroll": "Online"})
+AT_HOME = [write("A1"), read("A1", "new")]
 SURVIVES = [write("B1"), move("A1"), read("A1", "new")]
 
 WITHOUT_OWNERS = {
     "polled": ([ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES], 3),
     "polled later": ([ONLINE, move("B1"), *SURVIVES, move("B1"), A_IS_OFFLINE], 3),
     "failed start": ([ONLINE, move("B1"), FAILED_START, *SURVIVES], 3),
+    "polled during a start": ([ONLINE | PENDING, A_IS_OFFLINE, IS_ONLINE, *AT_HOME], 0),
+    "polled during a timed move": (
+        [
+            ONLINE | {"at": 1, "done": 2},
+            move("B1") | {"at": 10, "done": 20},
+            A_IS_OFFLINE | {"at": 15, "done": 15},
+            read("B1", "A1") | {"at": 30, "done": 30},
+        ],
+        0,
+    ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

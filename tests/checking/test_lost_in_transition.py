@@ -49,6 +49,8 @@ def named_by(log):
         f"{ONLINE}, 5 offline A, 10 set N1 5, 20 poll A Offline, 50-51 online A 0, 99 read N1 1",
         "1 Started A N1 1, 5 Stopped A N1, 10 set N1 5, 99 Started A N2 1",
         "10 set N1 5, 99 Started A N1 1",
+        f"{ONLINE}, 5 move G N2, 6 poll A Online, 10 set N1 5, 30 poll G N2, 99 read N2 1",
+        f"{ONLINE}, 5 move G N2, 6 poll A Online N1, 10 set N1 5, 30 poll G N2, 99 read N2 1",
         f"{ONLINE}, 5 move G N2, 6 poll A OfflinePending N1, 10 set N2 5, 99 read N2 1",
     ],
 )
@@ -69,6 +71,8 @@ def test_the_first_lost_write_and_its_read_are_named(log):
         # The read may have come first, or is on the node that the resource was leaving.
         "1-20 online A 0, 10-40 set N1 5, 30 read N1 1",
         f"{ONLINE}, 5-30 move G N2 0, 10 set N2 5, 12 read N1 1",
+        # The start of another instance has overwritten it.
+        f"{ONLINE}, 3-4 move H N1 0, 5-30 online B 0, 10 set N1 5, 99 read N1 2",
         # The write was certainly offline, or on another node.
         "10 set N1 5, 20-21 online A 0, 99 read N1 1",
         "1-20 online A 0, 10 set N2 5, 50-60 move G N2 0, 99 read N2 1",
@@ -106,6 +110,15 @@ def test_a_failure_keeps_its_own_note():
 
     assert "without an orderly stop" in text
     assert not named_lines(text)
+
+
+def test_an_offline_edit_of_another_value_hides_no_loss():
+    edit = {"call": "RegSetValueEx", "node": "N2", "key": KEY, "name": "Z", "value": 3, "at": 80}
+    lines = ONLINE, "21 set N1 5", "22 NodeCrash N1", "60 poll A Online N2", "70-71 offline A 0"
+
+    _, text = report_on(tiny_log(*lines, edit, "99 read N2 1"))
+
+    assert "lost 1 write" in text
 
 
 def test_no_loss_is_searched_unless_a_write_may_overlap_a_transition(monkeypatch):

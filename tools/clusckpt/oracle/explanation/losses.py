@@ -105,9 +105,8 @@ def find_losses(
         if isinstance(event, Write) and not call_failed(line):
             node = fold(event.node)
             slot, data = written_slot(header, event)
-            for history in trees.covering(slot[0]):
+            for history, state in _pending_states(trees.covering(slot[0]), line, pending).items():
                 roots[id(history)].follow(position)
-                state = pending.get((line.number, history.resource), "")
                 change = _Change(line, position, data_at(before[node], slot), data, state)
                 roots[id(history)].write(node, slot, change)
         if line.observed or not event.traits.is_write:
@@ -121,6 +120,15 @@ def find_losses(
                     yield from root.read(node, slots, line)
                     yield from root.read_before_start(node, slots, line, trees.nodes[node])
         trees.accept(line)
+
+
+def _pending_states(
+    covering: Iterable[CheckpointHistory], write: TraceLine, pending: PendingWrites
+) -> dict[CheckpointHistory, str]:
+    """If one instance was certainly online, another's start loses a write by a collision."""
+    states = {own: pending.get((write.number, own.resource), "") for own in covering}
+    is_online = any(own.versions[-1].line is write for own in states if not states[own])
+    return dict.fromkeys(states, "") if is_online else states
 
 
 def _by_resource(
@@ -149,7 +157,7 @@ class _Root:
         self._since_start: list[_Change] = []
         # By node, the writes that the next start there may overwrite.
         self._before_start = defaultdict[Folded | None, dict[Slot, list[_Change]]](dict)
-        self._is_edited = False  # whether the node of the last start has had an offline change
+        self._edited: set[Slot] = set()  # the offline changes on the node of the last start
         self._left: dict[Folded | None, _Inference] = {}  # by node, the inferred end of a run
         # For each backup, whether the write at each earlier position was at risk.
         self._backups: dict[Folded, dict[int, bool]] = {}
@@ -162,7 +170,7 @@ class _Root:
         for kind, line, _ in reversed(new):
             if kind == "start":
                 self._since_start = []
-                self._is_edited = False
+                self._edited.clear()
                 self._add_overwritten(self._before_start.pop(self._history.restored_on, {}))
             elif kind in {"other start", "add"}:
                 # Each replaces the copy without a failure. `overwrites` reports the first.
@@ -192,8 +200,9 @@ class _Root:
         """
         is_logged = isinstance(source_of(step).event, FAILURES)
         for change in self._since_start:
-            change.is_at_risk = True
             inference = self._inference(change.position, position)
+            # A poll of a new owner may only show the end of a move.
+            change.is_at_risk |= bool(is_logged or inference or not change.pending)
             if inference and not is_logged:
                 change.inference = inference.record
 
@@ -245,7 +254,8 @@ class _Root:
             self._before_start[node].setdefault(slot, []).append(change)
         elif change.pending:
             self._add_unwatched(slot, change)
-        self._is_edited |= node == self._history.restored_on
+        if node == self._history.restored_on:
+            self._edited.add(slot)
 
     def _add_overwritten(self, by_slot: dict[Slot, list[_Change]]) -> None:
         writes = [(slot, change) for slot, own in by_slot.items() for change in own]
@@ -280,7 +290,7 @@ class _Root:
 
     def read(self, node: Folded, slots: Slots, line: TraceLine) -> Iterator[Loss]:
         """Yield the losses that a read shows, if the resource has last started on its node."""
-        if node != self._history.restored_on or self._is_edited:
+        if node != self._history.restored_on:
             return
         missing = [path for (path, name), data in slots.items() if name is None and data is None]
         below = (slot for path in missing for slot in self._changes if lies_under(path, slot[0]))
@@ -288,7 +298,7 @@ class _Root:
         in_transition: list[_Change] = []
         for slot, data in (dict.fromkeys(below) | slots).items():
             changes = self._changes.get(slot)
-            if changes and changes[-1].new != data:
+            if changes and changes[-1].new != data and not self._is_edited(slot):
                 undone = (n for n in reversed(range(len(changes))) if changes[n].old == data)
                 first = next(undone, len(changes))
                 gone = changes[first:]
@@ -309,6 +319,12 @@ class _Root:
             yield Loss(self._history.entry.given, writes, line.number, inference)
         if in_transition:
             yield self._loss_in_transition(in_transition, line)
+
+    def _is_edited(self, slot: Slot) -> bool:
+        """Return whether a read may only show an offline change, which the next start undoes."""
+        path, _ = slot
+        keys = ((path[:length], None) for length in range(len(path) + 1))
+        return not self._edited.isdisjoint((slot, *keys))
 
     def read_before_start(
         self, node: Folded, slots: Slots, line: TraceLine, written: RegistryKey

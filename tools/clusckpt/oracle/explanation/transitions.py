@@ -89,11 +89,15 @@ def writes_in_transitions(trace: PreparedTrace) -> PendingWrites:
     ends = {name: [window.last for window in own] for name, own in windows.items()}
     trees = SeenTrees(initial_state(trace.header))
     found: PendingWrites = {}
+    resources: dict[object, set[Folded]] = {}
     for write in _moments(trace, are_writes=True) if windows else ():
         line = write.line
         if isinstance(line.event, Write) and has_succeeded(line):
-            (key, _), _ = written_slot(trace.header, line.event)
-            for name in windows.keys() & {history.resource for history in trees.covering(key)}:
+            place = getattr(line.event, "key", None), getattr(line.event, "view", None)
+            if place not in resources or place[0] is None:  # This is the slow part.
+                (key, _), _ = written_slot(trace.header, line.event)
+                resources[place] = windows.keys() & {own.resource for own in trees.covering(key)}
+            for name in resources[place]:
                 if states := {*_states_at(write, windows[name], ends[name])}:
                     found[line.number, name] = STARTING if STARTING in states else STOPPING
     return found
@@ -295,10 +299,15 @@ class _Signs:
         states |= {fold(name): state for name, state in seen.states.items()}
         for name, state in states.items():
             if self._is_news(name, moment):
-                group = self._groups[name]
-                if group not in shown and _is_unannounced(self._latest[name], state):
-                    self._owners[group] = self._nodes  # Whatever caused it may move the group.
-                self._discover(name, self._sign(name, moment, state))
+                self._polled(name, moment, state, has_owner=self._groups[name] in shown)
+
+    def _polled(self, name: Folded, moment: Moment, state: str, *, has_owner: bool) -> None:
+        before = self._latest[name]
+        if state == ONLINE and before.stopping and before.starting and not has_owner:
+            return  # The move may not have stopped it yet.
+        if not has_owner and _is_unannounced(before, state):
+            self._owners[self._groups[name]] = self._nodes  # Its cause may move the group too.
+        self._discover(name, self._sign(name, moment, state))
 
 
 def _is_unannounced(before: _Sign, state: str) -> bool:

@@ -7,7 +7,7 @@ the alternative is offline, or fails to start, while a resource that depends on 
 from collections.abc import Iterator
 
 from clusckpt.files.trace_line import has_succeeded
-from clusckpt.oracle.common.calls import call_failed, resource_of
+from clusckpt.oracle.common.calls import call_failed, may_be_pending, resource_of
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.cluster import FAILED, OFFLINE, ONLINE, PARTLY_ONLINE
 from clusckpt_model.names import Folded, fold
@@ -34,6 +34,8 @@ class SeenIdle:
     def read(self, line: TraceLine) -> Iterator[tuple[Folded, frozenset[Folded]]]:
         """Yield each alternative that a line shows as idle, with the nodes that may own it."""
         seen = line.observed or Observation()
+        if line.at is not None:  # It may lie within a stop or a move that another line has.
+            self._online.clear()
         self._follow_call(line)
         self._follow_poll(seen)
         stopped = {fold(name) for name, state in seen.states.items() if state in {OFFLINE, FAILED}}
@@ -50,10 +52,13 @@ class SeenIdle:
         name = resource_of(event)
         node = fold(getattr(event, "node", None) or "")
         group = fold(getattr(event, "group", "")) or self._groups.get(name)
-        if isinstance(event, events.OnlineClusterResource):
+        is_finished = not may_be_pending(line)
+        if isinstance(event, events.OnlineClusterResource) and is_finished:
             self._online.add(name)
-        elif isinstance(event, events.OfflineClusterResource):
-            self._online = {other for other in self._online if self._groups.get(other) != group}
+        elif event.traits.can_change("states"):
+            has_moved = isinstance(event, events.MoveClusterGroup) and is_finished
+            hit = {other for other in self._online if group in {None, self._groups.get(other)}}
+            self._online -= set() if has_moved else hit
         if group and node and has_succeeded(line):
             self._owners[group] = frozenset({node})
         elif event.traits.can_change("owners") or isinstance(event, events.FailClusterResource):
