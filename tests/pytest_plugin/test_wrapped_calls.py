@@ -160,12 +160,12 @@ class Overrides(Copies):
         return super().move(group, node) or None
 
 
-@pytest.mark.parametrize("call", [("join", "N1"), ("join", "N9"), ("add_checkpoint", "SQL", KEY)])
-def test_an_invalid_call_of_the_base_class_has_no_effect(oracle, call):
+@pytest.mark.parametrize("node", ["N1", "N9"])
+def test_an_invalid_join_of_the_base_class_has_no_effect(oracle, node):
     system = oracle.watch(Copies)
     system.set_value("N1", KEY, "Port", 2)
     with pytest.raises((KeyError, SystemFault)):
-        getattr(system, call[0])(*call[1:])
+        system.join(node)
     system.online("SQL")
     system.crash("N1")
 

@@ -213,9 +213,8 @@ class Copier(ABC):
 
     def add_checkpoint(self, resource: str, root: str) -> None:
         """Add a root, and capture it."""
-        if fold(root) not in self.__roots[resource]:
-            self.__roots[resource][fold(root)] = root
-            self.__save(resource, [root])
+        self.__roots[resource][fold(root)] = root
+        self.__save(resource, [root])
 
     def remove_checkpoint(self, resource: str, root: str) -> None:
         """Remove a root and its copy."""
