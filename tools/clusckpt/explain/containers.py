@@ -25,7 +25,7 @@ from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
-_ABOUT_KEYS: Final = re.compile("crypt|container|certificate|private key|key pair", re.IGNORECASE)
+_ABOUT_KEYS: Final = re.compile(r"\b(crypt|cert|container|keys|private key)", re.IGNORECASE)
 
 
 def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile]) -> list[str]:
@@ -77,8 +77,8 @@ def _failed_restores(sightings: Iterable[Sighting]) -> list[str]:
 
 
 def describes_setting(facts: Facts, text: str | None) -> bool:
-    """Return whether the user has described a loss, in words that do not suggest a container."""
-    return bool(facts.known() or text) and not _ABOUT_KEYS.search(text or "")
+    """Return whether the user has given facts, or a text that does not suggest a container."""
+    return bool(facts.known() or (text and not _ABOUT_KEYS.search(text)))
 
 
 def losses(
