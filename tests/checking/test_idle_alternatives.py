@@ -131,6 +131,13 @@ WITHOUT_OWNERS = {
         ],
         0,
     ),
+    "polled after a timed move": (
+        [
+            line | {"at": 100 * number, "done": 100 * number + 1}
+            for number, line in enumerate([ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES])
+        ],
+        3,
+    ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

@@ -121,6 +121,20 @@ def test_an_offline_edit_of_another_value_hides_no_loss():
     assert "lost 1 write" in text
 
 
+def test_a_deletion_that_an_offline_write_undoes_is_not_lost():
+    key = f"{KEY}\\Sub"
+    start = {"N1": {KEY: {"X": 1}, key: {"X": 1}}}
+    deletion = {"call": "RegDeleteTree", "node": "N1", "key": key, "at": 10}
+    edit = deletion | {"call": "RegSetValueEx", "name": "Y", "value": 5, "at": 50}
+    read = {"call": "Observe", "observed": {"registry": {"N1": {key: {"Y": 5}}}}, "at": 60}
+    trace = tiny_log("1-20 online A 0", deletion, "30-31 offline A 0", edit, read, registry=start)
+
+    has_passed, text = report_on(trace)
+
+    assert has_passed
+    assert not named_lines(text)
+
+
 def test_no_loss_is_searched_unless_a_write_may_overlap_a_transition(monkeypatch):
     searches = []
     monkeypatch.setattr(verdict, "loss_advice", lambda *_, **__: searches.append(1) or [])

@@ -28,7 +28,7 @@ from clusckpt.oracle.explanation.written_data import written_slot
 from clusckpt_model.backups import backup_id
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.cluster import STARTING, Write
-from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 from clusckpt_model.registry import RegistryKey
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import InferenceRecord
@@ -125,7 +125,10 @@ def find_losses(
 def _pending_states(
     covering: Iterable[CheckpointHistory], write: TraceLine, pending: PendingWrites
 ) -> dict[CheckpointHistory, str]:
-    """If one instance was certainly online, another's start loses a write by a collision."""
+    """Return the pending state that each checkpoint's resource may have had at a write.
+
+    They are all empty if one instance was certainly online, because the loss is then a collision.
+    """
     states = {own: pending.get((write.number, own.resource), "") for own in covering}
     is_online = any(own.versions[-1].line is write for own in states if not states[own])
     return dict.fromkeys(states, "") if is_online else states
@@ -157,7 +160,9 @@ class _Root:
         self._since_start: list[_Change] = []
         # By node, the writes that the next start there may overwrite.
         self._before_start = defaultdict[Folded | None, dict[Slot, list[_Change]]](dict)
-        self._edited: set[Slot] = set()  # the offline changes on the node of the last start
+        # What offline changes have set, and have deleted, on the node of the last start.
+        self._edited: set[Slot] = set()
+        self._erased: set[FoldedPath] = set()
         self._left: dict[Folded | None, _Inference] = {}  # by node, the inferred end of a run
         # For each backup, whether the write at each earlier position was at risk.
         self._backups: dict[Folded, dict[int, bool]] = {}
@@ -171,6 +176,7 @@ class _Root:
             if kind == "start":
                 self._since_start = []
                 self._edited.clear()
+                self._erased.clear()
                 self._add_overwritten(self._before_start.pop(self._history.restored_on, {}))
             elif kind in {"other start", "add"}:
                 # Each replaces the copy without a failure. `overwrites` reports the first.
@@ -254,8 +260,14 @@ class _Root:
             self._before_start[node].setdefault(slot, []).append(change)
         elif change.pending:
             self._add_unwatched(slot, change)
-        if node == self._history.restored_on:
-            self._edited.add(slot)
+        if node != self._history.restored_on:
+            return
+        path, name = slot
+        self._edited.add(slot)
+        if change.new is not None:  # That also creates the keys above it.
+            self._edited.update((above, None) for above in _prefixes(path))
+        elif name is None:
+            self._erased.add(path)
 
     def _add_overwritten(self, by_slot: dict[Slot, list[_Change]]) -> None:
         writes = [(slot, change) for slot, own in by_slot.items() for change in own]
@@ -283,8 +295,8 @@ class _Root:
             for other in [other for other in self._changes if lies_under(path, other[0])]:
                 del self._changes[other]
         elif change.new is not None:
-            for length in range(len(path) + 1):
-                changes = self._changes.get((path[:length], None))
+            for above in _prefixes(path):
+                changes = self._changes.get((above, None))
                 if changes and changes[-1].new is None:
                     changes.clear()
 
@@ -322,9 +334,7 @@ class _Root:
 
     def _is_edited(self, slot: Slot) -> bool:
         """Return whether a read may only show an offline change, which the next start undoes."""
-        path, _ = slot
-        keys = ((path[:length], None) for length in range(len(path) + 1))
-        return not self._edited.isdisjoint((slot, *keys))
+        return slot in self._edited or not self._erased.isdisjoint(_prefixes(slot[0]))
 
     def read_before_start(
         self, node: Folded, slots: Slots, line: TraceLine, written: RegistryKey
@@ -344,6 +354,10 @@ class _Root:
         root = self._history.entry.given
         first = min(lost, key=attrgetter("position"))
         return Loss(root, [first.line.number], read.number, None, is_in_transition=True)
+
+
+def _prefixes(path: FoldedPath) -> Iterator[FoldedPath]:
+    return (path[:length] for length in range(len(path) + 1))
 
 
 def _precedes(first: TraceLine, second: TraceLine) -> bool:

@@ -204,7 +204,7 @@ class _Signs:
         """Take a sign that shows what has happened at some time since the one before."""
         before = self._latest[name]
         self._announce(name, sign)
-        if before.online.isdisjoint(sign.online):
+        if not sign.online or sign.online != before.online:
             stopping = before.online | sign.stopping
             starting = sign.online | sign.starting
             if stopping or starting:
@@ -291,8 +291,8 @@ class _Signs:
             if all(self._is_news(name, moment) for name in members):
                 self._owners[group] = owner
             for name in members:
-                if self._latest[name].online and self._latest[name].online.isdisjoint(owner):
-                    states[name] = STARTING
+                if (online := self._latest[name].online) and online != owner:
+                    states[name] = ONLINE if owner <= online else STARTING
         for group_name, state in seen.groups.items():
             if state in {ONLINE, OFFLINE, PENDING}:
                 states |= dict.fromkeys(self._members.get(fold(group_name), ()), state)
@@ -303,7 +303,10 @@ class _Signs:
 
     def _polled(self, name: Folded, moment: Moment, state: str, *, has_owner: bool) -> None:
         before = self._latest[name]
-        if state == ONLINE and before.stopping and before.starting and not has_owner:
+        is_requested = before.moment is self._requests.get(name)
+        is_moving = is_requested and before.stopping and before.starting
+        is_early = moment.begin <= before.moment.end + self._pending_time
+        if state == ONLINE and is_moving and is_early and not has_owner:
             return  # The move may not have stopped it yet.
         if not has_owner and _is_unannounced(before, state):
             self._owners[self._groups[name]] = self._nodes  # Its cause may move the group too.

@@ -68,16 +68,14 @@ class IdleCheckpoints:
 
     def rewind(self) -> None:
         """Expect the first line again."""
-        self._seen_idle = self._seen_idle and SeenIdle(self._header)
+        if self._seen_idle:
+            self._seen_idle.rewind()
 
     def note(self, line: TraceLine) -> None:
         """Record the keys that a line uses, a checkpoint that it may add, and what is idle."""
         if not self._seen_idle:
             return
-        for name, owners in self._seen_idle.read(line):
-            known = self._idle_nodes.get(name, NO_NODES)
-            if known.isdisjoint(owners):  # Otherwise the group may be where it is known to be idle.
-                self._idle_nodes[name] = known | owners
+        self._seen_idle.read(line)
         with suppress(InvalidPath):  # A control code may have any input.
             self._used.update(self._uses(line))
             event = line.event
@@ -108,15 +106,20 @@ class IdleCheckpoints:
 
     def _doubtful(self, *, is_rejected: bool) -> Iterator[tuple[_Checkpoint, list[FoldedPath]]]:
         """Yield each doubtful checkpoint, with the roots whose data it may affect."""
+        idle = dict(self._idle_nodes)
+        for name, owners in self._seen_idle.sightings() if self._seen_idle else ():
+            known = idle.get(name, NO_NODES)
+            if known.isdisjoint(owners):  # Otherwise the group may be where it is known to be idle.
+                idle[name] = known | owners
         for name, root in self._listed:
-            nodes = self._idle_nodes.get(name)
+            nodes = idle.get(name)
             if not nodes:
                 continue
             overlapping = [(other, path) for other, path in self._listed if overlap(root, path)]
             is_shared = any(other != name for other, _ in overlapping)
             is_used = any(node in nodes and overlap(root, key) for node, key in self._used)
             # The first copy may well be the owner's, so that gives no reason to doubt a pass.
-            may_differ = is_rejected and self._has_idle_first_copy(name, root)
+            may_differ = is_rejected and self._has_idle_first_copy(name, root, nodes)
             if is_shared or is_used or may_differ or (name, root) in self._copied:
                 yield (name, root), [path for _, path in overlapping]
 
@@ -124,10 +127,9 @@ class IdleCheckpoints:
     def _start(self) -> ClusterState:
         return initial_state(self._header)
 
-    def _has_idle_first_copy(self, name: Folded, root: FoldedPath) -> bool:
+    def _has_idle_first_copy(self, name: Folded, root: FoldedPath, idle: frozenset[Folded]) -> bool:
         """Return whether the model takes the first copy from an idle node that has its own data."""
         start = self._start
-        idle = self._idle_nodes[name]
         if name not in start.resources or start.owner_of(name) not in idle:
             return False
         data = {

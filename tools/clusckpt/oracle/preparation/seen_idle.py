@@ -4,6 +4,7 @@ The address of another site is idle even if every node is its possible owner. A 
 the alternative is offline, or fails to start, while a resource that depends on it is online.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator
 
 from clusckpt.files.trace_line import has_succeeded
@@ -21,48 +22,76 @@ class SeenIdle:
 
     def __init__(self, header: Header) -> None:
         """Take a header that still has its dependency sets."""
-        state = initial_state(header)
-        self._nodes = frozenset(state.nodes)
-        self._owners = {name: frozenset({group.owner}) for name, group in state.groups.items()}
+        self._start = state = initial_state(header)
+        self._skew = header.skew or 0
         self._groups = {name: resource.group for name, resource in state.resources.items()}
         self._needs: dict[Folded, set[Folded]] = {}  # the alternatives of each other resource
         for group in place_groups(header.cluster).values():
             for name in group.members.keys() - group.optional if group.optional else ():
                 self._needs[name] = reachable([name], group.providers) & group.optional
+        # By an alternative and its possible owners, the times of the lines that show it offline.
+        # The time is None if the line is no poll, or if it also shows a dependent online.
+        self._times = defaultdict[tuple[Folded, frozenset[Folded]], set[float | None]](set)
+        self._requests = defaultdict[Folded, set[tuple[float, float]]](set)  # by group
+        self.rewind()
+
+    def rewind(self) -> None:
+        """Expect the first line."""
+        groups = self._start.groups
+        self._owners = {name: frozenset({group.owner}) for name, group in groups.items()}
         self._online: set[Folded] = set()
 
-    def read(self, line: TraceLine) -> Iterator[tuple[Folded, frozenset[Folded]]]:
-        """Yield each alternative that a line shows as idle, with the nodes that may own it."""
+    def read(self, line: TraceLine) -> None:
+        """Record each alternative that a line shows as stopped while a dependent is online."""
         seen = line.observed or Observation()
-        if line.at is not None:  # It may lie within a stop or a move that another line has.
-            self._online.clear()
         self._follow_call(line)
         self._follow_poll(seen)
         stopped = {fold(name) for name, state in seen.states.items() if state in {OFFLINE, FAILED}}
         if isinstance(line.event, events.OnlineClusterResource) and call_failed(line):
             stopped.add(resource_of(line.event))
+        shown = {*map(fold, seen.states)}
         for name in stopped:
-            if any(name in self._needs.get(dependent, ()) for dependent in self._online):
-                yield name, self._owners[self._groups[name]]
+            if dependents := {own for own in self._online if name in self._needs.get(own, ())}:
+                is_poll = isinstance(line.event, events.Observe)
+                time = line.at if is_poll and dependents.isdisjoint(shown) else None
+                self._times[name, self._owners[self._groups[name]]].add(time)
+
+    def sightings(self) -> Iterator[tuple[Folded, frozenset[Folded]]]:
+        """Yield each idle alternative, with the nodes that may have owned it then.
+
+        Within a start, a stop or a move, an alternative that works is offline too.
+        """
+        for (name, owners), times in self._times.items():
+            requests = self._requests[self._groups[name]]
+            is_outside = (
+                time is None or not any(begin <= time <= end for begin, end in requests)
+                for time in times
+            )
+            if any(is_outside):
+                yield name, owners
 
     def _follow_call(self, line: TraceLine) -> None:
         event = line.event
-        if call_failed(line) or event.traits.is_write:
+        if call_failed(line) or not event.traits.can_change("states", "owners"):
             return
         name = resource_of(event)
         node = fold(getattr(event, "node", None) or "")
-        group = fold(getattr(event, "group", "")) or self._groups.get(name)
+        named = fold(getattr(event, "group", "")) or self._groups.get(name)
+        groups = [named] if named else [*self._owners]
+        if isinstance(event, events.NodeCrash):
+            groups = [group for group in groups if node in self._owners[group]]
         is_finished = not may_be_pending(line)
-        if isinstance(event, events.OnlineClusterResource) and is_finished:
-            self._online.add(name)
-        elif event.traits.can_change("states"):
-            has_moved = isinstance(event, events.MoveClusterGroup) and is_finished
-            hit = {other for other in self._online if group in {None, self._groups.get(other)}}
-            self._online -= set() if has_moved else hit
-        if group and node and has_succeeded(line):
-            self._owners[group] = frozenset({node})
-        elif event.traits.can_change("owners") or isinstance(event, events.FailClusterResource):
-            self._owners |= dict.fromkeys([group] if group else self._owners, self._nodes)
+        if isinstance(event, events.OnlineClusterResource):
+            self._online |= {name} if is_finished else set()
+        elif not (isinstance(event, events.MoveClusterGroup) and is_finished):
+            self._online = {own for own in self._online if self._groups.get(own) not in groups}
+        for group in groups:
+            if line.at is not None and line.done is not None:
+                self._requests[group].add((line.at - self._skew, line.done + self._skew))
+            if named and node and has_succeeded(line):
+                self._owners[group] = frozenset({node})
+            elif event.traits.can_change("owners") or isinstance(event, events.FailClusterResource):
+                self._owners[group] = frozenset(self._start.nodes)
 
     def _follow_poll(self, seen: Observation) -> None:
         for group, node in seen.owners.items():
