@@ -142,6 +142,8 @@ class ConformanceReport(_Part, Result, frozen=True):
     `without_extra_values` is true if only the value names of each program were read.
     `error_paths` has the programs for refused calls and for two generations of data: by name, why
     each was not tested, or an empty string if it was.
+    `shapes_not_tested` are the simple situations, such as a third node, in which the fixed programs
+    did not check the duties. `is_smoke_test` is true if the budget was too small for any of them.
     `small_histories` counts those that ran, and `possible_histories` all that the system allows.
 
     `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
@@ -204,6 +206,8 @@ class ConformanceReport(_Part, Result, frozen=True):
     shutdown_fault: str = ""
     without_extra_values: bool = False
     error_paths: dict[str, str] = {}
+    shapes_not_tested: tuple[str, ...] = ()
+    is_smoke_test: bool = False
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 

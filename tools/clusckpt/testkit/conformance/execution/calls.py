@@ -114,7 +114,8 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
     run = None
     try:
         for start in _fallback_starts(confined.start, capabilities):
-            if not reset or not (refusal := set_up(system, start, sandbox)):
+            refusal = reset and set_up(system, start, sandbox, is_optional=program.is_optional)
+            if not refusal:
                 run = judged(replace(program, start=start, events=()))
                 break
             refused.append(refusal)
@@ -236,9 +237,15 @@ def _follow(run: CheckedRun, lines: Iterable[TraceLine]) -> None:
             break
 
 
-def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> Fault | None:
-    """Reset the system, and return its refusal if it does not support this cluster."""
-    with _catch_unsupported() as refusals:
+def set_up(
+    system: SystemUnderTest, start: ResetParams, sandbox: Sandbox, *, is_optional: bool = False
+) -> Fault | None:
+    """Reset the system, and return its refusal if it does not support this cluster.
+
+    For a cluster that `is_optional`, an error is a refusal too: a constructor has no other way.
+    """
+    errors = (FaultKind.RAISES, FaultKind.REFUSES) if is_optional else ()
+    with _catch_unsupported(*errors) as refusals:
         system.reset(sandbox.confine(Program(start, ())).start)
     return next(iter(refusals), None)
 
@@ -271,13 +278,13 @@ def _fallback_starts(start: ResetParams, capabilities: Capabilities) -> Iterator
 
 
 @contextmanager
-def _catch_unsupported() -> Iterator[list[Fault]]:
+def _catch_unsupported(*others: FaultKind) -> Iterator[list[Fault]]:
     """Catch and collect "unsupported" faults, which do not count against the system."""
     refusals: list[Fault] = []
     try:
         yield refusals
     except SystemFault as error:
-        if error.fault.kind is not FaultKind.UNSUPPORTED:
+        if error.fault.kind not in {FaultKind.UNSUPPORTED, *others}:
             raise
         refusals.append(error.fault)
 

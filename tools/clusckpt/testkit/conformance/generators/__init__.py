@@ -6,6 +6,7 @@ fixed scenarios, and *swarm* programs, which enable only a few features each.
 `python -m tests.support.benchmarks.generators` lists the bugs that are missed without each of the
 three.
 
-`rule_programs` has the programs with which `conform` begins, and `configuration_programs` the fixed
-ones for checkpoints, containers, deletion and backups.
+`rule_programs` has the programs with which `conform` begins. `duty_programs` has the next ones,
+which check each duty in each of the `shapes`. `configuration_programs` has longer histories of
+checkpoints, containers, deletion and backups.
 """

@@ -142,8 +142,18 @@ class ProgramBuilder:
         if self._containers:
             self.call("checkpoints", resource)
 
+    def mark_other_nodes(self) -> None:
+        """Give each node that may start the resource a tree that no stored copy has had.
+
+        Otherwise its tree may equal a stale copy, and a missed capture looks like a missed restore.
+        """
+        for node in self._hosts:
+            if node != self.owner:
+                self.write(node, self.root)
+
     def probe_captures(self) -> None:
         """End a program without an orderly stop, which would save a change that was missed."""
+        self.mark_other_nodes()
         self.change_online()
         if "crash" in self._operations and self.other_node != self.owner:
             self.call("crash", self.owner)
@@ -158,6 +168,7 @@ class ProgramBuilder:
 
     def show_capture(self, *, shows_copies: bool = False) -> None:
         """End a program with an online change, and show its capture with every node up again."""
+        self.mark_other_nodes()
         self.change_online()
         if shows_copies:
             return

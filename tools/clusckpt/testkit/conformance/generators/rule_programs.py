@@ -67,6 +67,7 @@ def _capture(program: ProgramBuilder) -> None:
 
 def _deleted_value(program: ProgramBuilder) -> None:
     """Many tools capture writes, but not deletions. A later write or a save would hide that."""
+    program.mark_other_nodes()
     program.change_online()
     program.delete_initial_value()
     program.call("wait")
@@ -97,13 +98,16 @@ def _offline_change(program: ProgramBuilder) -> None:
 
 def _restore(program: ProgramBuilder) -> None:
     """The first move goes to a node without the key, and the second to one with old data."""
-    for _ in range(2):
-        program.change_online()
-        program.move()
+    program.change_online()
+    program.move()
+    program.mark_other_nodes()
+    program.change_online()
+    program.move()
 
 
 def _move_at_once(program: ProgramBuilder) -> None:
     """Without a wait, the save at the stop may be all that stores the change."""
+    program.mark_other_nodes()
     program.call("online", program.name)
     program.edit()
     program.move()

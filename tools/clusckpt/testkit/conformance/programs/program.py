@@ -36,13 +36,15 @@ class Program(msgspec.Struct, frozen=True, omit_defaults=True):
 
     `case` names a test of an error path, which is judged as `execution.error_paths` describes.
     With `reads_at_end`, no data is read before the last call has returned, because a read can hide
-    a bug: for example, it may flush a write buffer that a save forgets.
+    a bug: for example, it may flush a write buffer that a save forgets. A system may refuse
+    the cluster or the calls of a program that `is_optional`, and no such refusal is counted.
     """
 
     start: ResetParams
     events: tuple[AnyEvent, ...]
     case: str = ""
     reads_at_end: bool = False
+    is_optional: bool = False
 
     @property
     def header(self) -> Header:

@@ -112,6 +112,7 @@ def _short_pass(document: ConformanceReport) -> Iterator[str]:
         yield f"  {NOT_CHECKED}"
     if document.without_extra_values:
         yield f"  {VALUES_NOT_CHECKED}"
+    yield from _shapes(document, "  ")
     yield from (f"  {line}" for line in _error_paths(document))
     if additions := document.additions[: 2 - document.without_subkeys]:
         yield f"  to test more, add {' and '.join(additions)}"
@@ -192,6 +193,7 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
         yield NOT_CHECKED
     if document.without_extra_values:
         yield VALUES_NOT_CHECKED
+    yield from _shapes(document)
     yield from _error_paths(document)
     rules = [rule.rule for rule in document.rules if rule.verdict == "not exercised"]
     untried = [item for item in document.tried if not item.programs]
@@ -201,6 +203,13 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
             yield from _wrapped_list(f"{title} not tested", _first(names, _MAX_NOT_TESTED))
     if message := document.refusals.get("reset"):
         yield f"some clusters were refused: {message}"
+
+
+def _shapes(document: ConformanceReport, indent: str = "") -> Iterator[str]:
+    if document.is_smoke_test:
+        yield f"{indent}each rule got only its simplest test; a budget of 10 programs adds more"
+    elif document.shapes_not_tested:
+        yield from _wrapped_list(f"{indent}shapes not tested", document.shapes_not_tested)
 
 
 def _error_paths(document: ConformanceReport) -> Iterator[str]:

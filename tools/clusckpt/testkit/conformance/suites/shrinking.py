@@ -10,6 +10,7 @@ from msgspec import structs
 
 from clusckpt.files.messages import counted
 from clusckpt.files.secondary_output import secondary_output
+from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
 from clusckpt.oracle.explanation import coarse_subtraces
 from clusckpt.testkit.conformance.execution.checked_run import Execution, calls_of
 from clusckpt.testkit.conformance.programs.program import Program
@@ -60,7 +61,10 @@ class Shrinker:
         best = finding
         other = finding.counterexample[1].or_else
         # If two rules are left open, a needless call may be all that suggests the first.
-        rules = {finding.rule, other.rule} if other else {finding.rule}
+        # But a capture is named only if the node shows an older copy, and not its own tree.
+        rules = {finding.rule}
+        if other and finding.rule not in CAPTURE_RULES:
+            rules.add(other.rule)
 
         def reproduces(program: Program) -> bool:
             nonlocal best
@@ -68,7 +72,10 @@ class Shrinker:
             rule = broken_rule(execution.violation)
             is_shorter = len(execution.trace.lines) < len(best.execution.trace.lines)
             if rule and (rule is best.rule or (is_shorter and rule in rules)):
-                best = replace(best, rule=rule, execution=execution)
+                smaller = replace(best, rule=rule, execution=execution)
+                # The write that tells two rules apart is not needed for the failure itself.
+                if _has_one_rule(smaller) or not _has_one_rule(best):
+                    best = smaller
             return best.execution is execution
 
         still_fails = self._limited(
@@ -144,6 +151,10 @@ class Shrinker:
             return reproduces(program)
 
         return still_fails
+
+
+def _has_one_rule(finding: Finding) -> bool:
+    return finding.counterexample[1].or_else is None
 
 
 def _run_like(original: Program, smaller: Program) -> Program:

@@ -1,0 +1,183 @@
+"""A short run checks each duty in each simple shape, and says which shapes it has left out."""
+# ruff: noqa: D107
+
+from functools import partial
+
+import pytest
+from hypothesis import HealthCheck, Phase, settings
+from hypothesis.stateful import run_state_machine_as_test
+
+import clusckpt
+from clusckpt import ReferenceCluster
+from clusckpt.oracle.common import tolerant_rulebook
+from clusckpt.stateful import CheckpointMachine, RuleBroken
+from clusckpt.testkit import conformance
+from clusckpt.testkit.conformance import Budget, Plan, execute, run
+from clusckpt.testkit.conformance.generators.shapes import Shape
+from clusckpt.testkit.conformance.suites.shape_search import run_duty_programs
+from clusckpt.testkit.systems.methods import method_of
+from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt.testkit.systems.objects import ReportingSystem
+from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
+from clusckpt_spec.register import RuleID
+from tests.data.shapes import bugs
+from tests.data.shapes.cluster import Cluster
+from tests.support.duty_faults import PAIRS, Correct
+
+TEN = Budget(programs=10)
+CAPTURE = frozenset({RuleID.CAPTURE_ONLINE})
+
+
+def duty_runs(factory, reading=WINDOWS_OBSERVED, rules=()):
+    """Run only the programs for duties, up to a violation. Return them and the untested shapes."""
+    system = ReportingSystem(factory)
+    capabilities = system.initialize()
+    runs = []
+
+    def run_one(program):
+        if runs and runs[-1].violation:
+            return None
+        runs.append(execute(system, capabilities, program, [tolerant_rulebook(reading)]))
+        return runs[-1]
+
+    plan = Plan((reading,), rules=frozenset(rules))
+    tested = run_duty_programs(run_one, capabilities, system.operations, plan)
+    return runs, {*Shape} - tested
+
+
+def methods_in(runs):
+    return {method_of(line.event) for execution in runs for line in execution.trace.lines}
+
+
+@pytest.mark.gate_cases(
+    "SkipsCapture*", "SkipsSave: second*", "*: third node", "BackupOmits: deleted value"
+)
+@pytest.mark.parametrize("fault", PAIRS.values(), ids=PAIRS)
+def test_the_fault_of_each_pair_is_found(fault):
+    runs, _ = duty_runs(fault)
+
+    assert runs[-1].violation
+
+
+@pytest.mark.gate_cases("RemovalNestedRoots", "LoadKeepsLaterCopy")
+@pytest.mark.parametrize("bug", bugs.BUGS, ids=lambda bug: bug.__name__)
+def test_a_bug_that_was_written_without_the_programs_is_found(bug):
+    runs, _ = duty_runs(bug)
+
+    assert runs[-1].violation
+
+
+@pytest.mark.parametrize("bug", bugs.MSCS_PAGE_ONLY)
+def test_no_wait_hides_a_late_capture_from_a_reading_that_forbids_it(bug):
+    assert duty_runs(bug, MSCS_PAGE)[0][-1].violation
+
+
+def test_the_class_without_a_fault_gets_every_call_and_passes():
+    runs, untested = duty_runs(Correct)
+
+    assert {execution.judgement.kind for execution in runs} == {"conforms"}
+    assert not any(execution.skipped or execution.unsupported for execution in runs)
+    assert not untested
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
+def test_the_reference_passes_under_each_reading(reading):
+    runs, _ = duty_runs(partial(ReferenceCluster, reading=reading), reading)
+
+    assert {execution.judgement.kind for execution in runs} == {"conforms"}
+
+
+class TwoNodes(Cluster):
+    """Its constructor raises an exception for a third node."""
+
+    def __init__(self, cluster, registry):
+        _, _ = cluster.nodes
+        super().__init__(cluster, registry)
+
+
+class NoDeepKeys(Cluster):
+    """Excludes the input of one shape."""
+
+    excluded_inputs = (lambda key, _name, _value: key.count("\\") > 2,)
+
+
+class NoCrash(Cluster):
+    """Lacks the call of one shape."""
+
+    crash = None
+
+
+@pytest.mark.parametrize(
+    ("kind", "shape"),
+    [(TwoNodes, Shape.THIRD_NODE), (NoDeepKeys, Shape.DEEP_SUBKEY), (NoCrash, Shape.CRASH)],
+)
+def test_a_refusal_drops_only_its_shape_and_does_not_prevent_a_pass(kind, shape):
+    def checked(factory):
+        system = ReportingSystem(factory)
+        plan = Plan((MSCS_PAGE,), TEN, rules=CAPTURE, required=CAPTURE, shrink=False)
+        return conformance.report(run(system, system.initialize(), plan))
+
+    report = checked(kind)
+    with_bug = checked(type("Mine", (kind, bugs.CaptureSecondGroup), {}))
+
+    assert (report.verdict, report.shapes_not_tested) == ("conforms", (shape,))
+    assert f"shapes not tested: {shape}" in str(report)
+    assert "reset" not in report.refusals
+    assert with_bug.verdict == "violates"
+
+
+def test_a_smoke_test_says_that_it_has_only_the_simplest_tests():
+    report = clusckpt.conform(bugs.CaptureSecondRoot, budget=2)
+
+    assert report.verdict == "conforms"
+    assert "each rule got only its simplest test" in str(report)
+    assert "shapes not tested" not in str(report)
+
+
+def test_only_the_duties_of_the_selected_rules_run():
+    runs, _ = duty_runs(Cluster, rules=[RuleID.INSTANCES])
+
+    assert {"back_up", "generate_keys", "remove_checkpoint"}.isdisjoint(methods_in(runs))
+    assert len(runs) == 2
+    assert duty_runs(Cluster, rules=[RuleID.NOT_PASSED_TO_DLL])[0] == []
+
+
+@pytest.mark.gate_cases("*False")
+@pytest.mark.parametrize(
+    ("rule", "is_restored"), [(RuleID.RESTORE_DATABASE, False), (RuleID.IN_BACKUP, True)]
+)
+def test_the_database_of_an_adapter_is_restored_only_if_the_first_programs_do(rule, is_restored):
+    programs = []
+
+    class Records(ModelSystem):
+        def reset(self, start):
+            programs.append([])
+            super().reset(start)
+
+        def call(self, event):
+            programs[-1].append(method_of(event))
+            return super().call(event)
+
+    system = Records(MSCS_PAGE)
+    plan = Plan((MSCS_PAGE,), TEN, rules=frozenset({rule}))
+    run(system, system.initialize(), plan)
+
+    with_duties = [calls for calls in programs[:6] if "back_up" in calls]
+    assert {"restore_backup" in calls for calls in with_duties} == {is_restored}
+
+
+@pytest.mark.parametrize("bug", [bugs.NeverCaptures, bugs.CaptureSecondRoot])
+def test_a_missed_capture_is_reported_as_one_after_shrinking(bug):
+    (finding,) = clusckpt.conform(bug, budget=10, readings=["kb174070"]).findings
+
+    assert "CAPTURE-ONLINE" in finding.rule
+
+
+def test_a_default_machine_gets_nested_roots_by_adding_one():
+    class Machine(CheckpointMachine):
+        create_system = bugs.RemovalNestedRoots
+
+    few = settings(max_examples=6, phases=[Phase.generate], suppress_health_check=list(HealthCheck))
+    with pytest.raises(RuleBroken):
+        run_state_machine_as_test(Machine, settings=few)
