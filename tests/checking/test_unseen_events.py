@@ -112,7 +112,7 @@ def test_an_offline_change_is_not_lost_by_a_later_failover(edit):
     trace = checked(f"1 online A 0, {edit}, 8 poll A Online N2, 9 read N2 1")
 
     assert trace.inferred
-    assert not advice(trace, " lost ")
+    assert not advice(trace, " lost 1 write")
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ test. Nothing here is imported from the generators.
 from collections import Counter
 from copy import deepcopy
 
-from tests.data.shapes.cluster import Deferred, fold, is_prefix_sibling, path, under
+from tests.support.shapes.cluster import Deferred, fold, is_prefix_sibling, path, under
 
 
 class Correct(Deferred):

@@ -20,9 +20,9 @@ from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.data.shapes import bugs
-from tests.data.shapes.cluster import Cluster
 from tests.support.duty_faults import PAIRS, Correct
+from tests.support.shapes import bugs
+from tests.support.shapes.cluster import Cluster
 
 TEN = Budget(programs=10)
 CAPTURE = frozenset({RuleID.CAPTURE_ONLINE})
@@ -108,6 +108,7 @@ class NoCrash(Cluster):
     crash = None
 
 
+@pytest.mark.gate_cases("TwoNodes*")
 @pytest.mark.parametrize(
     ("kind", "shape"),
     [(TwoNodes, Shape.THIRD_NODE), (NoDeepKeys, Shape.DEEP_SUBKEY), (NoCrash, Shape.CRASH)],
@@ -115,7 +116,7 @@ class NoCrash(Cluster):
 def test_a_refusal_drops_only_its_shape_and_does_not_prevent_a_pass(kind, shape):
     def checked(factory):
         system = ReportingSystem(factory)
-        plan = Plan((MSCS_PAGE,), TEN, rules=CAPTURE, required=CAPTURE, shrink=False)
+        plan = Plan((MSCS_PAGE,), TEN, required=CAPTURE, shrink=False)
         return conformance.report(run(system, system.initialize(), plan))
 
     report = checked(kind)

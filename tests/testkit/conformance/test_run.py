@@ -152,6 +152,7 @@ def test_run_ends_early_when_scenarios_are_exhausted(monkeypatch: pytest.MonkeyP
     module = sys.modules[run.__module__]
     monkeypatch.setattr(module.Swarm, "has_untried_pairs", False)
     monkeypatch.setattr(module, "rule_programs", lambda *_: ())
+    monkeypatch.setattr(module, "run_duty_programs", lambda *_: ())
     monkeypatch.setattr(module, "search", lambda aim, _: portions.append(aim))
     result = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(100_000)))
 

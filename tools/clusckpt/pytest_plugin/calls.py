@@ -6,7 +6,7 @@ A call is passed on as given, with three conversions: a key loses its hive, a di
 
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
-from inspect import Parameter
+from inspect import Parameter, isfunction
 from os import PathLike, fspath
 from typing import Any, Final, NamedTuple
 
@@ -17,10 +17,13 @@ from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_line import LINE_CALLS
 from clusckpt.oracle.api import require_model_event
 from clusckpt.pytest_plugin.interception import Method
+from clusckpt.testkit.systems.copier import Copier
+from clusckpt.testkit.systems.memory import MemoryCopier
 from clusckpt.testkit.systems.methods import ALL_OPERATIONS, BACKUP, event_of
 from clusckpt.testkit.systems.objects import encodable_value
 from clusckpt.testkit.systems.reference import event_from_name
 from clusckpt_model.cluster import DEFAULT_BACKUP
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, Event, RegCreateKeyEx, RegSetValueEx
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.signatures import signature
@@ -191,3 +194,26 @@ def performed_event(call: Call, names: ClusterNames) -> AnyEvent:
     if getattr(event, "path", None) == DEFAULT_BACKUP:
         event = replace(event, path=BACKUP)
     return event_without_hive(event)
+
+
+def is_inherited(call: Call) -> bool:
+    """Return whether the called method is that of `Copier` or `MemoryCopier`, and no override."""
+    function = getattr(call.method, "__func__", None)
+    return isfunction(function) and function in (
+        *vars(Copier).values(),
+        *vars(MemoryCopier).values(),
+    )
+
+
+def is_refusal(result: object) -> bool:
+    """Return whether `perform` returned a failing status. An override may return anything."""
+    is_status = isinstance(result, int) and not isinstance(result, bool)
+    return is_status and result != Status.ERROR_SUCCESS
+
+
+def existing_names(method: str, values: Sequence[object]) -> dict[str, object]:
+    """Return the arguments of an operation by field, except for the name of a new resource."""
+    fields = dict(zip(FIELDS[method], values, strict=False))
+    if method == "create_resource":
+        fields.pop("resource", None)
+    return fields

@@ -5,7 +5,7 @@ then others that are a true name for the same bug. A language model wrote and la
 """
 # ruff: noqa: ARG002, D102
 
-from tests.data.shapes.cluster import Cluster, Deferred, is_prefix_sibling, path, under
+from tests.support.shapes.cluster import Cluster, Deferred, is_prefix_sibling, path, under
 
 
 class NeverCaptures(Cluster):
