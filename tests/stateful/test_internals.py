@@ -6,16 +6,16 @@ import sys
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from types import SimpleNamespace
+from types import MethodType, SimpleNamespace
 
 import hypothesis.control
+import hypothesis.core
 import hypothesis.reporting
 import hypothesis.stateful
 import pytest
 from hypothesis import Phase, settings
 from hypothesis.internal.conjecture import providers
 from hypothesis.internal.conjecture.shrinker import Shrinker
-from hypothesis.internal.scrutineer import Tracer
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 
 import clusckpt
@@ -213,7 +213,9 @@ def test_programs_do_not_depend_on_imported_modules(monkeypatch):
 
 @pytest.mark.parametrize("owner", ["hypothesis", "a debugger"])
 def test_only_the_tracer_of_hypothesis_is_suspended(owner):
-    tracer = Tracer(should_trace=True).trace if owner == "hypothesis" else lambda *_: None
+    # Its module and its arguments differ between releases.
+    of_hypothesis = MethodType(lambda *_: None, object.__new__(hypothesis.core.Tracer))
+    tracer = of_hypothesis if owner == "hypothesis" else lambda *_: None
     earlier = sys.gettrace()
     sys.settrace(tracer)
     try:
