@@ -197,7 +197,9 @@ def written_back(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
         if other.resource is not checkpoint.resource and overlap(checkpoint.path, other.path):
             action.includes(touched(log, other, node))
             is_due = [log.reading.restore_triggers_capture, *watched(log, other, node)]
-            action.sets(other.due, AtMost(AT_ONCE), when=is_due)
+            # A hidden step has no time from which a delay could count.
+            due = EVENTUALLY if log.rules.delays_captures else AT_ONCE
+            action.sets(other.due, AtMost(due), when=is_due)
     return Action().includes(action, when=checkpoint.has_copy.is_set)
 
 

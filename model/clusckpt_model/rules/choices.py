@@ -79,9 +79,8 @@ def select_required_restores(reading: Reading) -> RequiredRestores:
 
 def select_deletion(reading: Reading) -> Deletion:
     """Return the clause that deletes a resource (A32, A42)."""
-    if reading.deletion_removes_keys:
-        return delete_with_trees
-    return delete_with_copies if reading.deletes_atomically else delete_leaving_copies
+    deletion = delete_with_copies if reading.deletes_atomically else delete_leaving_copies
+    return partial(delete_with_trees, then=deletion) if reading.deletion_removes_keys else deletion
 
 
 def select_backup(reading: Reading) -> BackUp:

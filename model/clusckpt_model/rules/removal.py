@@ -38,14 +38,16 @@ def delete_with_copies(state: ClusterState, resource: Folded) -> ClusterState:
     return replace(state, resources=state.resources.remove(resource), copies=copies)
 
 
-def delete_with_trees(state: ClusterState, resource: Folded) -> ClusterState:
-    """Delete a resource, its stored copies and its registry trees on the owner (A32)."""
+def delete_with_trees(
+    state: ClusterState, resource: Folded, then: Deletion = delete_with_copies
+) -> ClusterState:
+    """Delete the registry trees of a resource on its owner (A32), and `then` the resource."""
     node = state.owner_of(resource)
     registry = state.nodes[node].registry
     for entry in state.resources[resource].checkpoints.values():
         if entry.root:
             registry = delete_key(registry, entry.root)
-    return delete_with_copies(state.with_registry(node, registry), resource)
+    return then(state.with_registry(node, registry), resource)
 
 
 def delete_leaving_copies(state: ClusterState, resource: Folded) -> ClusterState:

@@ -51,7 +51,8 @@ def _must_refuse(
 ) -> bool:
     """Return whether the quorum is unwritable, the list is full or a root conflicts (A22, A23)."""
     limit = rules.reading.product.most_checkpoints
-    full = limit is not None and len(state.resources[name].checkpoints) >= limit
+    roots = [entry for entry in state.resources[name].checkpoints.values() if entry.root]
+    full = limit is not None and bool(checkpoint.root) and len(roots) >= limit
     if full or state.quorum is not Quorum.ONLINE:
         return True
     for other, resource in state.resources.items():

@@ -211,14 +211,20 @@ def test_reading_selects_the_required_restores() -> None:
     [
         ("registry-untouched", "one-step", delete_with_copies),
         ("registry-untouched", "two-steps", delete_leaving_copies),
-        ("registry-removed", "one-step", delete_with_trees),
+        ("registry-removed", "one-step", delete_with_copies),
+        ("registry-removed", "two-steps", delete_leaving_copies),
     ],
 )
 def test_reading_selects_the_deletion_clause(tree: str, copies: str, clause: object) -> None:
     """A32 and A42 determine what is deleted with a resource, and when."""
     choices = {AmbiguityID.A32: tree, AmbiguityID.A42: copies}
 
-    assert select_deletion(rules_with(choices).reading) is clause
+    selected = select_deletion(rules_with(choices).reading)
+
+    if tree == "registry-removed":
+        assert (selected.func, selected.keywords) == (delete_with_trees, {"then": clause})
+    else:
+        assert selected is clause
 
 
 def test_reading_selects_backup_and_name_comparison() -> None:

@@ -72,7 +72,7 @@ def _add_root(
     path = registry_path(rules, call.input)
     if path is None:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
-    identity = _identity(rules, state, path.text, path_view)
+    identity = _free_name(rules, resource, _identity(rules, state, path.text, path_view), path.text)
     same_path = roots_named(rules, resource, path.text)
     root = canonical(path.path, path_view, platform=state.platform)
     checkpoint = Checkpoint(identity, path.text, root, listed_view, _next_place(rules, resource))
@@ -92,6 +92,19 @@ def _identity(rules: Rulebook, state: ClusterState, text: str, view: View) -> Ch
     separate_views = rules.reading.allows_path_in_both_views
     alternate = separate_views and view == "32" and state.platform == "x64"
     return CheckpointName(CheckpointKind.REGISTRY, rules.comparison(text), alternate)
+
+
+def _free_name(
+    rules: Rulebook, resource: Resource, name: CheckpointName, text: str
+) -> CheckpointName:
+    """Return an identity that no checkpoint with another spelling has.
+
+    The header's checkpoints have folded names under every reading. If case matters (A9), an
+    upper-case addition finds its name taken, and so takes the spelling of that checkpoint.
+    """
+    while (other := resource.checkpoints.get(name)) and not rules.names(text, other):
+        name = CheckpointName(name.kind, rules.comparison(other.given), name.alternate)
+    return name
 
 
 def _is_duplicate(listed: CheckpointName, new: CheckpointName) -> bool:
@@ -114,6 +127,7 @@ def add_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozense
     if text is None:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, RuleID.ADD_CRYPTO)
     identity = CheckpointName(CheckpointKind.CRYPTO, rules.comparison(text))
+    identity = _free_name(rules, resource, identity, text)
     checkpoint = Checkpoint(identity, text, place=_next_place(rules, resource))
     container = state.nodes[call.executor].containers.get(container_id(text))
     is_unusable = container is None or not container.exportable

@@ -253,8 +253,8 @@ def _copy_mismatches(
 def copy_of(state: ClusterState, resource: Folded, given: str) -> Copy | None:
     """Return the stored copy of a registry checkpoint, looking up its name without regard to case.
 
-    If the reading treats names that differ in case as separate checkpoints, return the copy of the
-    name that sorts first.
+    If the reading treats names that differ in case as separate checkpoints, prefer the one with
+    that spelling, and otherwise the name that sorts first.
     """
     names = [
         name
@@ -262,6 +262,9 @@ def copy_of(state: ClusterState, resource: Folded, given: str) -> Copy | None:
         if owner == resource
         if name.kind is CheckpointKind.REGISTRY and fold(name.folded) == fold(given)
     ]
+    if names[1:] and resource in state.resources:
+        listed = state.resources[resource].checkpoints
+        names = [name for name in names if name in listed and listed[name].given == given] or names
     return state.copies[resource, min(names)] if names else None
 
 
