@@ -10,10 +10,15 @@ from clusckpt.design.collisions.roots import entries_of
 from clusckpt.design.coverage.gaps import coverage_gaps
 from clusckpt_model.names import fold, join_path
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
+from clusckpt_spec.readings import MSCS, Product
 
 
 def places_of_advice(
-    cluster: Cluster, every: Iterable[Advice] = ALL_ADVICE, *, whole: bool = True
+    cluster: Cluster,
+    every: Iterable[Advice] = ALL_ADVICE,
+    *,
+    whole: bool = True,
+    product: Product = MSCS,
 ) -> Mapping[str, tuple[Place, ...]]:
     r"""Map the ID of each applicable piece of advice to the places where it applies.
 
@@ -22,6 +27,7 @@ def places_of_advice(
         every: the advice to look for.
         whole: whether the design lists every checkpoint of the cluster. The coverage check uses
             `not_known` instead, which gives this per group.
+        product: the product's settings, which may leave a required key out of a checkpoint.
 
     >>> from clusckpt.design.advice.definitions import example_design
     >>> service = r"System\CurrentControlSet\Services\Acme"
@@ -50,7 +56,7 @@ def places_of_advice(
         )
     reported = {place.root for place in places.get(UNCOVERED_KEY.id, ())}
     gaps: dict[str, dict[tuple[str, str], Place]] = {}
-    for gap, key in coverage_gaps(cluster):
+    for gap, key in coverage_gaps(cluster, product):
         path = join_path(key.path)
         if gap in places and fold(path) not in reported:
             place = Place(key.resource, RegistryCheckpoint(path), fold(path))

@@ -4,9 +4,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from clusckpt_model.names import Folded, FoldedPath, Path, fold, fold_path, parse_path
+from clusckpt_model.key_filters import effective_excludes, fold_paths, ignores_subkeys
+from clusckpt_model.names import Folded, FoldedPath, Path, fold, fold_path, lies_under, parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, RegistryCheckpoint, Resource
+from clusckpt_spec.readings import MSCS, Product
 
 _T = TypeVar("_T")
 
@@ -61,8 +63,9 @@ def has_known_group(resource: Resource) -> bool:
 class Checkpoints:
     """The registry checkpoints of a cluster."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        """Index the checkpoints."""
+    def __init__(self, cluster: Cluster, product: Product = MSCS) -> None:
+        """Index the checkpoints. The product may leave keys out of them."""
+        self._product = product
         self.cluster = cluster
         self.roots = [
             root
@@ -88,7 +91,17 @@ class Checkpoints:
 
     def is_covered(self, key: ResourceKey) -> bool:
         """Return whether a checkpoint in the resource's own group covers a key."""
-        return any(root.group == key.group for root in self.index.covering(key.path))
+        roots = (root for root in self.index.covering(key.path) if root.group == key.group)
+        return not all(self._leaves_out(root, fold_path(key.path)) for root in roots)
+
+    def _leaves_out(self, root: ResourceKey, key: FoldedPath) -> bool:
+        path = fold_path(root.path)
+        if ignores_subkeys(path, self._product):
+            return key != path
+        own = self.keys(root.resource, root.resource.registry_checkpoints)
+        excluded = fold_paths(self._product.exclude_keys)
+        tops = effective_excludes((fold_path(k.path) for k in own), excluded) if excluded else ()
+        return any(lies_under(path, top) and lies_under(top, key) for top in tops)
 
     def is_complete(self, key: ResourceKey) -> bool:
         """Return whether the input shows every checkpoint of a key in the resource's group."""

@@ -7,6 +7,7 @@ from clusckpt.design.coverage.checkpoints import Checkpoints, ResourceKey
 from clusckpt.design.coverage.sql_server import SETTINGS, Instance, SqlServer, may_be_instance
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.readings import MSCS, Product
 
 
 class Gap(StrEnum):
@@ -18,14 +19,14 @@ class Gap(StrEnum):
     VERSIONS = "mixed-versions"
 
 
-def coverage_gaps(cluster: Cluster) -> Iterator[tuple[Gap, ResourceKey]]:
+def coverage_gaps(cluster: Cluster, product: Product = MSCS) -> Iterator[tuple[Gap, ResourceKey]]:
     """Yield each gap where the checkpoint lists are known to be complete.
 
     For `OTHER_GROUP` the result is the misplaced checkpoint, otherwise the key and who needs it.
     """
     if not any(r.required_keys or may_be_instance(r) for r in cluster.resources):
         return
-    checkpoints = Checkpoints(cluster)
+    checkpoints = Checkpoints(cluster, product)
     for resource in cluster.resources:
         for key in checkpoints.keys(resource, resource.required_keys):
             yield from _uncovered(checkpoints, key, Gap.MISSING)
@@ -60,7 +61,7 @@ def _uncovered(
 ) -> Iterator[tuple[Gap, ResourceKey]]:
     if checkpoints.is_covered(key) or not checkpoints.is_complete(key):
         return
-    elsewhere = checkpoints.index.covering(key.path)
+    elsewhere = [root for root in checkpoints.index.covering(key.path) if root.group != key.group]
     yield from ((Gap.OTHER_GROUP, root) for root in elsewhere)
     if not elsewhere:
         yield gap, key

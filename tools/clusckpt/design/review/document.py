@@ -32,6 +32,7 @@ from clusckpt.design.review.findings import Finding, FoundAdvice
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import deciding_command
+from clusckpt.design.review.reading_notes import NO_WITNESS
 from clusckpt.design.review.report import MAX_CONFLICTS as MAX_SIMULATED
 from clusckpt.design.review.report import Review
 from clusckpt.design.review.version_collisions import pair_id
@@ -42,6 +43,7 @@ from clusckpt_model.names import fold
 from clusckpt_spec.formats import review as written
 from clusckpt_spec.formats.events import MoveClusterGroup
 from clusckpt_spec.formats.review import Seen
+from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RuleID, rule
 
 
@@ -75,6 +77,11 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         for finding in review.findings
         for _, conflict in finding.conflicts
     }
+    findings = tuple(_findings(review, MAX_WITNESSES if with_witnesses else 0))
+    reading = review.options.rules.reading
+    live = [finding for finding in findings if finding.conflicts]
+    is_lacking = with_witnesses and sum(bool(f.witness) for f in live) < len(live[:MAX_WITNESSES])
+    cautions = [NO_WITNESS] if is_lacking and reading not in READINGS.values() else []
     return written.ReviewDocument(
         format=written.REVIEW_FORMAT,
         cluster=review.name,
@@ -82,7 +89,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         reading=review.options.rules.reading.name,
         status=review.status,
         nodes=review.given.cluster.nodes,
-        findings=tuple(_findings(review, MAX_WITNESSES if with_witnesses else 0)),
+        findings=findings,
         advice=tuple(map(_advice, review.advice)),
         failures=tuple(_failure(failure, fingerprints, review) for failure in review.failures),
         seen=tuple(seen_in_logs(review.given)),
@@ -98,7 +105,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         failovers=review.failovers,
         errors=errors_so_far(),
         differences=review.given.differences,
-        cautions=review.cautions,
+        cautions=(*review.cautions, *cautions),
     )
 
 
@@ -207,9 +214,9 @@ def _witness(review: Review, conflict: Conflict) -> written.Witness | None:
     try:
         witness = find_witness(review.given.cluster, conflict, review.options.rules)
     except ModelBug:
-        if review.options.rules.reading.product.restore_same_node:
+        if review.options.rules.reading in READINGS.values():
             raise
-        return None  # The schedule restarts a resource in place, which restores nothing here.
+        return None  # The schedule relies on a capture or a restore that this reading lacks.
     steps = tuple(
         written.Step(event_text(step.event), step.status.name, tuple(map(_change, step.changed)))
         for step in witness.steps

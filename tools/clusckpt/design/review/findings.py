@@ -187,7 +187,8 @@ def advice_places(
         for warning, where in evidence_warnings(given, failovers)
     }
     doubts = (doubt for facts in given.facts for doubt in facts.doubts)
-    found = dict(places_of_advice(given.exported(), whole=whole))
+    product = options.rules.reading.product
+    found = dict(places_of_advice(given.exported(), whole=whole, product=product))
     for name, keys in given.spelling_advice.items():
         found[name] = tuple(_places_of_hidden_keys(given.cluster, keys))
     from_design: AdvicePlaces = {

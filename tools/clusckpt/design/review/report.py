@@ -45,6 +45,7 @@ from clusckpt.design.review.missing_input import (
     with_hints,
 )
 from clusckpt.design.review.options import ReviewOptions
+from clusckpt.design.review.reading_notes import ignored_settings
 from clusckpt.design.review.version_notes import version_notes
 from clusckpt.design.review.versions import Versions
 from clusckpt.files.errors import UnusableInput
@@ -230,7 +231,11 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
         ),
         assumptions=tuple(_assumptions(given, analysis)),
         not_known=not_known,
-        cautions=(*unknown_owners(undecided), *about_export),
+        cautions=(
+            *unknown_owners(undecided),
+            *about_export,
+            *ignored_settings(options.rules.reading),
+        ),
     )
     return review, analysis
 

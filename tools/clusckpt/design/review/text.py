@@ -41,6 +41,7 @@ from clusckpt.design.review.difference_text import (
 )
 from clusckpt.design.review.evidence import alerts
 from clusckpt.design.review.placements import Placements
+from clusckpt.design.review.reading_notes import NO_WITNESS
 from clusckpt.design.review.text_layout import (
     KEY_PART,
     MAX_LINES,
@@ -242,6 +243,8 @@ def _witness_advice(review: ReviewDocument) -> str:
     reading = READINGS.get(review.reading)
     if reading and reading.product.restore_when == "continuous":
         return f"No run is shown: under {reading.name}, coming online does not restore a key."
+    if NO_WITNESS in review.cautions:
+        return "No witness was found under this reading."
     return f"To see a run that loses data: {review_command(review, '--witness')}"
 
 
