@@ -80,6 +80,21 @@ def loses_recreated_key(file: TraceFile, checked: CheckedTrace) -> bool:
     return judgement.kind is JudgementKind.VIOLATES
 
 
+def needs_other_watch(file: TraceFile, checked: CheckedTrace) -> bool:
+    """Return whether a trace violates a reading file only because that has A45 `followed`."""
+    reading = checked.options.reading
+    if not (reading and checked.judgement.kind is JudgementKind.VIOLATES):
+        return False
+    if (
+        reading.name in READINGS
+        or not reading.monitors_recreated_root
+        or not _may_delete_root(file)
+    ):
+        return False
+    other = [with_choice(reading, AmbiguityID.A45, "not-followed")]
+    return bool(judge_prepared(_prepared(checked), other, other).consistent)
+
+
 def _may_delete_root(file: TraceFile) -> bool:
     """Compare the last name of each deleted key with the roots, whatever the registry view."""
     if not file.has(RegDeleteTree):

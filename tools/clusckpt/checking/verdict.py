@@ -201,6 +201,11 @@ class _Check:
         with self._part("look for a recreated key"):
             if additions.loses_recreated_key(trace, checked):
                 advice.append(RECREATED_KEY_ADVICE)
+            if additions.needs_other_watch(trace, checked):
+                advice.append(
+                    'this is allowed with A45 = "not-followed", as under windows-observed; a '
+                    'reading file that omits A45 has "followed", whatever its base'
+                )
         if report.kind is VerdictKind.UNDECIDED:
             advice += undecided_advice(trace)
         if report.violation:

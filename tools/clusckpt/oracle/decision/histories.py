@@ -28,6 +28,11 @@ from clusckpt.oracle.ordering.broken_guards import (
     overlap_in,
     with_broken_guard,
 )
+from clusckpt.oracle.ordering.covered_choices import (
+    loose_choices,
+    may_require_pending_capture,
+    uncovered_choices,
+)
 from clusckpt.oracle.ordering.inferences import inferences
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
@@ -43,20 +48,13 @@ from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.rules import Part
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import LoggedEvent, TraceLine
+from clusckpt_spec.readings import READINGS
 
 _NOT_COVERED: Final = (
-    "the verdict depends on the times, and the search of the guards does not cover an event of "
-    "this trace or its reading"
+    "the verdict depends on the times, and the search of the guards does not cover {}"
 )
 
 _CHECKED_PARTS: Final = frozenset({*DATA_PARTS, Part.STATE, Part.OWNER})
-
-
-def _why_undecided(wrong: Violation | Rejection | None) -> str:
-    """Say that the guards do not cover a trace, and what is wrong in the order that was tried."""
-    if wrong is None:
-        return _NOT_COVERED
-    return f"{_NOT_COVERED}; in one order, line {wrong.line} {wrong.comparison}"
 
 
 class GuardSearch:
@@ -74,6 +72,27 @@ class GuardSearch:
         self._problem = Problem(trace, history, is_ordinary=is_ordinary, checks_data=checks_data)
         self._engine = engine_for(self._problem.log, checks_data=checks_data)
         self._found: Result = search_for_run(self._problem, may_split=self._engine is Engine.GUARDS)
+
+    @cached_property
+    def _uncovered(self) -> list[str]:
+        return uncovered_choices(self._problem.log)
+
+    @property
+    def _has_own_choice(self) -> bool:
+        """Whether a reading file has a choice that the guards lack, and that can matter."""
+        return self._trace.rules.reading.name not in READINGS and bool(self._uncovered)
+
+    def _named_choices(self) -> str:
+        """Name the choices of a reading file that the guards leave to the model, if any."""
+        if self._trace.rules.reading.name in READINGS:
+            return ""
+        choices = " or ".join(self._uncovered or loose_choices(self._problem.log))
+        return choices and f"the choice {choices}"
+
+    def _why_undecided(self, wrong: Violation | Rejection | None = None) -> str:
+        """Say what the guards do not cover, and what is wrong in the order that was tried."""
+        why = _NOT_COVERED.format(self._named_choices() or "an event of this trace or its reading")
+        return f"{why}; in one order, line {wrong.line} {wrong.comparison}" if wrong else why
 
     @property
     def has_run(self) -> bool:
@@ -188,7 +207,7 @@ class GuardSearch:
             return own
         if not attempt.disproves(report):
             return report
-        why = _why_undecided(attempt.eager.violation)
+        why = self._why_undecided(attempt.eager.violation)
         return replace(attempt.eager, kind=VerdictKind.UNDECIDED, violations=(), decisive=why)
 
     def _in_some_order(self, create: NewFollower) -> FollowerResult:
@@ -200,7 +219,7 @@ class GuardSearch:
         order = GuardSearch(self._trace, is_ordinary=self._is_ordinary, checks_data=False)
         name = self._trace.rules.reading.name
         return order.result(create) or FollowerResult(
-            name, VerdictKind.UNDECIDED, 0, (), _NOT_COVERED
+            name, VerdictKind.UNDECIDED, 0, (), self._why_undecided()
         )
 
     def result(self, create: NewFollower) -> FollowerResult | None:
@@ -210,6 +229,8 @@ class GuardSearch:
         if not found.is_decided:
             steps = self._steps(is_planned=False)
             why = out_of_work_message(self._moment(found.stuck).line.number)
+            if choices := self._named_choices():
+                why += f"; the guards do not enforce {choices}"
             explained = max(len(steps) - 1, 0)
             return FollowerResult(name, VerdictKind.UNDECIDED, explained, (), why, run=steps)
         if found.stuck:
@@ -222,6 +243,10 @@ class GuardSearch:
 
     def _confirmed(self, create: NewFollower) -> FollowerResult:
         """Let the model check a run that has actions from outside the definition."""
+        if may_require_pending_capture(self._problem.log):
+            name = self._trace.rules.reading.name
+            why = _NOT_COVERED.format("the choice A3 captured")
+            return FollowerResult(name, VerdictKind.UNDECIDED, 0, (), why)
         results = []
         for is_planned in self._plans:
             results.append(self._followed(create(), self._steps(is_planned=is_planned)))
@@ -230,13 +255,18 @@ class GuardSearch:
         best = max(results, key=_progress)
         if (wrong := best.rejection) is None or self._is_certain(best):
             return best
-        why = _why_undecided(wrong)
+        why = self._why_undecided(wrong)
         return replace(best, kind=VerdictKind.UNDECIDED, rejections=(), why_undecided=why)
 
     @cached_property
     def _plans(self) -> tuple[bool, ...]:
         """The values of `is_planned` with which to replay the run, in order; see `RunSteps`."""
         if self._trace.rules.has_side_effects or not is_standard(self._trace.rules):
+            return (False,)
+        # A plan leaves the deadlines to the guards, which have none for a capture after a restore.
+        rules = self._trace.rules
+        is_late = rules.delays_captures and rules.reading.restore_triggers_capture
+        if is_late or self._has_own_choice:
             return (False,)
         return (True, False) if self._history.is_long_with_shared_keys else (False, True)
 
@@ -400,7 +430,9 @@ class GuardSearch:
             or is_checked
             or step.event.traits.is_write
         ):
-            return not (self._history.has_choices or needs_unchecked or self._is_too_eager())
+            # Under another choice, the hidden steps of the guards' run may be the wrong ones.
+            has_other_runs = self._history.has_choices or self._has_own_choice
+            return not (has_other_runs or needs_unchecked or self._is_too_eager())
         moment = step.moment
         return all(
             not other.is_open and (precedes(other, moment) or precedes(moment, other))

@@ -1,0 +1,82 @@
+"""Under a reading file, `check` agrees with a plain search over `step`, or names the choice."""
+
+import pytest
+
+import clusckpt
+from clusckpt_spec.ambiguities import AMBIGUITIES
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.choice_histories import HISTORIES, reading_with, timed, traces
+from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+
+CHOICES = [
+    f"{name} {choice.name}"
+    for name, ambiguity in AMBIGUITIES.items()
+    for choice in ambiguity.choices
+    if choice.name != WINDOWS_OBSERVED[name]
+]
+FIELDS = [name for name in HISTORIES if " " not in name]
+
+
+def checked(trace, setting, **options):
+    reading = reading_with(setting)
+    report = clusckpt.check(trace, reading=reading, other_readings=False, **options)
+    return report.status, " ".join(str(report).split())
+
+
+@pytest.mark.gate_cases("A4 at*", "A7*", "A9*", "A24*", "A29*", "A32*", "exclude*", "most*")
+@pytest.mark.parametrize("setting", HISTORIES)
+def test_a_history_that_tells_a_choice_from_the_default(setting):
+    own = traces(HISTORIES[setting], reading_with(setting))
+    default = traces(HISTORIES[setting], WINDOWS_OBSERVED)
+    cases = [(own[key], 0) for key in sorted(own.keys() - default.keys())[:2]]
+    cases += ((default[key], 1) for key in sorted(default.keys() - own.keys())[:2])
+    assert cases
+
+    for trace, expected in cases:
+        status, text = checked(timed(trace), setting, assume_failures=False)
+        is_named = status == 3 and setting in text
+        has_inferred_failure = status == 0 and "is taken to have failed" in text
+
+        assert checked(trace, setting, assume_failures=False)[0] == expected
+        assert status == expected or is_named or has_inferred_failure
+
+
+OTHER = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "name": "Y", "value": 1}
+LOST_WRITE = (
+    *("1 Started A N1", "4-5 set N1 5", OTHER | {"at": 4.5, "done": 5.5, "returned": 0}),
+    *("100 Stopped A N1", "101 Started A N2 1"),
+)
+
+
+@pytest.mark.parametrize("setting", [*CHOICES, *FIELDS])
+def test_an_unrelated_log_with_a_lost_write_violates(setting):
+    assert checked(tiny_log(*LOST_WRITE), setting, strict=True)[0] == 1
+
+
+def stored(time, value):
+    seen = {"stored": {"A": {KEY: {KEY: {"X": value}}}}}
+    return {"call": "Observe", "at": time, "done": time, "observed": seen}
+
+
+def test_a_required_capture_during_a_stop_is_not_passed_unchecked():
+    lines = "1 Started A N1", "4 Stopped A N1", "6 set N1 5", "108 poll A OfflinePending"
+
+    status, text = checked(tiny_log(*lines, stored(110, 1)), "A3 captured", strict=True)
+
+    assert status == 3
+    assert "A3 captured" in text
+
+
+def test_a_late_capture_of_a_restore_need_not_have_happened_yet():
+    lines = "1 Started A N1", "2 Started B N2", "3 Stopped B N2", "4 Started B N1"
+
+    assert checked(tiny_log(*lines, stored(6, 1)), "A24 recaptured", strict=True)[0] == 0
+
+
+@pytest.mark.parametrize(("setting", "has_hint"), [("A45 followed", True), ("A45 either", False)])
+def test_a_reading_that_follows_a_recreated_root_gets_a_hint(setting, has_hint):
+    (lost,) = traces(HISTORIES["A45 followed"], WINDOWS_OBSERVED).values()
+
+    status, text = checked(lost, setting)
+
+    assert (status == 1) == ('A45 = "not-followed"' in text) == has_hint
