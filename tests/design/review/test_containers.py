@@ -114,6 +114,8 @@ def test_status_and_text_of_a_command(command, status, text):
         (f"--file design.yaml --key AcmeKeys {FAILOVER}", CONTAINER),
         (f"{EVENT} --service Payroll --then failover", "Event 1121"),
         ("--file 03-event-1121.txt 'The private key is gone after the failover'", "Event 1121"),
+        ("--file 03-event-1121.txt 'We cannot decrypt after the failover'", "Event 1121"),
+        ("--file 03-event-1121.txt 'The key pair is gone after the failover'", "Event 1121"),
         ("--file 03-lost-container.jsonl", "Line 3 of the trace"),
     ],
 )
@@ -243,3 +245,11 @@ def test_a_repair_script_and_its_undo_harm_no_key(file, changed, cautions):
     assert "create and use" in repair
     assert "create and use" not in undo
     assert "use the existing machine container" in undo
+
+
+@pytest.mark.parametrize("setting", ["Certain values are", "The registry keys are"])
+def test_explain_takes_no_ordinary_word_for_a_container(setting):
+    done = run("explain", "--file", "03-event-1121.txt", f"{setting} gone after the failover")
+
+    assert "containers are not diagnosed" not in unwrapped(done.stdout)
+    assert "1121" in done.stdout

@@ -25,7 +25,10 @@ from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
-_ABOUT_KEYS: Final = re.compile(r"\b(crypt|cert|container|keys|private key)", re.IGNORECASE)
+_ABOUT_KEYS: Final = re.compile(
+    r"\b((en|de)?crypt|certs?\b|certificate|container|key ?pair|private key|(?<!registry )keys)",
+    re.IGNORECASE,
+)
 
 
 def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile]) -> list[str]:
