@@ -131,6 +131,23 @@ WITHOUT_OWNERS = {
         ],
         0,
     ),
+    "polled as a timed move begins": (
+        [
+            ONLINE | {"at": 1, "done": 2},
+            A_IS_OFFLINE | {"at": 9, "done": 15},
+            move("B1") | {"at": 10, "done": 20},
+            write("A1") | {"at": 30, "done": 30},
+        ],
+        0,
+    ),
+    "online at the next poll": (
+        [ONLINE, move("B1"), A_IS_OFFLINE, seen(states={"Agent A": "Online"}), *SURVIVES],
+        0,
+    ),
+    "online after the next move": (
+        [ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES, seen(states={"Agent A": "Online"})],
+        3,
+    ),
     "polled after a timed move": (
         [
             line | {"at": 100 * number, "done": 100 * number + 1}

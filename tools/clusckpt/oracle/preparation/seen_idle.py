@@ -6,6 +6,7 @@ the alternative is offline, or fails to start, while a resource that depends on 
 
 from collections import defaultdict
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from clusckpt.files.trace_line import has_succeeded
 from clusckpt.oracle.common.calls import call_failed, may_be_pending, resource_of
@@ -15,6 +16,17 @@ from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import place_groups, reachable
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
+
+
+class _Sighting(NamedTuple):
+    """A stopped alternative, with the nodes that may have owned it.
+
+    `times` are those of a poll that shows no dependent, and so may have come within a request.
+    """
+
+    name: Folded
+    owners: frozenset[Folded]
+    times: tuple[float, float] | None = None
 
 
 class SeenIdle:
@@ -29,9 +41,9 @@ class SeenIdle:
         for group in place_groups(header.cluster).values():
             for name in group.members.keys() - group.optional if group.optional else ():
                 self._needs[name] = reachable([name], group.providers) & group.optional
-        # By an alternative and its possible owners, the times of the lines that show it offline.
-        # The time is None if the line is no poll, or if it also shows a dependent online.
-        self._times = defaultdict[tuple[Folded, frozenset[Folded]], set[float | None]](set)
+        self._sightings: set[_Sighting] = set()
+        # By alternative, the polls since the last request that a later poll can still withdraw.
+        self._recent = defaultdict[Folded, set[_Sighting]](set)
         self._requests = defaultdict[Folded, set[tuple[float, float]]](set)  # by group
         self.rewind()
 
@@ -40,6 +52,8 @@ class SeenIdle:
         groups = self._start.groups
         self._owners = {name: frozenset({group.owner}) for name, group in groups.items()}
         self._online: set[Folded] = set()
+        self._sightings.update(*self._recent.values())
+        self._recent.clear()
 
     def read(self, line: TraceLine) -> None:
         """Record each alternative that a line shows as stopped while a dependent is online."""
@@ -52,23 +66,29 @@ class SeenIdle:
         shown = {*map(fold, seen.states)}
         for name in stopped:
             if dependents := {own for own in self._online if name in self._needs.get(own, ())}:
-                is_poll = isinstance(line.event, events.Observe)
-                time = line.at if is_poll and dependents.isdisjoint(shown) else None
-                self._times[name, self._owners[self._groups[name]]].add(time)
+                owners = self._owners[self._groups[name]]
+                if isinstance(line.event, events.Observe) and dependents.isdisjoint(shown):
+                    times = None if line.at is None else (line.at, line.done or line.at)
+                    self._recent[name].add(_Sighting(name, owners, times))
+                else:
+                    self._sightings.add(_Sighting(name, owners))
 
     def sightings(self) -> Iterator[tuple[Folded, frozenset[Folded]]]:
         """Yield each idle alternative, with the nodes that may have owned it then.
 
         Within a start, a stop or a move, an alternative that works is offline too.
         """
-        for (name, owners), times in self._times.items():
+        found = set()
+        for name, owners, times in self._sightings.union(*self._recent.values()):
+            if (name, owners) in found:
+                continue
             requests = self._requests[self._groups[name]]
-            is_outside = (
-                time is None or not any(begin <= time <= end for begin, end in requests)
-                for time in times
-            )
-            if any(is_outside):
-                yield name, owners
+            if not (
+                times and any(begin <= times[1] and times[0] <= end for begin, end in requests)
+            ):
+                found.add((name, owners))
+        # A smaller set of owners first, because it makes a larger one that contains it needless.
+        yield from sorted(found, key=lambda pair: (len(pair[1]), pair[0], sorted(pair[1])))
 
     def _follow_call(self, line: TraceLine) -> None:
         event = line.event
@@ -80,6 +100,8 @@ class SeenIdle:
         groups = [named] if named else [*self._owners]
         if isinstance(event, events.NodeCrash):
             groups = [group for group in groups if node in self._owners[group]]
+        for alternative in [own for own in self._recent if self._groups[own] in groups]:
+            self._sightings |= self._recent.pop(alternative)
         is_finished = not may_be_pending(line)
         if isinstance(event, events.OnlineClusterResource):
             self._online |= {name} if is_finished else set()
@@ -101,3 +123,7 @@ class SeenIdle:
                 self._online -= {name for name in self._needs if self._groups[name] == fold(group)}
         for name, state in seen.states.items():
             (self._online.add if state == ONLINE else self._online.discard)(fold(name))
+            if state == ONLINE and (recent := self._recent.get(fold(name))):
+                # It came online by itself, so it was on its way there when it was seen offline.
+                owners = self._owners[self._groups[fold(name)]]
+                recent -= {sighting for sighting in recent if owners <= sighting.owners}
