@@ -124,6 +124,24 @@ class SkipsFirstCopy(Correct):
             super()._first_copy(r, root)
 
 
+class FirstCopyFromFirstGroup(Correct):
+    crash_lasts = True
+
+    def _first_copy(self, r, root):
+        super()._first_copy(r, root)
+        if self.hits(r, root):
+            self.copies[r][root] = self._tree(next(iter(self.owners.values())), root)
+
+
+class CapturesOnThirdNode(Correct):
+    def _changed(self, node, key, how):
+        super()._changed(node, key, how)
+        for r in self.groups if node in self.nodes[2:] else ():
+            for root in self.roots[r] if self.status[r] == "Online" else ():
+                if under(root, key) and self._node(r) != node and self.hits(r, root):
+                    self.copies[r][root] = self._tree(node, root)
+
+
 class SkipsSave(Correct):
     def _save(self, r, root):
         if not self.hits(r, root):
@@ -266,6 +284,8 @@ FAULTS = {
     CapturesFailed: {"no copy"},
     CapturesElsewhere: set(),
     SkipsFirstCopy: {"deleted value", "deleted key"},
+    FirstCopyFromFirstGroup: SHAPES.keys() - {"second group", "third node"},
+    CapturesOnThirdNode: SHAPES.keys() - {"second root", "second group"},
     SkipsSave: set(),
     SkipsRestore: {"no copy", "inner root"},
     SavesAtOfflineMove: set(),
@@ -278,8 +298,8 @@ FAULTS = {
     LoadKeepsLaterCopy: {"no copy"},
     ArrivalDoesNotOverwrite: {"no copy", "inner root", "outer root", "sibling"},
     SkipsKeys: _KEYS,
-    RemovalKeepsKeys: {*_KEYS, "second time"},
-    BackupOmitsKeys: {*_KEYS, "second time"},
+    RemovalKeepsKeys: _KEYS,
+    BackupOmitsKeys: _KEYS,
 }
 """Each fault, with the shapes that make no sense for it, or in which no program has it.
 

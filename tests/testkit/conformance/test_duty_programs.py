@@ -175,6 +175,27 @@ def test_a_missed_capture_is_reported_as_one_after_shrinking(bug):
     assert "CAPTURE-ONLINE" in finding.rule
 
 
+def test_a_failure_counts_the_programs_so_far_and_not_the_runs_that_shrink_it():
+    report = clusckpt.conform(bugs.CaptureSecondRoot, budget=10)
+
+    assert report.programs == 10 < report.executions
+
+
+@pytest.mark.parametrize("features", [("containers",), ("containers", "backups", "lists")])
+@pytest.mark.gate_cases("features0")
+def test_a_class_without_deletion_is_given_no_container_twice(features):
+    class Strict(Correct):
+        checkpoint_features = features
+
+        def add_crypto_checkpoint(self, resource, container):
+            assert container.upper() not in self.keys[resource]
+            super().add_crypto_checkpoint(resource, container)
+
+    runs, _ = duty_runs(Strict, rules=[RuleID.CRYPTO_CONTAINERS])
+
+    assert not any(execution.fault or execution.violation for execution in runs)
+
+
 def test_a_default_machine_gets_nested_roots_by_adding_one():
     class Machine(CheckpointMachine):
         create_system = bugs.RemovalNestedRoots

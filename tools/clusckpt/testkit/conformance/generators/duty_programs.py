@@ -32,6 +32,16 @@ def capture(program: ShapedBuilder) -> None:
     program.end_without_save(edits=True)
 
 
+def ignore_earlier_owner(program: ShapedBuilder) -> None:
+    """Capture no change on the node that the group has left."""
+    home = program.owner
+    program.move_to(program.away())
+    program.spoil(home)
+    program.call("wait")
+    program.end_without_save()
+    program.move_to(home)
+
+
 def save_at_a_move(program: ShapedBuilder) -> None:
     """Save at the stop of a move, and restore on the new owner."""
     program.begin_duty()
@@ -142,6 +152,9 @@ def back_up(program: ShapedBuilder) -> None:
 
 def remove_and_add(program: ShapedBuilder) -> None:
     """Drop one entry and its copy, and take a first copy from the owner, online and offline."""
+    for other in program.others:  # A restore of the database has put all groups on one node.
+        if other.group != program.group and other not in program.sharing:
+            program.call("move", other.group, program.away())
     program.call("offline", program.name)
     program.call("remove_checkpoint", program.name, program.root)
     program.probe()
@@ -199,6 +212,7 @@ _LISTS: Final = ("add_checkpoint", "remove_checkpoint")
 
 DUTIES: Final[Mapping[Duty, _Scope]] = {
     capture: _Scope((), _CAPTURE | _OFFLINE),
+    ignore_earlier_owner: _Scope(("move",), _CAPTURE),
     save_at_a_move: _Scope(("move",), _SAVE | _RESTORE),
     save_at_a_stop: _Scope(("offline",), _SAVE | _OFFLINE | _RESTORE),
     keep_while_deleted: _Scope(("delete_key", "offline"), {RuleID.ROOT_DELETED}),
@@ -233,11 +247,13 @@ _REPEATED: Final = {Shape.DELETED_VALUE, Shape.DELETED_KEY, Shape.SECOND_TIME}
 
 PROGRAMS: Final = (
     *_pairings(
-        {*_SECOND_KEY, Shape.SECOND_GROUP}, _CHANGES, (*_DATABASE, drop_nothing_else, restore_again)
+        {*_SECOND_KEY, Shape.SECOND_GROUP},
+        (*_CHANGES, ignore_earlier_owner),
+        (*_DATABASE, drop_nothing_else, restore_again),
     ),
-    *_pairings({*_EVENTFUL, *_REPEATED, Shape.SIBLING}, _CHANGES),
+    *_pairings({*_EVENTFUL, *_REPEATED, Shape.SIBLING, Shape.DEEP_SUBKEY}, _CHANGES),
     *_pairings(_EVENTFUL, _DATABASE),
-    *_pairings({*_REPEATED, Shape.SIBLING}, (back_up, delete)),
+    *_pairings({*_REPEATED, Shape.SIBLING}, (containers, back_up, delete)),
     *_pairings({Shape.NESTED_ROOTS}, (*_CHANGES, store_nested), _DATABASE[1:]),
     *_pairings({Shape.SHARED_KEY}, _CHANGES, (*_DATABASE, drop_nothing_else)),
     *_pairings({Shape.SHARED_KEY, *_SECOND_KEY}, (overwrite,)),
