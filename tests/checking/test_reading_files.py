@@ -67,6 +67,63 @@ def test_a_required_capture_during_a_stop_is_not_passed_unchecked():
     assert "A3 captured" in text
 
 
+def test_a_poll_of_another_resource_does_not_end_a_pending_state():
+    lines = "1 Started A N1", "4 Stopped A N1", "6 set N1 5", "7 poll B Offline"
+    log = tiny_log(*lines, "108 poll A OfflinePending", stored(110, 1))
+
+    assert checked(log, "A3 captured", strict=True)[0] == 3
+
+
+def test_an_online_write_before_a_pending_state_is_decided():
+    lines = "1 Started A N1", "2 set N1 5", "105 poll A OfflinePending", "106 Stopped A N1"
+
+    assert checked(tiny_log(*lines, "107 Started A N2 5"), "A3 captured", strict=True)[0] == 0
+
+
+def control(time, verb, text):
+    code = f"CLUSCTL_RESOURCE_{verb}_REGISTRY_CHECKPOINT"
+    call = {"call": "ClusterResourceControl", "resource": "A", "code": code, "input": text}
+    return call | {"at": time, "done": time, "returned": 0}
+
+
+def write_to(key):
+    return OTHER | {"key": key, "at": 2, "done": 2, "returned": 0}
+
+
+@pytest.mark.parametrize(("value", "status"), [(1, 1), (5, 0)])
+@pytest.mark.parametrize(
+    ("setting", "before", "after"),
+    [
+        ("exclude-keys", [write_to(f"{KEY}\\Sub")], []),
+        ("ignore-subkeys", [write_to(f"{KEY}\\Sub")], []),
+        (
+            "A6 succeeds-empty",
+            [write_to("Software\\Beta"), control(3, "ADD", "Software\\Beta")],
+            [],
+        ),
+        ("A33 kept-until-offline", [], [control(200, "DELETE", KEY)]),
+    ],
+)
+def test_a_choice_that_applies_elsewhere_hides_no_lost_write(setting, before, after, value, status):
+    lines = "4 set N1 5", "100 Stopped A N1", f"101 Started A N2 {value}"
+
+    assert checked(tiny_log("1 Started A N1", *before, *lines, *after), setting)[0] == status
+
+
+def test_one_path_in_two_views_is_checked_if_copies_are_sent_at_once():
+    beta = "Software\\Beta"
+    other_view = control(3, "ADD", beta) | {
+        "code": "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_32BIT"
+    }
+    lines = (
+        write_to("Software\\Wow6432Node\\Beta"),
+        other_view,
+        control(4, "ADD", beta) | {"returned": 183},
+    )
+
+    assert checked(tiny_log("1 Started A N1", *lines, "100 Stopped A N1"), "A31 eager")[0] == 0
+
+
 def test_a_late_capture_of_a_restore_need_not_have_happened_yet():
     lines = "1 Started A N1", "2 Started B N2", "3 Stopped B N2", "4 Started B N1"
 

@@ -38,6 +38,7 @@ from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
 from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
 from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
+from clusckpt.oracle.ordering.unaffected_reads import reduced_to_read
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import DATA_PARTS, Report, VerdictKind, Violation
@@ -88,6 +89,10 @@ class GuardSearch:
             return ""
         choices = " or ".join(self._uncovered or loose_choices(self._problem.log))
         return choices and f"the choice {choices}"
+
+    def _with_choices(self, why: str) -> str:
+        choices = self._named_choices()
+        return f"{why}; the guards do not enforce {choices}" if choices else why
 
     def _why_undecided(self, wrong: Violation | Rejection | None = None) -> str:
         """Say what the guards do not cover, and what is wrong in the order that was tried."""
@@ -228,9 +233,7 @@ class GuardSearch:
         name = self._trace.rules.reading.name
         if not found.is_decided:
             steps = self._steps(is_planned=False)
-            why = out_of_work_message(self._moment(found.stuck).line.number)
-            if choices := self._named_choices():
-                why += f"; the guards do not enforce {choices}"
+            why = self._with_choices(out_of_work_message(self._moment(found.stuck).line.number))
             explained = max(len(steps) - 1, 0)
             return FollowerResult(name, VerdictKind.UNDECIDED, explained, (), why, run=steps)
         if found.stuck:
@@ -243,17 +246,19 @@ class GuardSearch:
 
     def _confirmed(self, create: NewFollower) -> FollowerResult:
         """Let the model check a run that has actions from outside the definition."""
-        if may_require_pending_capture(self._problem.log):
-            name = self._trace.rules.reading.name
-            why = _NOT_COVERED.format("the choice A3 captured")
-            return FollowerResult(name, VerdictKind.UNDECIDED, 0, (), why)
         results = []
         for is_planned in self._plans:
             results.append(self._followed(create(), self._steps(is_planned=is_planned)))
-            if results[-1].kind is VerdictKind.CONFORMS:
-                return results[-1]
+            if results[-1].kind is not VerdictKind.CONFORMS:
+                continue
+            if may_require_pending_capture(self._problem.log):
+                why = _NOT_COVERED.format("the choice A3 captured")
+                return replace(results[-1], kind=VerdictKind.UNDECIDED, why_undecided=why)
+            return results[-1]
         best = max(results, key=_progress)
-        if (wrong := best.rejection) is None or self._is_certain(best):
+        if (wrong := best.rejection) is None:
+            return replace(best, why_undecided=self._with_choices(best.why_undecided))
+        if self._is_certain(best):
             return best
         why = self._why_undecided(wrong)
         return replace(best, kind=VerdictKind.UNDECIDED, rejections=(), why_undecided=why)
@@ -416,6 +421,20 @@ class GuardSearch:
             name, VerdictKind.VIOLATES, len(steps) - 1, (broken_guard(steps[-1]),), run=steps
         )
 
+    def _is_refuted_without_choices(self, wrong: Rejection) -> bool:
+        """Return whether the guards refute a read on the part of the log that they cover."""
+        step = wrong.source
+        if not (isinstance(step, Step) and wrong.mismatch and wrong.mismatch.part is Part.REGISTRY):
+            return False
+        _, node, key = wrong.mismatch.place
+        reduced = reduced_to_read(self._trace, self._problem.log, step.moment, node, key)
+        if reduced is None:
+            return False
+        search = GuardSearch(reduced, is_ordinary=self._is_ordinary)
+        stuck = search._found.stuck
+        is_wrong_data = stuck is not None and stuck.condition.name == "data"
+        return is_wrong_data and search.refuted_line == step.moment.line.number
+
     def _is_certain(self, result: FollowerResult, *, needs_unchecked: bool = False) -> bool:
         """Return whether the model's rejection of a line in one order holds for every order.
 
@@ -431,6 +450,8 @@ class GuardSearch:
             or step.event.traits.is_write
         ):
             # Under another choice, the hidden steps of the guards' run may be the wrong ones.
+            if self._has_own_choice and self._is_refuted_without_choices(wrong):
+                return True
             has_other_runs = self._history.has_choices or self._has_own_choice
             return not (has_other_runs or needs_unchecked or self._is_too_eager())
         moment = step.moment

@@ -14,15 +14,16 @@ from typing import Final, NamedTuple
 from clusckpt.files.hive_prefixes import HIVE
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt_model.key_filters import effective_excludes, fold_paths
-from clusckpt_model.logs.cluster import FAILED, PARTLY_ONLINE, PENDING, Log
+from clusckpt_model.logs.cluster import FAILED, PARTLY_ONLINE, PENDING, Log, Resource
 from clusckpt_model.logs.definition import shows_copy
-from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under
+from clusckpt_model.logs.moments import LinePart
+from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.ambiguities import AmbiguityID as A
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.formats.trace import Observation, TraceLine
 
 
 class Row(NamedTuple):
@@ -138,17 +139,30 @@ def _keys(log: Log) -> set[FoldedPath]:
     return keys
 
 
-def _has_excluded_key(log: Log) -> bool:
+def _is_excluded(log: Log, key: FoldedPath) -> bool:
     given = fold_paths(log.reading.product.exclude_keys)
     excluded = {*given}
-    for resource in log.resources.values():  # An exclusion can take its parent with it.
+    for resource in log.resources.values() if given else ():  # It can take its parent with it.
         excluded |= effective_excludes([own.path for own in resource.checkpoints], given)
-    return any(lies_under(top, key) for key in _keys(log) for top in excluded)
+    return any(lies_under(top, key) for top in excluded)
+
+
+def _is_ignored(log: Log, key: FoldedPath) -> bool:
+    roots = fold_paths(log.reading.product.ignore_subkeys)
+    return any(lies_under(root, key[:-1]) for root in roots)
+
+
+def is_left_out(log: Log, key: FoldedPath) -> bool:
+    """Return whether `exclude-keys` or `ignore-subkeys` may keep a key out of the stored copies."""
+    return _is_excluded(log, key) or _is_ignored(log, key)
+
+
+def _has_excluded_key(log: Log) -> bool:
+    return any(_is_excluded(log, key) for key in _keys(log))
 
 
 def _has_ignored_subkey(log: Log) -> bool:
-    roots = fold_paths(log.reading.product.ignore_subkeys)
-    return any(lies_under(root, key[:-1]) for key in _keys(log) for root in roots)
+    return any(_is_ignored(log, key) for key in _keys(log))
 
 
 def _every_choice(*names: A) -> dict[A, Row]:
@@ -230,17 +244,61 @@ def loose_choices(log: Log) -> list[str]:
 
 
 def may_require_pending_capture(log: Log) -> bool:
-    """Return whether a poll shows a pending state after a write, and the reading then captures it.
+    """Return whether the polls may put a write in a pending state, and the reading captures it.
 
     The guards allow that capture, but do not require it. Nor does the replay of their run, in which
     a stop ends with its save. So they can show a violation of such a log, but not a pass.
     """
+    resources = log.resources.values() if log.reading.captures_pending_changes else ()
+    return any(_has_pending_write(log, resource) for resource in resources)
+
+
+def _has_pending_write(log: Log, resource: Resource) -> bool:
+    """Look for a write after a sign of a pending state, and before a poll of the same state."""
+    possible: set[str] = set()  # the pending states that the latest line about it suggests
     has_write = False
-    for moment in log.moments if log.reading.captures_pending_changes else ():
-        traits = moment.line.event.traits
-        has_write = traits.is_write or (has_write and not traits.can_change("states"))
-        if states := _states(moment.line):
-            if has_write and any(state.endswith(PENDING) for state in states):
+    for moment in log.moments:
+        event = moment.line.event
+        if isinstance(event, events.RegistryWrite):
+            key = key_path(event.key, event.view, log.start.platform)
+            has_write |= any(overlap(own.path, key) for own in resource.checkpoints)
+        elif moment.part is LinePart.EFFECT and _is_about(log, event, resource):
+            # A second sign of the same state does not end it.
+            suggested = _PENDING_AFTER.get(type(event), set())
+            has_write &= bool(possible & suggested)
+            possible = suggested
+        if polled := _polled_states(moment.line, resource):
+            if has_write and possible & polled:
                 return True
+            possible = polled & _BOTH_PENDING
             has_write = False
     return False
+
+
+_BOTH_PENDING: Final = {"OnlinePending", "OfflinePending"}
+_PENDING_AFTER: Final[Mapping[type, set[str]]] = {
+    events.OnlineClusterResource: {"OnlinePending"},
+    events.OfflineClusterResource: {"OfflinePending"},
+    events.Stopped: {"OfflinePending"},
+    events.MoveClusterGroup: _BOTH_PENDING,
+    events.FailClusterResource: _BOTH_PENDING,
+    events.NodeCrash: _BOTH_PENDING,
+}
+
+
+def _is_about(log: Log, event: events.Event, resource: Resource) -> bool:
+    if isinstance(event, events.RunEvent):
+        return log.resource_of(event) is resource
+    # A request for another member of the group can reach it through a dependency.
+    is_of_group = isinstance(event, events.NodeCrash) or log.group_of(event) is resource.group
+    return is_of_group and type(event) in _PENDING_AFTER
+
+
+def _polled_states(line: TraceLine, resource: Resource) -> set[str]:
+    """Return the states in which a line may show a resource."""
+    seen = line.observed or Observation()
+    own = {state for name, state in seen.states.items() if fold(name) == fold(resource.name)}
+    group = {
+        state for name, state in seen.groups.items() if fold(name) == fold(resource.group.name)
+    }
+    return own or (_BOTH_PENDING if PENDING in group else group)

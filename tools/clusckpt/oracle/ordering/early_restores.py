@@ -64,8 +64,11 @@ class EarlyRestores:
         is_capture = isinstance(event, events.CaptureCheckpoint | events.StoreSnapshot)
         if is_capture and resource and log.rules.spreads_copies:
             given = getattr(event, "checkpoint", "")
+            # Two registry views can have the same path, so the effects say which one is meant.
+            changed = {var for var, _, _ in cause.effects}
+            named = [c for c in resource.checkpoints if c.given == given]
             yield from self._captures(
-                cause, next(c for c in resource.checkpoints if c.given == given)
+                cause, next((c for c in named if c.has_copy in changed), named[0])
             )
         else:
             yield cause
