@@ -88,6 +88,19 @@ def test_the_reference_passes_under_each_reading(reading):
     assert {execution.judgement.kind for execution in runs} == {"conforms"}
 
 
+def test_a_deletion_in_the_root_itself_is_tested_without_any_feature():
+    class SaveMergesRoot(Correct):
+        checkpoint_features = ()
+
+        def _save(self, r, root):
+            old = self.copies[r].get(root, {}).get(root, {})
+            super()._save(r, root)
+            if root in self.copies[r]:
+                self.copies[r][root][root] = old | self.copies[r][root][root]
+
+    assert duty_runs(SaveMergesRoot)[0][-1].violation
+
+
 class TwoNodes(Cluster):
     """Its constructor raises an exception for a third node."""
 

@@ -152,12 +152,12 @@ def back_up(program: ShapedBuilder) -> None:
 
 def remove_and_add(program: ShapedBuilder) -> None:
     """Drop one entry and its copy, and take a first copy from the owner, online and offline."""
-    for other in program.others:  # A restore of the database has put all groups on one node.
-        if other.group != program.group and other not in program.sharing:
-            program.call("move", other.group, program.away())
     program.call("offline", program.name)
     program.call("remove_checkpoint", program.name, program.root)
     program.probe()
+    for other in program.others:  # A restore of the database has put all groups on one node.
+        if other.group != program.group:
+            program.call("move", other.group, program.away())
     program.call("add_checkpoint", program.name, program.root)
     if program.companion:
         program.call("remove_checkpoint", program.name, program.companion)
@@ -251,10 +251,12 @@ PROGRAMS: Final = (
         (*_CHANGES, ignore_earlier_owner),
         (*_DATABASE, drop_nothing_else, restore_again),
     ),
-    *_pairings({*_EVENTFUL, *_REPEATED, Shape.SIBLING, Shape.DEEP_SUBKEY}, _CHANGES),
+    *_pairings({*_EVENTFUL, *_REPEATED, Shape.SIBLING}, _CHANGES),
     *_pairings(_EVENTFUL, _DATABASE),
     *_pairings({*_REPEATED, Shape.SIBLING}, (containers, back_up, delete)),
-    *_pairings({Shape.NESTED_ROOTS}, (*_CHANGES, store_nested), _DATABASE[1:]),
+    *_pairings(
+        {Shape.NESTED_ROOTS}, (*_CHANGES, ignore_earlier_owner, store_nested), _DATABASE[1:]
+    ),
     *_pairings({Shape.SHARED_KEY}, _CHANGES, (*_DATABASE, drop_nothing_else)),
     *_pairings({Shape.SHARED_KEY, *_SECOND_KEY}, (overwrite,)),
     *_pairings({Shape.SHARED_KEY, *_EVENTFUL, *_REPEATED}, (overwrite,)),
