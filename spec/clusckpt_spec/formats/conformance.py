@@ -7,6 +7,7 @@ import msgspec
 
 from clusckpt_spec.formats.adapter import Implementation
 from clusckpt_spec.formats.result import Result
+from clusckpt_spec.formats.values import WrittenValue
 
 CONFORMANCE_FORMAT: Final = "clusckpt-conformance/1"
 
@@ -14,6 +15,7 @@ NOT_SELECTED: Final = "not selected by --case"
 """The `detail` of a case that is skipped because the user named other cases."""
 
 Verdict = Literal["conforms", "violates", "undecided"]
+Symptom = Literal["changed data", "changed type", "missing", "new", "exception"]
 
 _TEXT_MODULE: Final = "clusckpt.testkit.conformance.reports.text"
 
@@ -57,6 +59,23 @@ class FindingRecord(_Part, frozen=True):
     case: str = ""
     regression_test: tuple[str, ...] = ()
     cause: str = ""
+
+
+class DamagedValue(_Part, frozen=True):
+    """An awkward value that did not arrive as it was `written`, or that raised an `error`.
+
+    `type` is that of the written data, or of what `arrived` if the value is new. `kind` is the
+    narrowest kind of input that would exclude the value, if there is one.
+    """
+
+    symptom: Symptom
+    key: str
+    name: str
+    type: str
+    written: WrittenValue | None = None
+    arrived: WrittenValue | None = None
+    kind: str = ""
+    error: str = ""
 
 
 class ReadingResult(_Part, frozen=True):
@@ -146,6 +165,11 @@ class ConformanceReport(_Part, Result, frozen=True):
     did not check the duties. `is_smoke_test` is true if the budget was too small for any of them.
     `small_histories` counts those that ran, and `possible_histories` all that the system allows.
 
+    `damaged_values` lists the awkward values that failed, unless `ordinary_value_fails` too.
+    `values_not_tried` counts those that never reached a restore, for any reason, in a run that was
+    to write them. Of those, predicates left out `values_excluded`. `types_not_written` are the
+    common types of which no value was written because of a predicate.
+
     `suite` is the version of a fixed suite, `cases` has its results, and `decided` the ambiguities
     that it probed. `resumed` is true if some results come from an earlier, unfinished run. `check`
     is the command that checks the traces of a quick suite that passed. `errors` lists the outputs
@@ -208,6 +232,11 @@ class ConformanceReport(_Part, Result, frozen=True):
     error_paths: dict[str, str] = {}
     shapes_not_tested: tuple[str, ...] = ()
     is_smoke_test: bool = False
+    damaged_values: tuple[DamagedValue, ...] = ()
+    ordinary_value_fails: bool = False
+    values_not_tried: int = 0
+    values_excluded: int = 0
+    types_not_written: tuple[str, ...] = ()
 
     _renderer: ClassVar[str] = f"{_TEXT_MODULE}:as_text"
 

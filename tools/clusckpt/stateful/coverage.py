@@ -22,6 +22,7 @@ from clusckpt.stateful.shrinking import Shrinking
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
+from clusckpt.testkit.excluded_values import ExcludedValues, missing_types_warning
 from clusckpt.testkit.hypothesis_internals import current_draws, current_test
 from clusckpt.testkit.systems.methods import OPERATIONS, method_of
 from clusckpt.testkit.tested_rules import tested_lines
@@ -40,7 +41,7 @@ _MUTATIONS: Final = 6
 
 
 class CoverageWarning(UserWarning):
-    """A machine passed without testing capture or restore."""
+    """A machine passed without testing capture or restore, or a common type of value."""
 
 
 @dataclass(eq=False)
@@ -56,6 +57,7 @@ class Coverage:
         lacking: the operations that the system does not have, except those in `disabled`.
         disabled: the operations that the machine's class lists in `left_out`.
         excluded: the kinds of input that are excluded, with one entry for all predicates.
+        excluded_values: what the predicates have kept the programs from writing.
         notes: a message for each setting of the machine that has no effect.
         needs: the remedy for each rule that more examples alone may not test.
         lists_subkeys: whether the system can list the subkeys of a key.
@@ -78,6 +80,7 @@ class Coverage:
     lacking: Sequence[str] = ()
     disabled: Sequence[str] = ()
     excluded: Sequence[str] = ()
+    excluded_values: ExcludedValues = field(default_factory=ExcludedValues)
     notes: Sequence[str] = ()
     needs: Mapping[RuleID, str] = field(default_factory=dict)
     refused_starts: list[str] = field(default_factory=list)  # the error of each skipped program
@@ -106,6 +109,8 @@ class Coverage:
     def add_program(self, run: CheckedRun) -> None:
         """Record the rules and the operations of a program that passed, fixed or random."""
         self.rules |= run.tested
+        if run.predicates:
+            self.excluded_values.add_lines(run.lines)
         self.reached.update(method_of(line.event) for line in run.lines)
 
     def _reason(self, rule: RuleID) -> str:
@@ -128,11 +133,7 @@ class Coverage:
         if subject in self.warned:
             return
         self.warned.add(subject)
-        message = f"{self.machine} does not test {subject} ({_SUBJECTS[subject]}): {advice}"
-        try:
-            warnings.warn(message, CoverageWarning, stacklevel=2)
-        except CoverageWarning:  # `-W error` must not fail a test that found no violation
-            sys.stderr.write(f"CoverageWarning: {message}\n")
+        _warn(f"{self.machine} does not test {subject} ({_SUBJECTS[subject]}): {advice}")
 
     def __str__(self) -> str:
         details = [*self._rule_sentences(), *self._program_sentences(), *self._gap_sentences()]
@@ -166,6 +167,8 @@ class Coverage:
     def _gap_sentences(self) -> Iterator[str]:
         if not self.lists_subkeys:
             yield f"{NOT_CHECKED.capitalize()}."
+        if count := self.excluded_values.count:
+            yield f"Predicates excluded {counted(count, 'awkward value')}."
         for note in self.notes:
             yield f"Note: {note}."
         present = [name for name in OPERATIONS if name not in {*self.lacking, *self.disabled}]
@@ -181,6 +184,13 @@ class Coverage:
             gaps = [name for name in names if name not in self.reached]
             if gaps:
                 yield f"Not tested: {', '.join(gaps)}. {remedy}."
+
+
+def _warn(message: str) -> None:
+    try:
+        warnings.warn(message, CoverageWarning, stacklevel=3)
+    except CoverageWarning:  # `-W error` must not fail a test that found no violation
+        sys.stderr.write(f"CoverageWarning: {message}\n")
 
 
 def _has_instances(cluster: Cluster) -> bool:
@@ -252,6 +262,8 @@ def take_reports() -> list[str]:
         for subject, rule in _SUBJECTS.items():
             if rule not in coverage.rules:
                 coverage.warn(subject, coverage.advice())
+        if types := coverage.excluded_values.missing_types:
+            _warn(f"{coverage.machine}: {missing_types_warning(types)}")
     return [*map(str, passed)]
 
 

@@ -51,7 +51,7 @@ from clusckpt.testkit.exclusions import (
 from clusckpt.testkit.hypothesis_internals import (
     can_detect_final_example,
 )
-from clusckpt.testkit.next_steps import NOT_READ_BETWEEN
+from clusckpt.testkit.next_steps import NOT_READ_BETWEEN, first_copy_notes
 from clusckpt.testkit.systems.inherited_features import (
     inherited_feature_advice,
     is_unexpected_creation,
@@ -342,6 +342,7 @@ class Driver(Settings, Operations):
         lines = [
             failure_message(self._run.trace, violation, can_record),
             *output_lines("note", [NOT_READ_BETWEEN] if self._run.program.reads_at_end else []),
+            *output_lines("note", first_copy_notes(self._run.trace, violation)),
             *output_lines("note", null_key_notes(self._run.null_keys)),
             *cluster_notes(self.cluster),
             *helper_notes(self._adapter, type(self)),

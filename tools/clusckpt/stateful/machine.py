@@ -25,6 +25,7 @@ from clusckpt.stateful.strategies import registry_values
 from clusckpt.stateful.unused_settings import unused_settings
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.conformance.generators.walk import STEP_BYTES, SWARM_BYTES, Walk
+from clusckpt.testkit.excluded_values import NOTHING_WRITTEN
 from clusckpt.testkit.exclusions import (
     BY_PREDICATE,
 )
@@ -289,6 +290,9 @@ class CheckpointMachine(Ending, FixedRunner, PrintingMachine):
         if is_undecided or self._this_example.is_skipped:
             hypothesis.reject()  # Neither is a pass, so the example does not count.
         examples.coverage.add(self.cluster, self._run)
+        if examples.coverage.excluded_values.has_excluded_all:
+            examples.coverage.has_failed = True
+            raise ValueError(NOTHING_WRITTEN)
         self._note_gaps_of_pass(examples.coverage)
         add_statistics(self._run.tested, self.left_out)
         examples.shrinking.report_search(examples.coverage.examples)

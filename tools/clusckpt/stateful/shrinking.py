@@ -66,6 +66,8 @@ class Shrinking:
     resets: int = 0
     best: Failure | None = None
     is_reported: bool = False
+    damage_notes: Sequence[str] = ()
+    """The values that the awkward data lost before it was shrunk."""
     _can_replay: bool = False
     _is_cut_short: bool = False
     _reset_error: Exception | None = None
@@ -277,7 +279,8 @@ class Shrinking:
             hypothesis.note(line)
         if failure is not None:
             self.is_reported = True
-            for note in (*self.artifacts.trace_notes(failure.trace), *self.limit_notes(), *advice):
+            notes = *self.damage_notes, *self.artifacts.trace_notes(failure.trace)
+            for note in (*notes, *self.limit_notes(), *advice):
                 failure.error.add_note(note)
 
     def limit_notes(self) -> list[str]:

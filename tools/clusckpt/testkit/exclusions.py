@@ -36,7 +36,12 @@ _PLAIN: Final = re.compile(r"\d|'([xyz]|old|first|first on \w+)'")
 _PLAIN_HEX: Final = re.compile("7[89a](00){0,7}")
 _STRINGS: Final = {RegistryType.REG_SZ, RegistryType.REG_EXPAND_SZ}
 _TEXT: Final = {*_STRINGS, RegistryType.REG_MULTI_SZ}
-_COMMON: Final = {*_TEXT, RegistryType.REG_BINARY, RegistryType.REG_DWORD, RegistryType.REG_QWORD}
+COMMON_TYPES: Final = {
+    *_TEXT,
+    RegistryType.REG_BINARY,
+    RegistryType.REG_DWORD,
+    RegistryType.REG_QWORD,
+}
 
 
 _NUMBER_BYTES: Final[dict[int, int]] = {
@@ -131,7 +136,7 @@ def kinds_of(
         and (not text.endswith(end) or end in text[:-1] or text.startswith("\0")),
         "empty-values": not (text.strip("\0") if data.type in _TEXT else data.content),
         "large-values": len(data.content) > MAX_VALUE_BYTES,
-        "rare-types": data.type not in _COMMON,
+        "rare-types": data.type not in COMMON_TYPES,
         "unknown-types": data.type > max(RegistryType),
         "malformed-data": _is_malformed(data, text),
         "large-trees": key.count(SEPARATOR) >= MAX_DEPTH,

@@ -5,10 +5,12 @@ from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
+from clusckpt.oracle import Violation
 from clusckpt.pages.abbreviation import counted_runs, numbered_part
 from clusckpt.testkit.exclusions import is_plain, kinds_of
 from clusckpt.testkit.systems.methods import arguments_of, method_of
 from clusckpt_model.names import SEPARATOR
+from clusckpt_model.rules import Part
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent, Observe, RegistryWrite
 from clusckpt_spec.formats.trace import Header, Trace
@@ -66,6 +68,15 @@ def exclusion_advice(
         test = f"{value.hex!r} in getattr(value, 'hex', '')"
     predicate = f"lambda key, name, value: {test if len(test) < _MAX_PREDICATE_LENGTH else '...'}"
     return [f"   exclude  to get past a known defect, exclude {' or '.join(options) or predicate}"]
+
+
+def first_copy_notes(trace: Trace, violation: Violation) -> list[str]:
+    """Say where the stored copy came from, if wrong data has no write that a reader could blame."""
+    has_write = any(line.event.traits.is_write for line in trace.lines)
+    is_data = violation.mismatch is not None and violation.mismatch.part is Part.REGISTRY
+    if is_data and trace.header.registry and not has_write:
+        return ["the first stored copy was taken at the set-up, from the tree on the owner"]
+    return []
 
 
 def regression_test(trace: Trace, factory: str) -> list[str]:

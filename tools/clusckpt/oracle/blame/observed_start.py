@@ -26,6 +26,13 @@ class ObservedStart(NamedTuple):
     unexpected: Slots
 
     @property
+    def changed(self) -> Slots:
+        """The unexpected data, and any rejected data that the latest version has otherwise."""
+        copy = self.past[-1].tree
+        stale = {slot: data for slot, data in self.rejected.items() if data_at(copy, slot) != data}
+        return stale | self.unexpected
+
+    @property
     def is_added_to_copy(self) -> bool:
         """Whether all unexpected data is the node's own, in places where the copy has none."""
         copy = self.past[-1].tree

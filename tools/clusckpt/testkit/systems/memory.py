@@ -4,11 +4,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from msgspec import convert
+
 from clusckpt.testkit.systems.copier import Copier
 from clusckpt.testkit.systems.mistakes import SET_BY_INIT
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.values import WrittenKey, WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import RawValue, WrittenKey, WrittenTree, WrittenValue
 
 
 @dataclass
@@ -106,8 +108,12 @@ class MemoryCopier(Copier):
         return {path: dict(key.values.values()) for path, key in keys}
 
     def write_tree(self, node: str, tree: Mapping[str, Mapping[str, WrittenValue]]) -> None:
-        """Create the keys of a tree and set their values. Nothing is deleted."""
+        """Create the keys of a tree and set their values. Nothing is deleted.
+
+        A dict with `type` and `hex`, as from a JSON document, becomes a `RawValue`.
+        """
         for key, values in tree.items():
             self.create_key(node, key)
             for name, value in values.items():
-                self.set_value(node, key, name, value)
+                is_raw = isinstance(value, dict)
+                self.set_value(node, key, name, convert(value, RawValue) if is_raw else value)

@@ -25,6 +25,7 @@ from clusckpt_model.registry import MAX_KEY_NAME_LENGTH, MAX_VALUE_NAME_LENGTH, 
 from clusckpt_model.registry.serialization import written_value
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Capabilities, InputKind, ObserveParams, ResetParams
+from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.values import RegistryType, WrittenValue
 
 _SYNTAX: Final = (
@@ -145,6 +146,7 @@ def _lookalike_places() -> Iterator[tuple[str, str]]:
         yield "a", f"b{joiner}c"
     # A value beside a subkey of its name, and the names that a layout may give the unnamed value.
     yield from (("a", name) for name in ("b", "", "@", "_", "Default", "(Default)", "__default__"))
+    yield from (("a", name) for name in ("Straße", "Strasse"))  # Equal under `casefold`.
     # Ends that a file system drops, and names that are equal once they are cut to a length.
     for name in ("ab.", "ab ", " ab", *("k" * 200 + last for last in "12")):
         yield from ((name, "c"), ("ab", name.replace("ab", "c")))
@@ -154,7 +156,8 @@ def _lookalike_places() -> Iterator[tuple[str, str]]:
 def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
     """Return each entry as a path below the root, a value name and a value.
 
-    An entry is awkward in one of the three, so that a failure shrinks to its cause.
+    An entry is awkward in one of the three, so that a failure shrinks to its cause. Only the
+    entries in the root itself are ordinary: if they fail too, no awkward one is the cause.
     """
     inside = [f"a{symbol}b" for symbol in _SYMBOLS if len(symbol) == 1]
     texts = [*_SYMBOLS, *_NOT_NORMALIZED, " a", "a ", "a.", "a\n", "\ufeffa"]
@@ -166,7 +169,9 @@ def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
     key_names = [name for name in names if is_key_name(name) and len(name) < MAX_KEY_NAME_LENGTH]
     alike = enumerate(_lookalike_places(), 3000)
     return (
-        # These come first, so that the likeliest pairs stay together if the catalogue is split.
+        ("", "Port", 2),
+        ("", "Name", "x"),
+        # These come early, so that the likeliest pairs stay together if the catalogue is split.
         *((f"\\Alike\\{key}", name, number) for number, (key, name) in alike),
         *((f"\\Data{n // _WIDTH}", f"v{n}", value) for n, value in enumerate(data)),
         # The numbers differ, so that two names which are taken for one show.
@@ -176,27 +181,43 @@ def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
     )
 
 
-def catalogue_programs(
+def _subject(start: ResetParams) -> tuple[Resource, str] | None:
+    """Return the first resource that has a root, with its owner."""
+    for resource in start.cluster.resources:
+        if resource.registry_checkpoints:
+            return resource, initial_state(Program(start, ()).header).owner(resource.name)
+    return None
+
+
+def catalogue_writes(
     start: ResetParams, exclusions: Collection[Exclusion], own_value: WrittenValue | None = None
-) -> list[Program]:
-    """Return programs that write the catalogue under a cluster's first root, and move it.
+) -> list[events.RegSetValueEx]:
+    """Return the writes of the catalogue under a cluster's first root.
 
     With `own_value`, they have only the names, with that value.
     """
-    cluster = start.cluster
-    roots = [(r, root) for r in cluster.resources for root in r.registry_checkpoints]
-    if not roots:
+    if (subject := _subject(start)) is None:
         return []
-    resource, root = roots[0]
-    owner = initial_state(Program(start, ()).header).owner(resource.name)
+    resource, owner = subject
+    root = resource.registry_checkpoints[0].key
     entries = (
-        (root.key + below, name, value if own_value is None else own_value)
+        (root + below, name, value if own_value is None else own_value)
         for below, name, value in catalogue()
         if own_value is None or not below.startswith("\\Data")
     )
-    writes = [events.RegSetValueEx(owner, *e) for e in entries if not is_excluded(exclusions, *e)]
+    return [events.RegSetValueEx(owner, *e) for e in entries if not is_excluded(exclusions, *e)]
+
+
+def catalogue_programs(
+    start: ResetParams, exclusions: Collection[Exclusion], own_value: WrittenValue | None = None
+) -> list[Program]:
+    """Return programs that make the `catalogue_writes`, and move the data."""
+    if (subject := _subject(start)) is None:
+        return []
+    resource, owner = subject
+    writes = catalogue_writes(start, exclusions, own_value)
     online = events.OnlineClusterResource(resource.name)
-    moves = [events.MoveClusterGroup(resource.group, n) for n in cluster.nodes if n != owner]
+    moves = [events.MoveClusterGroup(resource.group, n) for n in start.cluster.nodes if n != owner]
     # The restart captures what was restored, and restores it over itself.
     end: list[events.AnyEvent] = [
         events.CaptureDelayPasses(),

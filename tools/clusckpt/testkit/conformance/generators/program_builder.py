@@ -9,12 +9,14 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from itertools import count
 from typing import Final
 
+from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster
 from clusckpt.testkit.conformance.generators.histories import hosts_of
 from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.systems.methods import ALL_OPERATIONS, BACKUP, event_of
 from clusckpt_model.initial import initial_state
 from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent, BackupClusterDatabase, RestoreClusterDatabase
 from clusckpt_spec.formats.values import WrittenValue
 
@@ -216,6 +218,13 @@ class ProgramBuilder:
     def create(self, resource: str = "") -> None:
         """Create a resource in the same group, by default under the same name."""
         self.call("create_resource", resource or self.name, self.group)
+
+
+def plain_start(size: int, platform: Platform) -> ResetParams:
+    """Return a cluster with one resource, whose only root has one value on the owner."""
+    nodes = node_names(size)
+    cluster = walk_cluster((("R1", "G1", (DEFAULT_ROOT,)),), nodes, nodes[0], platform)
+    return ResetParams(cluster, {nodes[0]: {DEFAULT_ROOT: {"v": 1}}})
 
 
 def operations_with(calls: Collection[type[AnyEvent]]) -> set[str]:

@@ -24,6 +24,7 @@ from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle.explanation import minimal_subsequence, simpler_starts
 from clusckpt.pages.abbreviation import counted_runs
 from clusckpt.testkit.conformance.programs.alphabets import is_key_name, is_value_name
+from clusckpt.testkit.conformance.programs.contents import NAME_POOL
 from clusckpt.testkit.conformance.programs.program import TEST_KEYS, Program
 from clusckpt.testkit.exclusions import is_plain, kinds_of, plain_forms
 from clusckpt_model.names import SEPARATOR, fold, is_under
@@ -346,6 +347,9 @@ def _top(key: str) -> list[str]:
 
 _FOLDED_TEST_KEYS: Final = frozenset(map(fold, TEST_KEYS))
 _PLAIN_NAME: Final = re.compile("[A-Za-z][A-Za-z0-9]{0,11}")
+_DESCRIPTIVE_NAMES: Final = frozenset(name for name in NAME_POOL if len(name) > 1)
+"""A name such as `None` or `Empty` describes sample data, and misleads once that has shrunk."""
+
 _MAX_NAMES_LEFT_ALONE: Final = 8
 
 
@@ -421,7 +425,11 @@ def _with_plain_names(program: Program) -> Iterator[Program]:
             names |= _in_other_cases(group, new)
         return _renamed(program, names)
 
-    unusual = [group for group in spellings.values() if not _PLAIN_NAME.fullmatch(group[0])]
+    unusual = [
+        group
+        for group in spellings.values()
+        if group[0] in _DESCRIPTIVE_NAMES or not _PLAIN_NAME.fullmatch(group[0])
+    ]
     if len(spellings) > _MAX_NAMES_LEFT_ALONE:
         yield numbered(spellings.values(), ())
     yield from (numbered(groups, spellings) for groups in (unusual, *zip(unusual)))

@@ -17,6 +17,8 @@ from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.execution.whole_trees import VALUES_NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text
 from clusckpt.testkit.conformance.reports.scope_changes import scope_changes
+from clusckpt.testkit.damaged_values import ORDINARY_FAILS, damage_lines
+from clusckpt.testkit.excluded_values import missing_types_warning
 from clusckpt.testkit.next_steps import MAX_SHOWN_TEST, NOT_REPRODUCIBLE, PASTE_TITLE
 from clusckpt.testkit.tested_rules import tested_lines
 from clusckpt_spec.formats.conformance import (
@@ -74,6 +76,7 @@ def text(
         *(_seven_rules(document) if document.verdict == "conforms" else ()),
         *_findings(document, width),
         *_faults(document),
+        *_damage(document),
         "",
         *_details(document),
         *_extent(document),
@@ -108,6 +111,7 @@ def _short_pass(document: ConformanceReport) -> Iterator[str]:
     yield from () if _has_default_readings(document) else _other_readings(document)
     if document.excluded_inputs:
         yield from _wrapped_list("  excluded input", document.excluded_inputs)
+    yield from _values_not_tried(document, "  ")
     if document.without_subkeys:
         yield f"  {NOT_CHECKED}"
     if document.without_extra_values:
@@ -187,6 +191,7 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
     """Yield the exclusions and, unless there is a violation, what else was not tested."""
     if document.excluded_inputs:
         yield from _wrapped_list("excluded input", document.excluded_inputs)
+    yield from _values_not_tried(document)
     if document.findings:
         return
     if document.without_subkeys:
@@ -203,6 +208,21 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
             yield from _wrapped_list(f"{title} not tested", _first(names, _MAX_NOT_TESTED))
     if message := document.refusals.get("reset"):
         yield f"some clusters were refused: {message}"
+
+
+def _values_not_tried(document: ConformanceReport, indent: str = "") -> Iterator[str]:
+    if document.values_not_tried:
+        excluded = document.values_excluded
+        part = f", of which predicates excluded {excluded}" if excluded else ""
+        yield f"{indent}not tried: {counted(document.values_not_tried, 'awkward value')}{part}"
+
+
+def _damage(document: ConformanceReport) -> Iterator[str]:
+    if document.ordinary_value_fails:
+        yield from ("", ORDINARY_FAILS)
+    elif document.damaged_values:
+        yield from ("", *damage_lines(document.damaged_values))
+        yield "the JSON report lists all these values in damaged_values"
 
 
 def _shapes(document: ConformanceReport, indent: str = "") -> Iterator[str]:
@@ -243,6 +263,8 @@ def _warning_lines(document: ConformanceReport) -> Iterator[str]:
                 f"warning: {name} is selected, but was never tested: {untested[name]}; "
                 f"with --require {name}, such a run does not pass"
             )
+    if document.types_not_written:
+        yield f"warning: {missing_types_warning(document.types_not_written)}"
     if document.shutdown_fault:
         yield f"warning: the adapter may not have cleaned up: {document.shutdown_fault}"
     yield from (f"error: {error}" for error in document.errors)

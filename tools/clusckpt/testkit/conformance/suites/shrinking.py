@@ -125,7 +125,7 @@ class Shrinker:
         )
         try:
             if (
-                found.fault.kind in _PROMPT_FAULTS
+                found.fault.kind in PROMPT_FAULTS
                 and not self.interrupted
                 and still_fails(found.program)
             ):
@@ -162,7 +162,7 @@ def _run_like(original: Program, smaller: Program) -> Program:
     return structs.replace(original, start=smaller.start, events=smaller.events)
 
 
-_PROMPT_FAULTS: Final = (FaultKind.RAISES, FaultKind.CRASHED, FaultKind.REFUSES)
+PROMPT_FAULTS: Final = (FaultKind.RAISES, FaultKind.CRASHED, FaultKind.REFUSES)
 """The faults that are shrunk. Each attempt at a hang would take the whole timeout."""
 
 

@@ -1,0 +1,281 @@
+"""One run lists every awkward value that a copier damages, and an exclusion buys no pass."""
+# ruff: noqa: D101, D102, S311
+
+import json
+import warnings
+from random import Random
+
+import pytest
+from hypothesis import HealthCheck, Phase, settings
+from hypothesis.stateful import run_state_machine_as_test
+
+from clusckpt import MemoryCopier
+from clusckpt.examples import colliding_design
+from clusckpt.stateful import CheckpointMachine, RuleBroken
+from clusckpt.stateful.coverage import take_reports
+from clusckpt.testkit import conformance
+from clusckpt.testkit.conformance import Budget, Plan, run
+from clusckpt.testkit.conformance.generators.awkward_data import catalogue
+from clusckpt.testkit.conformance.reports.report import dump_report
+from clusckpt.testkit.systems.objects import ReportingSystem
+from clusckpt_spec.formats.values import RawValue
+
+ROOT = "Software\\App"
+AWKWARD = [(ROOT + below, name, value) for below, name, value in catalogue() if below]
+FEW = settings(max_examples=6, phases=[Phase.generate], suppress_health_check=list(HealthCheck))
+
+
+class Correct(MemoryCopier):
+    def save(self, _key, name, value):
+        return [(name, value)]
+
+    def capture(self, node, root):
+        tree = self.read_tree(node, root)
+        return {
+            key: dict(saved for item in values.items() for saved in self.save(key, *item))
+            for key, values in tree.items()
+        }
+
+    def restore(self, node, root, copy):
+        self.delete_key(node, root)
+        self.write_tree(node, copy)
+
+
+class ThreeDefects(Correct):
+    def save(self, _key, name, value):
+        if isinstance(value, str):
+            value = value.replace("\x85", " ").replace("\\n", "\n")
+        return [(name.replace("\ufeff", ""), value)]
+
+
+def conform(factory, budget=10, **options):
+    system = ReportingSystem(factory)
+    chosen = {"shrink": False, "max_shrinks": 1000} | options
+    plan = Plan(budget=Budget(programs=budget), **chosen)
+    return conformance.report(run(system, system.initialize(), plan))
+
+
+def listed(report):
+    return {(value.symptom, value.key, value.name) for value in report.damaged_values}
+
+
+def test_one_run_shows_three_defects_as_text():
+    report = conform(ThreeDefects)
+    text = str(report)
+
+    assert report.verdict == "violates"
+    assert "wrote '\\\\n', got '\\n' (kind: punctuation-in-text)" in text
+    assert "wrote 'a\\x85b', got 'a b' (kind: control-characters-in-text)" in text
+    assert "awkward data, missing: 3 values\n  REG_DWORD '\\ufeff' in" in text
+    assert text.replace("\n", "").isprintable()
+    assert len(json.loads(dump_report(report))["damaged_values"]) == 10
+    assert report.values_not_tried == 0
+
+
+@pytest.mark.gate_cases("0")
+@pytest.mark.parametrize("seed", range(8))
+def test_the_list_has_exactly_the_planted_faults(seed):
+    """The plain counterpart is the plan of the faults itself."""
+    symptoms = ["changed data", "changed type", "missing", "new", "exception"]
+    chosen = Random(seed).sample(AWKWARD, 10)
+    plan = {(key, name): symptoms[n % 5] for n, (key, name, _) in enumerate(chosen)}
+
+    class Planted(Correct):
+        def save(self, key, name, value):
+            kind, data = self.to_bytes(value)
+            return {
+                None: [(name, value)],
+                "changed data": [(name, self.from_bytes(kind, data + b"??"))],
+                "changed type": [(name, self.from_bytes(kind ^ 1, data))],
+                "missing": [],
+                "new": [(name, value), ("Added", 1)],
+            }[plan.get((key, name))]
+
+    report = conform(Planted, keep_going=True)
+
+    wanted = {(s, key, "Added" if s == "new" else name) for (key, name), s in plan.items()}
+    assert listed(report) == wanted
+    assert (report.verdict, report.values_not_tried) == ("violates", 0)
+    assert {v.error for v in report.damaged_values} == {"", "KeyError: 'exception'"}
+
+
+@pytest.mark.repeated
+def test_different_types_come_first_and_the_rest_is_counted():
+    class CutsRawData(Correct):
+        def save(self, key, name, value):
+            is_hit = isinstance(value, RawValue) and "\\Data" in key
+            return [(name, RawValue(value.type, "ab") if is_hit else value)]
+
+    report = conform(CutsRawData)
+
+    assert len({value.type for value in report.damaged_values[:6]}) == 6
+    assert f"  and {len(report.damaged_values) - 6} more" in str(report)
+
+
+class Raises(Correct):
+    def save(self, _key, name, value):
+        assert value != "a\x85b"
+        return [(name, value)]
+
+
+@pytest.mark.repeated
+def test_values_beyond_the_limit_on_resets_are_counted_as_not_tried():
+    report = conform(Raises, keep_going=True, shrink=True, max_shrinks=2)
+
+    assert (report.verdict, report.damaged_values) == ("undecided", ())
+    assert len(AWKWARD) / 2 <= report.values_not_tried <= len(AWKWARD)
+    assert f"not tried: {report.values_not_tried} awkward values" in str(report)
+
+
+def test_without_keep_going_an_exception_is_not_split():
+    report = conform(Raises)
+
+    assert (report.damaged_values, report.values_not_tried) == ((), len(catalogue()))
+
+
+@pytest.mark.gate_cases("exception")
+@pytest.mark.parametrize("fault", ["exception", "loss"])
+def test_nothing_is_listed_if_an_ordinary_value_fails_too(fault):
+    class Broken(Correct):
+        def save(self, _key, _name, value):
+            assert fault == "loss" or value == 1
+            return [("v", 1)]
+
+    report = conform(Broken, keep_going=True)
+
+    assert (report.ordinary_value_fails, report.damaged_values) == (True, ())
+    assert "an ordinary value fails too" in str(report)
+
+
+def test_the_awkward_data_follows_a_series_of_exceptions():
+    class CannotFail(ThreeDefects):
+        def fail(self, _resource):
+            raise NotImplementedError
+
+    report = conform(CannotFail, keep_going=True)
+
+    assert report.verdict == "violates"
+    assert len(report.damaged_values) == 10
+
+
+class LosesEverything(Correct):
+    excluded_inputs = (lambda _key, _name, _value: True,)
+
+
+class LosesAllText(Correct):
+    excluded_inputs = (lambda _key, _name, value: isinstance(value, str),)
+
+
+def test_a_predicate_that_excludes_every_value_buys_no_pass():
+    report = conform(LosesEverything)
+
+    assert report.verdict == "undecided"
+    assert "a predicate excludes them all" in report.undecided_because[0]
+    assert "increase" not in str(report)
+    assert conform(LosesEverything, budget=3).verdict == "conforms"
+
+
+@pytest.mark.gate_cases("text")
+@pytest.mark.parametrize(
+    ("exclusion", "types", "count"),
+    [
+        (*LosesAllText.excluded_inputs, ("REG_SZ",), sum(type(e[2]) is str for e in catalogue())),
+        (lambda _key, _name, value: value == "a\x85b", (), 1),
+        ("rare-types", (), 0),
+    ],
+    ids=["text", "narrow", "kind"],
+)
+def test_only_a_predicate_for_a_whole_type_gets_a_warning(exclusion, types, count):
+    report = conform(Correct, excluded_inputs=(exclusion,))
+
+    assert report.verdict == "conforms"
+    assert (report.types_not_written, report.values_excluded) == (types, count)
+    assert ("warning: no value of type REG_SZ" in str(report)) == bool(types)
+
+
+def run_machine(system):
+    class Machine(CheckpointMachine):
+        create_system = system
+        artifacts = None
+        max_shrinks = 0
+
+    run_state_machine_as_test(Machine, settings=FEW)
+
+
+def test_the_machine_fails_if_a_predicate_excludes_every_value():
+    with pytest.raises(ValueError, match="a predicate excludes them all"):
+        run_machine(LosesEverything)
+
+
+@pytest.mark.repeated
+def test_the_machine_warns_of_an_excluded_type():
+    run_machine(LosesAllText)
+
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        take_reports()
+    assert any("no value of type REG_SZ" in str(warning.message) for warning in caught)
+
+
+def test_the_machine_lists_the_damaged_values():
+    class DropsMarks(Correct):
+        def save(self, _key, name, value):
+            return [] if name == "\ufeffa" else [(name, value)]
+
+    with pytest.raises(RuleBroken) as failure:
+        run_machine(DropsMarks)
+
+    assert "awkward data, missing: 1 value" in failure.value.__notes__
+
+
+def test_a_restore_may_pass_raw_data_as_a_dict():
+    copier = Correct(colliding_design(), {})
+    node = colliding_design().nodes[0]
+
+    copier.write_tree(node, {ROOT: {"v": {"type": "REG_BINARY", "hex": "00"}}})
+
+    assert copier.read_key(node, ROOT) == {"v": RawValue("REG_BINARY", "00")}
+
+
+def test_value_names_that_differ_only_under_casefold_are_written():
+    class Folds(Correct):
+        def capture(self, node, root):
+            return {
+                key: dict({name.casefold(): (name, v) for name, v in values.items()}.values())
+                for key, values in self.read_tree(node, root).items()
+            }
+
+    assert listed(conform(Folds)) == {("missing", f"{ROOT}\\Alike\\a", "Straße")}
+
+
+def test_a_shrunk_failure_of_the_first_copy_is_described_plainly():
+    class ShortBinary(Correct):
+        def save(self, _key, name, value):
+            kind, data = self.to_bytes(value)
+            return [(name, self.from_bytes(kind, bytes(len(data))) if kind == 0 else value)]
+
+    text = str(conform(ShortBinary, shrink=True, budget=9))
+
+    assert "\\Name1 = REG_NONE" in text
+    assert "the first stored copy was taken at the set-up" in text
+
+
+@pytest.mark.repeated
+def test_a_line_break_of_unicode_is_no_further_call_of_the_trace():
+    class ChangesBreak(Correct):
+        def save(self, _key, name, value):
+            return [(name, " " if value == "\x85" else value)]
+
+    report = conform(ChangesBreak, shrink=True)
+
+    assert "(3 calls)" in str(report)
+    assert all(map(json.loads, report.findings[0].trace))
+
+
+@pytest.mark.repeated
+def test_a_renamed_value_is_reported_as_missing_and_as_new():
+    class Renames(Correct):
+        def save(self, _key, name, value):
+            return [("" if name == "(Default)" else name, value)]
+
+    assert "one value did not arrive and one value appeared" in str(conform(Renames, shrink=True))
