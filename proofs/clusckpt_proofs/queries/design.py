@@ -10,7 +10,6 @@ from typing import Final, NoReturn
 
 from clusckpt.design.collisions.hosts import Reach, dependency_closures
 from clusckpt.design.review.descriptions import abbreviated_list
-from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.files.registry_links import follow_links, with_links_resolved
@@ -19,6 +18,7 @@ from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, join_path, parse_path
 from clusckpt_model.placement import place_groups
 from clusckpt_proofs.queries.bounded import MAX_SIZE
+from clusckpt_proofs.queries.design_file import read_cluster, with_native_view
 from clusckpt_proofs.queries.names import Name
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 
@@ -96,6 +96,8 @@ class Design:
     """The cluster of `written`, with the symbolic links in its keys resolved."""
     members: tuple[Member, ...]
     selected: int
+    assumed_native: tuple[str, ...] = ()
+    """The resources whose registry view the file does not give."""
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -250,6 +252,11 @@ class Design:
             )
         if self.has_unlisted_resources or any(m.has_unlisted_roots for m in self.members):
             sentences.append("The file may not list every checkpoint, so a proof allows any more.")
+        if self.assumed_native:
+            sentences.append(
+                f"The file does not show the registry view of the checkpoints of "
+                f"{abbreviated_list(self.assumed_native)} (A12), so the native view is assumed."
+            )
         if unknown:
             sentences.append(f"The possible owners of {unknown} are unknown, so any are allowed.")
         if unclear:
@@ -267,13 +274,13 @@ def folded_path(key: str) -> tuple[Folded, ...]:
 
 
 def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design:
-    """Read a `clusckpt-cluster/1` file and select some resources (default: all).
+    """Read a design or the collector's JSON, and select some resources (default: all).
 
     Raises:
         UnusableInput: if the file is invalid, a name is unknown, the nodes or the selected
             checkpoints are not known, or the selection is too large.
     """
-    written = load_cluster(path)
+    written, assumed_native = with_native_view(read_cluster(path))
     source = str(path)
     cluster = with_links_resolved(written)
     selected = _select(source, cluster, [resources] if isinstance(resources, str) else resources)
@@ -290,7 +297,7 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
     if chosen.roots:
         advice = "with --resource NAME, select resources that have fewer checkpoints"
         _require_size(source, "checkpointed keys", len(chosen.roots), advice)
-    return Design(source, written, cluster, members, len(selected))
+    return Design(source, written, cluster, members, len(selected), assumed_native)
 
 
 def _select(source: str, cluster: Cluster, names: Iterable[str]) -> Sequence[Resource]:
@@ -352,8 +359,15 @@ def _require_known(source: str, cluster: Cluster, selected: Iterable[Resource]) 
     if "nodes" in cluster.not_known:
         _refuse(source, "the list of nodes is not known", advice)
     for resource in selected:
-        if {"registry_checkpoints", "view"} & {*resource.not_known}:
-            _refuse(source, f"the checkpoints of {quoted(resource.name)} are not known", advice)
+        name = quoted(resource.name)
+        if "registry_checkpoints" in resource.not_known:
+            _refuse(source, f"the registry checkpoints of {name} are not known", advice)
+        if "view" in resource.not_known:
+            problem = (
+                f"the registry view of the checkpoints of {name} is not known, and in the 32-bit "
+                "view one would overlap another root"
+            )
+            _refuse(source, problem, advice)
 
 
 def _require_size(source: str, what: str, size: int, advice: str) -> None:

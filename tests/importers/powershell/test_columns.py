@@ -92,11 +92,9 @@ def test_control_characters_make_columns_uncertain(line: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["クラスター", "e\N{COMBINING ACUTE ACCENT}"])
-def test_wide_and_zero_width_characters_only_in_last_column(name: str) -> None:
-    """Characters of width 0 or 2 are rejected in every other column."""
-    assert refusal(f"{name:14}software\\x") == (
-        "the row contains double-width or zero-width characters, so its columns are ambiguous"
-    )
+def test_wide_and_zero_width_characters_are_read_in_any_column(name: str) -> None:
+    """These columns are padded by characters."""
+    assert COLUMNS.cells(f"{name:14}software\\x")["resource"] == name
     assert isinstance(COLUMNS.cells(f"R             P             1     {name}"), dict)
 
 

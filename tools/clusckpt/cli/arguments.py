@@ -104,25 +104,38 @@ def _raise_conflict(path: Path, name: str, used: Path, other: str) -> None:
 
 
 def expand_wildcards(arguments: Sequence[str]) -> list[str]:
-    """Expand wildcards on Windows, where the shell leaves that to the program."""
+    """Expand wildcards on Windows, where the shell leaves that to the program.
+
+    The values of `explain --file` are expanded everywhere, because a shell does not repeat it.
+    """
+    if list(arguments[:1]) == ["explain"]:
+        return list(_expand_file_options(arguments))
     is_windows = sys.platform == "win32"
     if not is_windows:
         return list(arguments)
-    if list(arguments[:1]) == ["explain"]:
-        return list(_expand_file_options(arguments))
     return [file for argument in arguments for file in _matching_files(argument)]
 
 
 def _expand_file_options(arguments: Sequence[str]) -> Iterator[str]:
     """Expand only the values of --file, and repeat the option, which takes one file at a time."""
     rest = iter(arguments)
+    follows_file = False
     for argument in rest:
         option, equals, value = argument.partition("=")
         if option == "--file" and (value := value if equals else next(rest, "")):
-            for file in _matching_files(value):
+            for file in [value] if is_existing_file(value) else _matching_files(value):
                 yield from (option, file)
+            follows_file = True
+        elif follows_file and is_existing_file(argument):  # The shell has expanded a pattern.
+            yield from ("--file", argument)
         else:
+            follows_file = False
             yield argument
+
+
+def is_existing_file(text: str) -> bool:
+    """Return whether a text is the name of a file. It may be too long for one, or invalid."""
+    return os.path.isfile(text)  # noqa: PTH113 - `Path.is_file` raises for a long name
 
 
 def _matching_files(argument: str) -> Iterator[str]:

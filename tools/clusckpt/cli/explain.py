@@ -13,6 +13,7 @@ from typing import Annotated, Any, Final
 import msgspec
 import typer
 
+from clusckpt.cli.arguments import is_existing_file
 from clusckpt.cli.explain_questions import (
     ask_facts,
     ask_names,
@@ -180,6 +181,9 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         started_outside=started_outside.fact,
         alternates=alternates.fact,
     )
+    if question and is_existing_file(question):  # It was meant as a file, and says nothing as text.
+        files = [*(files or ()), Path(question)]
+        question = None
     values = list(map(_node_value, now or ()))
     trace_paths = [path for path in files or () if path.is_file() and _is_trace(path)]
     others = [path for path in files or () if path not in trace_paths]
@@ -310,7 +314,7 @@ def _description(incident: Incident, text: str | None) -> str:
                 "no lost setting is described; pass a description in quotes, --then with other "
                 "options, or --file with a trace that loses this setting"
             )
-            raise typer.BadParameter(message, param_hint="QUESTION")
+            raise typer.BadParameter(message, param_hint="DESCRIPTION")
     return text or ""
 
 

@@ -148,7 +148,8 @@ DesignFile = Annotated[
     typer.Option(
         "--design",
         metavar="FILE",
-        help="Ask about the nodes, possible owners and checkpoints of this cluster file only.",
+        help="Ask about the nodes, possible owners and checkpoints of this design only. "
+        "The collector's JSON works too.",
         rich_help_panel=_QUERIES,
     ),
 ]

@@ -316,7 +316,7 @@ def validate_options(context: typer.Context) -> None:
 def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> str:
     """Return the review in a format other than text and JSON."""
     # Imported here because most runs need none of them.
-    from clusckpt.design.review.formats.diff import diff, left_out
+    from clusckpt.design.review.formats.diff import diff, left_out, renamed_instead
     from clusckpt.design.review.formats.graphs import dot, graphml
     from clusckpt.design.review.formats.markdown import markdown
     from clusckpt.design.review.formats.page import page
@@ -343,7 +343,8 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
         ReviewFormat.POWERSHELL: lambda: repair_script(reviewed, document),
     }
     if form is ReviewFormat.DIFF:
-        for line in left_out(document):
+        asks_owners = reviewed.options.strategy is RepairStrategy.OWNERS
+        for line in (*left_out(document), *(renamed_instead(document) if asks_owners else ())):
             stderr_console().print(line)
     if form not in {ReviewFormat.HTML, ReviewFormat.MARKDOWN, ReviewFormat.SARIF}:
         for note in document.notes:  # These formats have no place for it.

@@ -90,6 +90,9 @@ _SHOW_EVENTS: Final = Instruction(
         ),
     ),
 )
+_FIND_WRITER: Final = Instruction(
+    "Find out what else writes the key, such as a Group Policy, a start-up script or the program."
+)
 _DO_NOTHING: Final = Instruction(
     "Nothing. Do not edit the passive node: that edit would be overwritten. To be sure, check that "
     "the key is listed, and look at the value after the next planned move.",
@@ -225,16 +228,45 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
         Verdict.OPEN,
         False,  # noqa: FBT003 - set by the caller
         (),
-        (first, *candidates),
+        (first, *candidates, *(() if causes else _other_view(incident))),
         HOW_CHECKPOINTS_WORK,
         None,
         _good_value(incident, diagnosis.setting, states if may_survive else ()),
-        (*_read_only(diagnosis.setting), _SHOW_EVENTS, _confirmation(incident, diagnosis)),
+        tuple(_next_checks(incident, diagnosis)),
         "That depends on the cause.",
         question=" ".join(f"{question.text} ({question.option})" for question in questions),
         causes=causes,
         steps=observed.steps if observed else (),
     )
+
+
+def _next_checks(incident: Incident, diagnosis: Diagnosis) -> Iterator[Instruction]:
+    """Yield what can still decide an open cause. A command that adds no fact cannot."""
+    setting = diagnosis.setting
+    yield _instruction(export_step(setting))
+    if setting.can_be_restored or incident.topology.listed is None:
+        yield _SHOW_LISTS
+    if setting.can_be_restored and diagnosis.facts.restore_failed is None:
+        yield _SHOW_EVENTS
+    if open_questions(diagnosis) or diagnosis.facts != incident.facts:
+        yield _confirmation(incident, diagnosis)
+    elif not (diagnosis.doubts or diagnosis.possible):
+        yield _FIND_WRITER
+
+
+def _other_view(incident: Incident) -> Iterator[str]:
+    """A 32-bit program and a checkpoint can mean different keys by one path."""
+    topology = incident.topology
+    if topology.twin:
+        yield (
+            f"Check the 32-bit view too: a 32-bit program uses {topology.twin}, which a checkpoint "
+            "in the native view does not cover."
+        )
+    elif topology.listed is not True and (root := topology.listed_natively()):
+        yield (
+            f"This key is in the 32-bit view, and the list has it only in the native view, as "
+            f"{root}. Unless that checkpoint was added for the 32-bit view, it does not cover it."
+        )
 
 
 def _risk(facts: Facts) -> str:
@@ -433,7 +465,8 @@ def _good_value(incident: Incident, setting: Setting, states: Collection[Cluster
     sentences = []
     for node, certain in sorted(nodes.items()):
         where = f"{'In' if certain else 'Possibly in'} the registry of {_node(node)}"
-        sentences.append(f"{where}, until a start there overwrites it.")
+        until = ", until a start there overwrites it" if setting.can_be_restored else ""
+        sentences.append(f"{where}{until}.")
     if incident.facts.stored_right:
         sentences.append("In the file of the stored copy, which --reg converts.")
     elif found and all(is_stored):

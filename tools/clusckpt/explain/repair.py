@@ -43,10 +43,10 @@ class NoRepair:
 
 def export_step(setting: Setting) -> PlanStep:
     """Return the step that comes before any change. It changes nothing in the cluster."""
+    reason = "First export the key on every node, and keep the files."
+    ban = "Do not start, stop or move the service yet: that can overwrite the last good value."
     return PlanStep(
-        ExportKey(setting.topology.root),
-        "Do not start, stop or move the service yet: that can overwrite the last good value. First "
-        "export the key on every node, and keep the files.",
+        ExportKey(setting.topology.root), f"{ban} {reason}" if setting.can_be_restored else reason
     )
 
 

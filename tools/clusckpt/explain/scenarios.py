@@ -33,6 +33,7 @@ class Setting:
     """The setting on the model. `first` owned the service at the change; `second` did not.
 
     If nothing shows who owned the service, `first` is `changed_on`, the node of the change.
+    `can_be_restored` is false if no checkpoint covers the key, so that no start overwrites it.
     """
 
     topology: Topology
@@ -41,6 +42,7 @@ class Setting:
     first: str
     second: str
     changed_on: str = ""
+    can_be_restored: bool = True
 
     @property
     def good(self) -> WrittenKey:
@@ -62,6 +64,8 @@ def setting_of(names: Names, topology: Topology, facts: Facts) -> Setting:
     if facts.then is Then.OTHER_SERVICE:
         second = second or node_for_guest(topology, first)
     value = Placeholder("RIGHT VALUE") if names.should_be is None else names.should_be
+    is_reached = topology.guests or topology.below or topology.listed or facts.shared
+    is_reached = is_reached or facts.then is Then.OTHER_SERVICE or facts.restore_failed
     return Setting(
         topology,
         names.setting or Placeholder("NAME OF THE VALUE"),
@@ -69,6 +73,7 @@ def setting_of(names: Names, topology: Topology, facts: Facts) -> Setting:
         first or Placeholder("ORIGINAL OWNER NODE"),
         second or Placeholder("OTHER NODE"),
         names.changed_on,
+        can_be_restored=facts.listed is not False or bool(is_reached),
     )
 
 

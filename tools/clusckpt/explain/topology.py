@@ -68,6 +68,16 @@ class Topology:
         roots = (physical_key(entry.key, entry.view, self.platform) for entry in entries)
         return min(roots, key=len, default=self.key)
 
+    def listed_natively(self) -> str:
+        """Return a root that would cover the key if it were in the 32-bit view, or else ""."""
+        for resource in self.design.resources if self.design else ():
+            for entry in resource.registry_checkpoints:
+                other = key_path(physical_key(entry.key, "32", self.platform))
+                is_native = entry.view != "32" and other != key_path(entry.key)
+                if is_native and lies_under(other, key_path(self.key)):
+                    return entry.key
+        return ""
+
     def roots_of_group(self) -> set[FoldedPath]:
         """Return the roots that the files list for the members."""
         members = {fold(member.name) for member in self.members}

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 EDITS_DEPENDENCIES: Final = re.compile(
-    r"(?:set|add|remove)-clusterresourcedependency\b|cluster\b.{0,999}[/-](?:add|remove)dep",
+    r"(?:set|add|remove)-clusterresourcedependency\b|cluster\b.{0,999}[/-](?:set|add|remove)dep",
     re.IGNORECASE,
 )
 
@@ -28,10 +28,12 @@ _OTHER_PARAMETERS: Final = Signature("resource provider", positional=2)
 
 
 def edit_of_call(arguments: str) -> DependencyEdit:
-    """Return the edit of a call of cluster.exe, which has no switch for alternatives."""
-    names = parse_call(arguments).names
+    """Return the edit of a call of cluster.exe. Only `/setdep` can add alternatives."""
+    call = parse_call(arguments)
+    names = call.names
     is_literal = len(names) == 1 and not re.search("[$%!@(']", names[0])
-    return DependencyEdit(names[0] if is_literal else "", may_add_or=False)
+    sets = any(switch.name.startswith("setdep") for switch in call.switches)
+    return DependencyEdit(names[0] if is_literal else "", may_add_or=sets)
 
 
 def edits_of_command(command: Node, evaluator: Evaluator) -> tuple[DependencyEdit, ...]:

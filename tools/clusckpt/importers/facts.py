@@ -68,6 +68,7 @@ class Unread:
     whether checkpoints collide. If the part may list checkpoints, `kinds` holds their possible
     kinds and `resource` their resource (empty if unknown). Other output that shows its `row` in
     full can make up for it. `effect` is what a command can change, or what a row would have shown.
+    If the type of a resource is lost with it, `type_start` is the beginning that is still visible.
     """
 
     line: int | None
@@ -80,6 +81,7 @@ class Unread:
     next_step: str = field(default="", compare=False)
     row: DamagedRow | None = field(default=None, compare=False)
     dependency_edits: tuple[DependencyEdit, ...] = field(default=(), compare=False)
+    type_start: str | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -116,14 +116,15 @@ class Analysis:
         """The conflicts of all causes."""
         return tuple(conflict for cause in self.causes for conflict in cause.conflicts)
 
-    def without_separated(self, pairs: Iterable[Pair]) -> "Analysis":
-        """Return the analysis without the claim that possible owners keep these pairs apart."""
+    def without_pairs(self, pairs: Iterable[Pair]) -> "Analysis":
+        """Return the analysis without its claim that some pairs collide, or are kept apart."""
         doubted = {pair.sort_key for pair in pairs}
         if not doubted:
             return self
         causes = [
             _cause(
-                [*cause.conflicts], [pair for pair in cause.apart if pair.sort_key not in doubted]
+                [pair for pair in cause.conflicts if pair.sort_key not in doubted],
+                [pair for pair in cause.apart if pair.sort_key not in doubted],
             )
             for cause in (*self.causes, *self.latent)
         ]

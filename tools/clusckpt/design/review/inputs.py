@@ -18,6 +18,7 @@ from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
 from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt.design.review.hidden_types import hiding_a_type
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.design.review.sources import is_output, with_one_name_per_node, with_roles
 from clusckpt.design.review.versions import Versions, has_conflict, split_versions
@@ -60,6 +61,8 @@ class ReviewInput:
     count the lines of scripts that need no report. `temporary` has the groups of each collision
     that exists only in the middle of a script. `without_container` has the network names whose
     container a script removes. `hashes` has the SHA-256 of each file that was read.
+    `hidden_types` are the unreadable rows that may hold a type which would give a warning.
+    `has_lost_groups` is true if such a row may hold the group of a resource.
 
     If the cluster's output is given with a design or a script, `cluster` is the union of the
     `versions`, and `differences` are those between them. `with_reported_owners` names the groups
@@ -93,6 +96,8 @@ class ReviewInput:
     with_reported_owners: frozenset[Folded] = frozenset()
     omitted_roles: tuple[str, ...] = ()
     spelling_advice: Mapping[str, frozenset[ListedKey]] = field(default_factory=dict)
+    hidden_types: tuple[Unreadable, ...] = ()
+    has_lost_groups: bool = False
 
     def of_real_cluster(self, versions: Versions) -> "ReviewInput":
         """Return the input for the cluster that exists, on which no script has run."""
@@ -269,12 +274,19 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
             "Each command of a script is assumed to succeed. The services and applications that it "
             "installs or starts are assumed to change no checkpoint or owner."
         )
+    open_parts = merging.open_parts()
+    rows = (part.row for parts in open_parts.values() for part in parts if part.row)
+    hidden_types = hiding_a_type(cluster, open_parts)
+    notes += _count_lines(
+        [(part.path, part.line) for part in hidden_types],
+        "damaged where a resource type may be, so a warning can be missing",
+    )
     if not movable:
         unreadable = [part for part in unreadable if not part.moves]
         reason = "can change only where resources run, and no keys overlap"
-        notes += _count_lines(
-            [(part.path, part.line) for part in moving], f"ignored, because each {reason}"
-        )
+        with_type = set(hidden_types)
+        ignored = [(part.path, part.line) for part in moving if part not in with_type]
+        notes += _count_lines(ignored, f"ignored, because each {reason}")
     return ReviewInput(
         cluster=cluster,
         files=tuple(files),
@@ -313,6 +325,8 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         versions=versions.converted(with_links_resolved) if versions else None,
         with_reported_owners=_with_reported_owners(merging, differences),
         omitted_roles=merging.omitted_roles,
+        hidden_types=tuple(hidden_types),
+        has_lost_groups=any(row.shows == "group" for row in rows),
     )
 
 

@@ -7,6 +7,7 @@ Possible owners that no file gives stay unknown, and so does any list that no fi
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from itertools import compress, groupby
 
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
@@ -32,6 +33,7 @@ from clusckpt.importers.facts import (
     ALL_KINDS,
     NO_KINDS,
     Action,
+    DependencyEdit,
     Facts,
     GroupFacts,
     OwnerList,
@@ -148,8 +150,8 @@ class DesignMerger:
         )
         self.unreadable[:0] = [
             entry
-            for path, facts in files.items()
-            for part in self._output.open_parts(facts)
+            for path, parts in self.open_parts().items()
+            for part in parts
             if part.effect is not Effect.DEPENDENCIES
             for entry in self._unless_accepted(path, part)
         ]
@@ -164,15 +166,17 @@ class DesignMerger:
         if any(facts.changes for facts in all_facts):
             self._apply_changes(files)
         self.unreadable += self._unknown_owners()
-        self.unreadable += self._dependency_edits()
+        edits = self._dependency_edits()
+        repeated = set(edits)  # A row of dependencies is already listed, as one that cannot matter.
+        self.unreadable = [*(part for part in self.unreadable if part not in repeated), *edits]
 
     def _dependency_edits(self) -> list[Unreadable]:
         """Return the edits of dependencies, if they can bring a pair of resources together."""
         edits = [
-            (path, part)
+            (path, edit)
             for path, facts in self._files.items()
             for part in facts.unread
-            if part.effect is Effect.DEPENDENCIES
+            if (edit := part if part.effect is Effect.DEPENDENCIES else self._lost_expression(part))
         ]
         if not edits:
             return []
@@ -180,6 +184,34 @@ class DesignMerger:
         cluster = with_links_resolved(self._draft())
         kept = compress(edits, may_join_a_pair(cluster, [part for _, part in edits], doubts))
         return [entry for path, part in kept for entry in self._unless_accepted(path, part)]
+
+    def _lost_expression(self, row: Unread) -> Unread | None:
+        """Return a damaged row as an unknown edit of each resource whose expression it may hold."""
+        if not row.dependency_edits:
+            return None
+        (lost,) = row.dependency_edits
+        if lost.resource:
+            names = self._without_dependencies.keys() & {fold(lost.resource)}
+            edits = tuple(self._without_dependencies[name] for name in names)
+        else:
+            edits = self._any_expression
+        edit = replace(row, decides=True, effect=Effect.DEPENDENCIES, dependency_edits=edits)
+        return edit if edits else None
+
+    @cached_property
+    def _without_dependencies(self) -> dict[Folded, DependencyEdit]:
+        """An unknown edit of each resource whose dependencies the output does not show."""
+        return {
+            name: DependencyEdit(resource.name, may_add_or=True)
+            for name, resource in self.resources.items()
+            if not resource.is_reported("dependencies")
+        }
+
+    @cached_property
+    def _any_expression(self) -> tuple[DependencyEdit, ...]:
+        """One edit for each group that has such a resource, because an edit affects its group."""
+        by_group = {self.group_of[name]: e for name, e in self._without_dependencies.items()}
+        return tuple(by_group.values())
 
     def _add_created(self, names: Iterable[Folded]) -> None:
         """A resource that is newer than a complete list has only the checkpoints that it gets."""
@@ -303,6 +335,10 @@ class DesignMerger:
             not_known=tuple(self._not_known()),
         )
         return without_redundant_sets(cluster)
+
+    def open_parts(self) -> dict[str, list[Unread]]:
+        """Return each file's unreadable parts, except for rows that other output has in full."""
+        return {path: [*self._output.open_parts(facts)] for path, facts in self._files.items()}
 
     def listed(self) -> frozenset[ListedKey]:
         """Return the keys whose registry view no file shows."""

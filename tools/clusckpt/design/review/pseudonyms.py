@@ -89,9 +89,11 @@ def with_pseudonyms(
     return replace(
         design_of({WITHOUT_FILE: replace(facts, sightings=sightings, early_edits=edits)}),
         unreadable=tuple(dict.fromkeys(map(hide.unreadable, given.unreadable))),
+        hidden_types=tuple(dict.fromkeys(map(hide.unreadable, given.hidden_types))),
         registries=tuple(map(hide.registry, given.registries)),
         restores=tuple(map(hide.restore, given.restores)),
         if_corrected=tuple(map(hide.doubt, given.if_corrected)),
+        has_lost_groups=given.has_lost_groups,
         hand_written=given.hand_written,
         differences=tuple(map(hide.difference, given.differences)),
         versions=hide.versions(given.versions) if given.versions else None,

@@ -40,11 +40,12 @@ from clusckpt.design.review.missing_input import (
     EXPORT_DATABASE,
     deciding_command,
     find_missing,
+    group_dependent_pairs,
     owner_dependent_pairs,
     view_dependent_pairs,
     with_hints,
 )
-from clusckpt.design.review.options import ReviewOptions
+from clusckpt.design.review.options import FailOn, ReviewOptions
 from clusckpt.design.review.reading_notes import ignored_settings
 from clusckpt.design.review.version_notes import version_notes
 from clusckpt.design.review.versions import Versions
@@ -195,6 +196,10 @@ def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> R
     except TooManyOverlaps as error:
         advice = "split the resources that share a root across several smaller reviews"
         raise UnusableInput(given.files[0], None, str(error), "fewer pairs", advice) from error
+    if options.fail_on == FailOn.ADVICE:
+        # Only now, because an unreadable part would also withdraw warnings about what is missing.
+        parts = dict.fromkeys((*given.hidden_types, *review.given.unreadable))
+        review = replace(review, given=replace(review.given, unreadable=tuple(parts)))
     if options.failed:
         review = replace(review, assumptions=(*review.assumptions, _OTHER_NODES_ARE_UP))
     return replace(
@@ -208,9 +213,9 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
     """Return a review without advice and failures. A union gets no repairs: it exists nowhere."""
     cluster = given.cluster
     analysis = find_conflicts(cluster, replicates=options.rules.spreads_copies)
-    stranded = owner_dependent_pairs(cluster, analysis)
-    unclear = (*view_dependent_pairs(given, analysis), *stranded)
-    analysis = analysis.without_separated(stranded)
+    doubted = (*owner_dependent_pairs(cluster, analysis), *group_dependent_pairs(given, analysis))
+    unclear = (*view_dependent_pairs(given, analysis), *doubted)
+    analysis = analysis.without_pairs(doubted)
     undecided = with_hints(given, (*analysis.undecided, *unclear))
     not_known = tuple(find_missing(given, analysis))
     not_proved = {name for entry in not_known for name in entry.resources}

@@ -10,16 +10,16 @@ column and a checkpoint column is read as a checkpoint list, because the help de
 """
 
 import re
-import unicodedata
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from itertools import islice, pairwise, repeat, zip_longest
 from typing import Final, Self
 
 from clusckpt.files.messages import counted, quoted
 from clusckpt.importers.pasted_text import ELLIPSES, is_printable
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue
-from clusckpt.importers.reader import reject_if
+from clusckpt.importers.powershell.padding import Padding, laid_out, without_fillers
+from clusckpt.importers.reader import UnclearInput, reject_if
 
 _PROPERTIES: Final = {
     ("resource", "group", "node", "status"): ("name", "ownergroup", "ownernode", "state"),
@@ -177,6 +177,7 @@ class Columns:
     starts: tuple[int, ...]
     ends: tuple[int, ...] = ()
     pushes: bool = False
+    padding: Padding = field(default=Padding.CHARACTERS, repr=False)
 
     @classmethod
     def of(cls, header: str, dashed: str) -> Self:
@@ -195,6 +196,46 @@ class Columns:
         properties = properties_of(names, *widths)
         return cls(properties or names, starts, ends, properties is not None)
 
+    def padded_like(self, rows: Sequence[str]) -> Self:
+        """Return these columns with the padding that more of some rows fit."""
+        wide = [row for row in rows if self.starts and laid_out(row) != row]
+        by_width = replace(self, padding=Padding.WIDTH)
+        lead = sum(by_width.fits(row) - self.fits(row) for row in wide)
+        if not wide or lead < 0:
+            return self
+        return by_width if lead else replace(by_width, padding=Padding.EITHER)
+
+    def fits(self, row: str) -> bool:
+        """Return whether a line is a whole row. A gap within a cell shows a column in it."""
+        if self.pushes:
+            return bool(self.splits(row))
+        try:
+            cells = self.cells(row)
+        except UnclearInput:
+            return False
+        has_gap = any("  " in cell for cell in cells.values())
+        is_list = cells.get("ownernodes", "{").startswith("{")
+        return is_list and not (has_gap or empty_required_column(cells))
+
+    def width(self, text: str) -> int:
+        """Return how much of a column a text takes. If in doubt, that is the larger amount."""
+        return len(self._layouts(text)[0])
+
+    def _layouts(self, line: str) -> list[str]:
+        """Return a line for each possible padding, so that an index is a position in the table."""
+        if self.padding is Padding.CHARACTERS:
+            return [line]
+        by_width = laid_out(line)
+        return [by_width] if self.padding is Padding.WIDTH else [by_width, line]
+
+    def splits(self, line: str) -> list[tuple[str, ...]]:
+        """Return the `possible_splits` of a cluster.exe row that every possible padding gives."""
+        first, *others = (
+            [tuple(map(without_fillers, cells)) for cells in possible_splits(layout, self.starts)]
+            for layout in self._layouts(line)
+        )
+        return [cells for cells in first if all(cells in other for other in others)]
+
     def cells(self, line: str, *, allows_indent: bool = False) -> dict[str, str]:
         """Split a row into cells, by column name.
 
@@ -211,10 +252,14 @@ class Columns:
             different = f"the row has {cells} but the header has {len(self.names)}"
             reject_if(not 1 < len(values) <= len(self.names), different)
             return dict(zip_longest(self.names, values, fillvalue=""))
+        first, *others = (self._cells(text, allows_indent) for text in self._layouts(line))
         reject_if(
-            not line.isascii() and any(map(_has_other_width, line[: self.starts[-1]])),
-            "the row contains double-width or zero-width characters, so its columns are ambiguous",
+            any(other != first for other in others),
+            "the row has double-width characters, and the table does not show how it is padded",
         )
+        return first
+
+    def _cells(self, line: str, allows_indent: bool) -> dict[str, str]:  # noqa: FBT001 - private
         starts = tuple(map(self._start, self.names, self.starts, self.ends, repeat(line)))
         cut = dict(zip(self.names, _cut(line, starts), strict=True))
         reject_if(len(cut) < len(self.names), "two columns have the same name")
@@ -226,7 +271,7 @@ class Columns:
             _runs_over(line, starts) or (any(shifted) and not allows_indent),
             "the columns do not line up with the dashed line",
         )
-        return {name: cell.strip(" ") for name, cell in cut.items()}
+        return {name: without_fillers(cell).strip(" ") for name, cell in cut.items()}
 
     def unclear_row(self, number: int, line: str, reason: str) -> CmdletObject:
         """Return a placeholder object for a row that cannot be split into cells."""
@@ -243,6 +288,9 @@ class Columns:
             return 1 < len(_between_pipes(line)) <= len(self.names)
         if len(self.starts) == 1:
             return False
+        return any(map(self._keeps_to_columns, self._layouts(line)))
+
+    def _keeps_to_columns(self, line: str) -> bool:
         if len(self.starts) > len(("name", "value")) and len(line.rstrip()) > self.starts[-1]:
             return not _runs_over(line, self.starts)
         before = (line[max(start - 2, 0) : start] for start in self.starts)
@@ -284,7 +332,3 @@ def _runs_over(line: str, starts: tuple[int, ...]) -> bool:
     return bool(before.strip(" ")) or any(
         line[start - 1 : start].strip(" ") for start in starts[1:]
     )
-
-
-def _has_other_width(letter: str) -> bool:
-    return unicodedata.east_asian_width(letter) in {"W", "F"} or unicodedata.combining(letter) > 0

@@ -9,13 +9,19 @@ Sources: the examples in the FailoverClusters module reference, and about_Format
 """
 
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 from itertools import pairwise, takewhile
 
 from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_checkpoint_subject
 from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted_text import ELLIPSES, PROMPT, is_structured, strip_colours
+from clusckpt.importers.pasted_text import (
+    ELLIPSES,
+    PROMPT,
+    is_structured,
+    strip_colours,
+)
 from clusckpt.importers.powershell.columns import (
     PRINT_IN_FULL,
     Columns,
@@ -54,6 +60,7 @@ from clusckpt.importers.powershell.objects import (
     is_header,
 )
 from clusckpt.importers.powershell.outputs import CommandOutput, names_a_key, text_before_key
+from clusckpt.importers.powershell.padding import laid_out
 from clusckpt.importers.powershell.table_rows import (
     CELL_GAP,
     CHECKPOINT_COLUMNS,
@@ -134,9 +141,9 @@ def _shows_change(text: str) -> bool:
 
 
 def _read(contents: FileContents) -> Facts:
-    parser = _ConsoleParser()
     text = _without_tabs(contents.text)
     lines = [with_plain_dashes(line.rstrip("\r")) for line in strip_colours(text).split("\n")]
+    parser = _ConsoleParser(lines)
     if _has_only_rows(text):
         parser.outputs = [CommandOutput(commands=(ParsedCommand("checkpoint"),), line=1)]
     if _ends_mid_row(lines):
@@ -176,9 +183,11 @@ def _without_tabs(text: str) -> str:
 def _ends_mid_row(lines: list[str]) -> bool:
     """Return whether the file ends in a padded table whose last row is shorter than the others."""
     table = [*takewhile(str.strip, reversed(lines))]
-    lengths = {len(line) for line in table[1:]}
     padded = len(table) > len(("header", "dashes", "row")) and table[1].endswith(" ")
-    return padded and len(lengths) == 1 and len(table[0]) < len(table[1])
+    return padded and any(
+        len({*map(len, rows[1:])}) == 1 and len(rows[0]) < len(rows[1])
+        for rows in (table, [*map(laid_out, table)])
+    )
 
 
 class _ConsoleParser:
@@ -190,6 +199,7 @@ class _ConsoleParser:
         outputs: what precedes the first command, and then the output of each command so far.
         unread: the lines to report as unreadable, each with the reason.
         skipped: the numbers of the lines that were not understood, for the backstop.
+        _lines: all lines, in which a new table looks ahead to choose its padding.
         _prose: the number and text of the latest line of prose. It is (0, "") if there is none, or
             if that line only named a command that was understood.
         _command_lines: the line numbers of the command that is being read, until it ends.
@@ -215,7 +225,8 @@ class _ConsoleParser:
             shares this list. A blank line or a command resets it to None.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, lines: Sequence[str]) -> None:
+        self._lines = lines
         self.outputs = [CommandOutput()]
         self.unread: list[Unread] = []
         self.skipped: set[int] = set()
@@ -288,7 +299,11 @@ class _ConsoleParser:
         return False
 
     def _begin_table(self, number: int, header: str, dashed: str) -> None:
-        self._columns = Columns.of(header, dashed)
+        # The header is line `number`, and the line after it is its dashes or its first row.
+        first = number + (self._lines[number : number + 1] == [dashed])
+        below = (self._lines[index] for index in range(first, len(self._lines)))
+        rows = [*takewhile(lambda line: not _starts_other_output(line), below)]
+        self._columns = Columns.of(header, dashed).padded_like(rows)
         self._after_gap = False
         self._tables.append(Table(self._columns, self.outputs[-1], self.skipped))
         self._headerless = None
@@ -518,6 +533,10 @@ class _ConsoleParser:
     def _report(self, number: int, line: str, reason: str) -> None:
         self.outputs[-1].failed = True
         self.unread.append(Unread(number, line, reason))
+
+
+def _starts_other_output(line: str) -> bool:
+    return bool(PROMPT.match(line)) or is_dashed(line) or is_header(line.lower().split())
 
 
 def _has_only_rows(text: str) -> bool:

@@ -6,6 +6,7 @@ from typing import Final
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.facts import DamagedRow, Shown
 from clusckpt.importers.pasted_text import ELLIPSIS
+from clusckpt.importers.powershell.columns import cell_value
 from clusckpt.importers.powershell.objects import CONTINUED, CmdletObject, LostValue, ObjectKind
 
 FRAGMENTS: Final = "the row is wrapped or cut, and its table has no whole header"
@@ -82,6 +83,18 @@ def shown_text(obj: CmdletObject, column: str) -> str:
     if isinstance(value, LostValue):
         return _MORE_ITEMS.sub(",...}", value.shown) or "..."
     return value if isinstance(value, str) else ("..." if value else "")
+
+
+def visible_type(obj: CmdletObject) -> str | None:
+    """Return the certain beginning of a damaged resource's type, or None if none is printed."""
+    if "resourcetype" not in obj.properties:
+        return None
+    shown = "" if obj.unclear else shown_text(obj, "resourcetype")
+    is_wrapped = isinstance(obj.properties["resourcetype"], LostValue) and shown == cell_value(
+        shown
+    )
+    # A wrapped cell may have gained a space at its first break.
+    return shown.partition(" ")[0] if is_wrapped else re.split(ELLIPSIS, shown)[0].rstrip()
 
 
 def _unclear_cells(text: str, reason: str) -> tuple[str, ...]:

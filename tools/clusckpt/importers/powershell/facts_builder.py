@@ -25,6 +25,7 @@ from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, dependency_e
 from clusckpt.importers.effects import NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
+    DependencyEdit,
     Facts,
     ResourceFacts,
     TableEnd,
@@ -34,7 +35,7 @@ from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, is_ch
 from clusckpt.importers.powershell.cluster_identity import ClusterIdentity
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, PRINT_IN_FULL
 from clusckpt.importers.powershell.commands import ParsedCommand, unapplied_commands
-from clusckpt.importers.powershell.damaged_cells import FRAGMENTS, damaged_row
+from clusckpt.importers.powershell.damaged_cells import FRAGMENTS, damaged_row, visible_type
 from clusckpt.importers.powershell.edits import CheckpointEdit
 from clusckpt.importers.powershell.inventory import Inventory
 from clusckpt.importers.powershell.objects import (
@@ -404,7 +405,7 @@ class _FactsBuilder:
             self._inventory.unread.append(
                 Unread(obj.line, text, reason, resource=name, kinds=kinds, row=row)
             )
-        elif name and kind == "dependencies":  # The placement allows for an unknown expression.
+        elif name and kind == "dependencies":
             self._inventory.resources.append(ResourceFacts(name))
             self._inventory.report(obj, reason)
         else:
@@ -413,6 +414,11 @@ class _FactsBuilder:
             )
             row = row._replace(may_be_new_resource=is_resource and not name)
             self._inventory.report(obj, reason, name, row=row)
+        if kind == "dependencies":
+            edit = DependencyEdit(name, may_add_or=True)
+            self._inventory.extend_report(dependency_edits=(edit,))
+        elif kind == "resource":
+            self._inventory.extend_report(type_start=visible_type(obj))
 
     def _repeats_addition(self, cells: tuple[str, ...]) -> bool:
         """Return whether a damaged row is the echo of a command that names its checkpoint."""

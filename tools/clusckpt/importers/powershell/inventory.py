@@ -23,7 +23,7 @@ from clusckpt.importers.powershell.checkpoints import (
     checkpoint_of,
     checkpoints_in,
 )
-from clusckpt.importers.powershell.damaged_cells import damaged_row, shown_text
+from clusckpt.importers.powershell.damaged_cells import damaged_row, shown_text, visible_type
 from clusckpt.importers.powershell.objects import (
     WRAPPED,
     CmdletObject,
@@ -177,8 +177,16 @@ class Inventory:
                 subject = shown_text(obj, "ownergroup") or shown_text(obj, "group") or subject
             cell = f"{subject}{NEXT_COLUMN}{shown_text(obj, name.lower())}"
             row = DamagedRow(_SHOWS[name], subject, (cell,)) if name in _SHOWS else None
-            self.report(obj, str(unclear), row=row)
+            if name == "ResourceType":
+                self.report(obj, str(unclear), subject)
+                self.extend_report(type_start=visible_type(obj))
+            else:
+                self.report(obj, str(unclear), row=row)
             return None
+
+    def extend_report(self, **fields: Any) -> None:  # noqa: ANN401 - the fields of `Unread`
+        """Say more about what the latest unreadable part may hold."""
+        self.unread[-1] = replace(self.unread[-1], **fields)
 
     def report(
         self,

@@ -14,7 +14,6 @@ from clusckpt.importers.powershell.columns import (
     Columns,
     cell_value,
     empty_required_column,
-    possible_splits,
 )
 from clusckpt.importers.powershell.damaged_cells import NO_ROOM_FOR_ELLIPSIS
 from clusckpt.importers.powershell.objects import CONTINUED, WRAPPED, CmdletObject, LostValue
@@ -89,8 +88,11 @@ class Table:
     def _note_cells(self, number: int, line: str, cells: Mapping[str, str]) -> None:
         self._above = number, cells
         if starts := self.columns.starts:
-            self._widest = max(self._widest, len(line) - starts[-1])
-            is_filled = len(cells[self.columns.names[-1]]) == self.columns.ends[-1] - starts[-1]
+            width = self.columns.width
+            self._widest = max(self._widest, width(line) - starts[-1])
+            last = cells[self.columns.names[-1]]
+            room = self.columns.ends[-1] - starts[-1] - width(last)
+            is_filled = room == 0 or 0 < room < width(last[-1:])  # A wide character needs two.
             self._filled += [len(self.output.objects)] if is_filled else []
 
     def _add_misaligned(self, number: int, line: str, reason: str) -> None:
@@ -130,7 +132,8 @@ class Table:
         # PowerShell wraps a cell only if its next word does not fit.
         ends = (*starts[1:], starts[-1] + self._widest + 1)
         could_wrap = all(
-            len(f"{above[name]} {cell.partition(' ')[0]}") >= end - start and above[name]
+            self.columns.width(f"{above[name]} {cell.partition(' ')[0]}") >= end - start
+            and above[name]
             for (name, cell), start, end in zip(cells.items(), starts, ends, strict=True)
             if cell
         )
@@ -163,7 +166,7 @@ class Table:
         columns = self.columns
         splits = [
             CmdletObject(dict(zip(columns.names, cells, strict=True)), number, line)
-            for cells in possible_splits(line, columns.starts)
+            for cells in columns.splits(line)
             if columns.names != CHECKPOINT_LISTING or is_checkpoint(cells[-1])
         ]
         if len(splits) == 1:

@@ -94,6 +94,15 @@ def left_out(review: ReviewDocument) -> Iterator[str]:
             )
 
 
+def renamed_instead(review: ReviewDocument) -> Iterator[str]:
+    """Yield a line for each finding that gets new names, although other owners were asked for."""
+    for finding in open_findings(review):
+        if finding.repair and finding.repair.names:
+            reasons = (cost for cost in finding.repair.costs if "possible owners" in cost)
+            why = next(reasons, "Other possible owners alone do not repair it.")
+            yield escaped(f"renamed a key for {listed(finding.resources)} instead. {why}")
+
+
 def _conversion_help(
     files: Iterable[str], what: str = "this design", target: str = "design.json"
 ) -> str:

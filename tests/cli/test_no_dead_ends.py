@@ -1,0 +1,109 @@
+"""Each command takes the files that our guides collect, and advises only what can help."""
+
+import shlex
+from pathlib import Path
+
+import pytest
+
+from clusckpt.cli.arguments import expand_wildcards
+from clusckpt.files.errors import UnusableInput
+from clusckpt_proofs.queries.design import load_design
+from tests.support.commands import run
+
+DATA = Path(__file__).parents[1] / "data" / "everyday"
+
+
+@pytest.fixture(autouse=True)
+def _in_data(monkeypatch):
+    monkeypatch.chdir(DATA)
+
+
+@pytest.mark.parametrize("name", ["collector.json", "exported.json"])
+def test_a_query_assumes_the_native_view_and_says_so(name):
+    design = load_design(name)
+
+    assert design.whole.roots == ("SOFTWARE\\Acme",)
+    assert any("the native view is assumed" in sentence for sentence in design.assumptions)
+
+
+@pytest.mark.parametrize(
+    "other", ["Wow6432Node", "Wow6432Node\\\\Acme", "Wow6432Node\\\\Acme\\\\Sub"]
+)
+def test_the_view_stays_unknown_if_the_other_one_would_overlap(tmp_path, other):
+    row = f'{{"Resource": "App", "Name": "SOFTWARE\\\\{other}", "Type": "", "Key": ""}}, '
+    text = (DATA / "collector.json").read_text()
+    path = tmp_path / "cluster.json"
+    path.write_text(text.replace('"RegistryCheckpoints": [', f'"RegistryCheckpoints": [{row}'))
+
+    with pytest.raises(UnusableInput, match='view of the checkpoints of "App" is not known'):
+        load_design(path)
+
+
+def test_other_output_gets_the_command_that_converts_it():
+    with pytest.raises(UnusableInput, match=r"clusckpt export cluster\.txt --to cluster"):
+        load_design("cluster.txt")
+
+
+def printed(command):
+    done = run(*expand_wildcards(shlex.split(command)))
+    return done.returncode, " ".join((done.stdout + done.stderr).split())
+
+
+def test_a_diff_says_why_it_renames_although_owners_were_asked_for():
+    _, text = printed("review no-owner-repair.yaml --format diff --repair owners")
+
+    assert "instead. Changing possible owners is not an alternative" in text
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        "--file exports/N1.reg exports/N2.reg",
+        "--file 'exports/*.reg'",
+        "exports/N2.reg --file exports/N1.reg",
+    ],
+)
+def test_explain_reads_every_file(files):
+    _, text = printed(
+        f"explain {files} --key 'SOFTWARE\\Acme\\Portal' --setting Port --then failover"
+    )
+
+    assert "according to exports/N1.reg" in text
+    assert "according to exports/N2.reg" in text
+
+
+FACTS = "explain --file cluster.txt --setting Port --online yes --on-owner yes --starts yes"
+
+
+def test_explain_neither_bans_a_start_nor_repeats_itself_for_an_unlisted_key():
+    status, text = printed(
+        f"{FACTS} --service 'Portal Service' --key 'SOFTWARE\\Policies\\Acme' --then reboot "
+        "--owner-right no --on-list no --alternates no --should-be new --now N1=old --now N2=old"
+    )
+
+    assert status == 3
+    assert "clusckpt explain" not in text
+    assert "Do not start" not in text
+
+
+def test_explain_does_not_say_that_a_start_overwrites_an_unlisted_key():
+    _, text = printed(
+        f"{FACTS} --service 'Portal Service' --key 'SOFTWARE\\Other' --then failover "
+        "--changed-on N1"
+    )
+
+    assert "In the registry of N1. What" in text
+
+
+@pytest.mark.parametrize(
+    ("key", "note"),
+    [("Wow6432Node\\Acme", "only in the native view"), ("Acme", "Check the 32-bit view too")],
+)
+def test_explain_names_the_other_view_if_no_cause_fits(key, note):
+    status, text = printed(
+        f"{FACTS} --service 'Label Server' --key 'SOFTWARE\\{key}\\Labels' --then failover "
+        "--on-list yes --restore-failed no --recreated no --crashed no --alternates no"
+    )
+
+    assert status == 3
+    assert note in text
