@@ -15,13 +15,13 @@ from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit import conformance
 from clusckpt.testkit.conformance import Budget, Plan, run
-from clusckpt.testkit.conformance.generators.awkward_data import catalogue
+from clusckpt.testkit.conformance.generators.awkward_data import ORDINARY, catalogue
 from clusckpt.testkit.conformance.reports.report import dump_report
 from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt_spec.formats.values import RawValue
 
 ROOT = "Software\\App"
-AWKWARD = [(ROOT + below, name, value) for below, name, value in catalogue() if below]
+AWKWARD = [(ROOT + below, name, value) for below, name, value in catalogue()[len(ORDINARY) :]]
 FEW = settings(max_examples=6, phases=[Phase.generate], suppress_health_check=list(HealthCheck))
 
 
@@ -144,7 +144,32 @@ def test_nothing_is_listed_if_an_ordinary_value_fails_too(fault):
     report = conform(Broken, keep_going=True)
 
     assert (report.ordinary_value_fails, report.damaged_values) == (True, ())
-    assert "an ordinary value fails too" in str(report)
+    assert "an ordinary value failed too" in str(report)
+
+
+@pytest.mark.repeated
+def test_a_value_that_spoils_the_whole_copy_is_found_by_splitting():
+    class Swallows(Correct):
+        def capture(self, node, root):
+            tree = self.read_tree(node, root)
+            return {root: {}} if any("a\u2028b" in v.values() for v in tree.values()) else tree
+
+    (damaged,) = conform(Swallows, keep_going=True).damaged_values
+
+    assert (damaged.symptom, damaged.written) == ("missing", "a\u2028b")
+
+
+@pytest.mark.repeated
+def test_damage_at_the_move_hides_no_exception_of_the_second_restore():
+    class FailsOverOldData(ThreeDefects):
+        def restore(self, node, root, copy):
+            assert not any("PSPath" in values for values in self.read_tree(node, root).values())
+            super().restore(node, root, copy)
+
+    report = conform(FailsOverOldData, keep_going=True)
+
+    assert {"exception", "changed data"} <= {value.symptom for value in report.damaged_values}
+    assert any("awkward data, exception" in line for line in report.caveats())
 
 
 def test_the_awkward_data_follows_a_series_of_exceptions():
@@ -161,9 +186,15 @@ def test_the_awkward_data_follows_a_series_of_exceptions():
 class LosesEverything(Correct):
     excluded_inputs = (lambda _key, _name, _value: True,)
 
+    def save(self, *_):
+        return []
+
 
 class LosesAllText(Correct):
     excluded_inputs = (lambda _key, _name, value: isinstance(value, str),)
+
+    def save(self, _key, name, value):
+        return [(name, "" if isinstance(value, str) else value)]
 
 
 def test_a_predicate_that_excludes_every_value_buys_no_pass():
@@ -191,6 +222,13 @@ def test_only_a_predicate_for_a_whole_type_gets_a_warning(exclusion, types, coun
     assert report.verdict == "conforms"
     assert (report.types_not_written, report.values_excluded) == (types, count)
     assert ("warning: no value of type REG_SZ" in str(report)) == bool(types)
+
+
+def test_a_narrow_predicate_is_not_blamed_for_types_that_the_budget_left_out():
+    def has_line_feed(_key, _name, value):
+        return b"\n" in Correct.to_bytes(value)[1]
+
+    assert not conform(Correct, excluded_inputs=(has_line_feed, "large-trees")).types_not_written
 
 
 def run_machine(system):

@@ -139,6 +139,10 @@ class Driver(Settings, Operations):
         self._this_example.resets += 1
         self._reset_through_adapter(program.start)
         self._begin_checked_run(program)
+        if self._program_without_calls(program.start) != program:
+            # The system's own exclusions are known only now.
+            Driver.reset(self, cluster, registry)
+            return
         self._offer_cluster_names()
         self._walk: Walk | None = None
         self._has_large_tree = False

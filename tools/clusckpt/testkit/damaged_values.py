@@ -13,19 +13,17 @@ from clusckpt.files.messages import counted, escaped
 from clusckpt.files.trace_line import has_succeeded
 from clusckpt.oracle import Violation
 from clusckpt.pages.abbreviation import without_middle
-from clusckpt.testkit.conformance.generators.awkward_data import catalogue
+from clusckpt.testkit.conformance.generators.awkward_data import ORDINARY, catalogue
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_model.names import fold, is_under
 from clusckpt_model.registry import describe_value, value_of
 from clusckpt_model.registry.serialization import type_name
 from clusckpt_spec.formats.conformance import DamagedValue, Symptom
 from clusckpt_spec.formats.events import RegSetValueEx
-from clusckpt_spec.formats.trace import Observation, ObservedTree, Trace
+from clusckpt_spec.formats.trace import Header, Observation, ObservedTree, Trace
 from clusckpt_spec.formats.values import WrittenValue
 
-ORDINARY_FAILS: Final = (
-    "an ordinary value fails too, so no awkward values are listed; fix that failure first"
-)
+ORDINARY_FAILS: Final = "an ordinary value failed too, so no awkward values are listed"
 
 _MAX_SHOWN: Final = 6
 _MAX_NAME_CHARACTERS: Final = 60
@@ -38,7 +36,7 @@ def damaged_values(trace: Trace, violation: Violation) -> list[DamagedValue]:
     tree = _wrong_tree(lines[-1].observed or Observation(), violation)
     if not (writes and tree):
         return []
-    root = root_of(trace)
+    root = root_of(trace.header)
     # Before its first start, every node has the data that the owner had at the reset.
     initial = trace.header.registry.get(writes[0].node, {}).get(root, {})
     written = {(fold(root), fold(name)): (root, name, data) for name, data in initial.items()}
@@ -64,15 +62,20 @@ def damaged_values(trace: Trace, violation: Violation) -> list[DamagedValue]:
     return [*filter(None, found)]
 
 
-def root_of(trace: Trace) -> str:
+def root_of(header: Header) -> str:
     """Return the root below which the awkward data is written."""
-    resources = trace.header.cluster.resources
+    resources = header.cluster.resources
     return next(root.key for resource in resources for root in resource.registry_checkpoints)
 
 
+def is_ordinary(key: str, root: str) -> bool:
+    """Return whether a key is one of those that have only ordinary values."""
+    return any(key == root + below for below, _, _ in ORDINARY)
+
+
 def has_ordinary(values: Iterable[DamagedValue], root: str) -> bool:
-    """Return whether an ordinary value is among some. Those are the ones in the root itself."""
-    return any(value.key == root and value.symptom != "new" for value in values)
+    """Return whether an ordinary value is among some."""
+    return any(is_ordinary(value.key, root) and value.symptom != "new" for value in values)
 
 
 def _wrong_tree(seen: Observation, violation: Violation) -> ObservedTree | None:

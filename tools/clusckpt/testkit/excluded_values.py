@@ -26,11 +26,14 @@ class ExcludedValues:
     Attributes:
         count: how many awkward values only a predicate has excluded. It is 0 until they are due.
         has_written: whether any value was written.
-        _excluded_types, _written_types: the common types of those values, if well formed.
+        _keeps_none: whether the predicates exclude every awkward value.
+        _excluded_types: the common types of which they exclude every well-formed awkward value.
+        _written_types: the common types of which a well-formed value was written.
     """
 
     count: int = 0
     has_written: bool = False
+    _keeps_none: bool = False
     _excluded_types: set[int] = field(default_factory=set)
     _written_types: set[int] = field(default_factory=set)
 
@@ -44,20 +47,21 @@ class ExcludedValues:
         kinds = [kind for kind in exclusions if isinstance(kind, str)]
         if len(kinds) < len(exclusions):
             writes = catalogue_writes(start, kinds, own_value)
-            left_out = [w for w in writes if is_excluded(exclusions, w.key, w.name, w.value)]
-            self.count = len(left_out)
-            _add_types(self._excluded_types, left_out)
+            kept = [w for w in writes if not is_excluded(exclusions, w.key, w.name, w.value)]
+            self.count = len(writes) - len(kept)
+            self._keeps_none = bool(writes) and not kept
+            self._excluded_types = _common_types(writes) - _common_types(kept)
 
     def add_lines(self, lines: Iterable[TraceLine]) -> None:
         """Record the writes of a trace."""
         writes = [line.event for line in lines if isinstance(line.event, RegSetValueEx)]
         self.has_written |= bool(writes)
-        _add_types(self._written_types, writes)
+        self._written_types |= _common_types(writes)
 
     @property
     def has_excluded_all(self) -> bool:
         """Whether no value was written because of a predicate."""
-        return self.count > 0 and not self.has_written
+        return self._keeps_none and not self.has_written
 
     @property
     def missing_types(self) -> tuple[str, ...]:
@@ -65,13 +69,15 @@ class ExcludedValues:
         return tuple(map(type_name, sorted(self._excluded_types - self._written_types)))
 
 
-def _add_types(types: set[int], writes: Iterable[RegSetValueEx]) -> None:
+def _common_types(writes: Iterable[RegSetValueEx]) -> set[int]:
+    types: set[int] = set()
     for write in writes:
         kind = value_of("", write.value).type
         is_new = kind in COMMON_TYPES and kind not in types
         # A predicate for every `str` leaves a REG_SZ without its NUL, which tests no real text.
         if is_new and "malformed-data" not in kinds_of("", "v", write.value):
             types.add(kind)
+    return types
 
 
 def missing_types_warning(types: Iterable[str]) -> str:

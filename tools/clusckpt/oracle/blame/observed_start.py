@@ -27,7 +27,7 @@ class ObservedStart(NamedTuple):
 
     @property
     def changed(self) -> Slots:
-        """The unexpected data, and any rejected data that the latest version has otherwise."""
+        """The unexpected data, and the rejected data that differs from the latest version."""
         copy = self.past[-1].tree
         stale = {slot: data for slot, data in self.rejected.items() if data_at(copy, slot) != data}
         return stale | self.unexpected

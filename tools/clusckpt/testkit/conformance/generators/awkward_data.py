@@ -95,6 +95,9 @@ _ENCODED_TEXTS: Final = (
 _UNKNOWN_TYPES: Final = (12, 0x100, 0x10001, 0x80000004, 0xFFFF0012, 0xFFFFFFFF)
 """Just past the named types, past a byte, equal to a named one in the low half, and negative."""
 
+ORDINARY: Final = (("", "Port", 2), ("", "Name", "x"), ("\\Plain", "Port", 3))
+"""Entries that any tool must copy. If they fail too, a list of awkward values would mislead."""
+
 _WIDTH: Final = 30
 """Entries per key. A limit on sizes is left to the large trees, whose failures shrink better."""
 
@@ -157,7 +160,7 @@ def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
     """Return each entry as a path below the root, a value name and a value.
 
     An entry is awkward in one of the three, so that a failure shrinks to its cause. Only the
-    entries in the root itself are ordinary: if they fail too, no awkward one is the cause.
+    first few are `ORDINARY`.
     """
     inside = [f"a{symbol}b" for symbol in _SYMBOLS if len(symbol) == 1]
     texts = [*_SYMBOLS, *_NOT_NORMALIZED, " a", "a ", "a.", "a\n", "\ufeffa"]
@@ -169,8 +172,7 @@ def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
     key_names = [name for name in names if is_key_name(name) and len(name) < MAX_KEY_NAME_LENGTH]
     alike = enumerate(_lookalike_places(), 3000)
     return (
-        ("", "Port", 2),
-        ("", "Name", "x"),
+        *ORDINARY,
         # These come early, so that the likeliest pairs stay together if the catalogue is split.
         *((f"\\Alike\\{key}", name, number) for number, (key, name) in alike),
         *((f"\\Data{n // _WIDTH}", f"v{n}", value) for n, value in enumerate(data)),

@@ -141,6 +141,7 @@ def caveats(document: ConformanceReport) -> tuple[str, ...]:
     return (
         *_qualifications(document),
         *resumed,
+        *map(escaped, filter(None, _damage(document))),
         *_not_tested_lines(document),
         *_warning_lines(document),
     )

@@ -12,7 +12,13 @@ from clusckpt.testkit.conformance.generators.awkward_data import (
 )
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.suites.session import Session
-from clusckpt.testkit.damaged_values import damaged_values, has_ordinary, raising_value, root_of
+from clusckpt.testkit.damaged_values import (
+    damaged_values,
+    has_ordinary,
+    is_ordinary,
+    raising_value,
+    root_of,
+)
 from clusckpt.testkit.exclusions import excluding
 from clusckpt.testkit.systems.system import FaultKind, SystemFault
 from clusckpt_spec.formats.adapter import ResetParams
@@ -55,20 +61,14 @@ class AwkwardResult:
     ordinary_fails: bool = False
     tried: set[tuple[str, str]] = field(default_factory=set)
 
-    def add(self, execution: Execution) -> None:
-        """Record an execution of a program with awkward data."""
-        trace = execution.trace
-        report = execution.violation
-        if report and report.violation:
-            found = damaged_values(trace, report.violation)
-            self.damaged += found
-            sent = {(write.key, write.name) for write in _writes(execution.sent)}
-            self.tried |= sent.intersection((value.key, value.name) for value in found)
-            self.ordinary_fails |= not sent or has_ordinary(found, root_of(trace))
-        last = trace.lines[-1].event if trace.lines else None
+    def add(self, execution: Execution, damaged: Sequence[DamagedValue]) -> None:
+        """Record an execution of a program with awkward data, and what it has damaged."""
+        self.damaged += damaged
+        sent = {(write.key, write.name) for write in _writes(execution.sent)}
+        lines = execution.trace.lines
+        last = lines[-1].event if lines and not execution.fault else None
         is_restored = isinstance(last, MoveClusterGroup | OnlineClusterResource)
-        if is_restored and not execution.fault:
-            self.tried.update((write.key, write.name) for write in _writes(execution.sent))
+        self.tried |= sent if is_restored else sent & _places(damaged)
 
 
 @dataclass
@@ -87,51 +87,71 @@ class AwkwardSearch:
     keep_going: bool
 
     def check(self, program: Program) -> None:
-        """Run one confined program, and then the values that its failure has left untried."""
-        execution = self._added(self.run(program))
-        if execution is None or not self.keep_going or self.result.ordinary_fails:
+        """Run one confined program, and then the values whose test its failure has cut short."""
+        if (execution := self.run(program)) is None:
             return
         writes = _writes(execution.program.events)
-        if _raises(execution) and self.probe:
+        damaged = _damaged(execution)
+        loses_ordinary = _loses_ordinary(execution, damaged)
+        may_go_on = self.keep_going and not self.result.ordinary_fails
+        if may_go_on and self.probe and (loses_ordinary or _raises(execution)):
             self._split(program, writes, self.probe)
-        elif execution.violation:  # It may have come before any restore.
-            rest = [write for write in writes if (write.key, write.name) not in self.result.tried]
-            if 0 < len(rest) < len(writes):
-                self.check(_with_writes(program, rest))
-
-    def _added(self, execution: Execution | None) -> Execution | None:
-        if execution:
-            self.result.add(execution)
-        return execution
+            return
+        self.result.add(execution, damaged)
+        self.result.ordinary_fails |= loses_ordinary
+        places = _places(damaged)
+        rest = [write for write in writes if (write.key, write.name) not in places]
+        is_cut_short = len(execution.sent) < len(program.events)
+        if may_go_on and is_cut_short and not loses_ordinary and 0 < len(rest) < len(writes):
+            self.check(_with_writes(program, rest))
 
     def _split(self, program: Program, writes: _Writes, probe: _Run) -> None:
-        """Halve the parts that raise an exception, down to single values, and run the others."""
-        root = program.start.cluster.resources[0].registry_checkpoints[0].key
-        ordinary = [write for write in writes if write.key == root]
-        awkward = [write for write in writes if write.key != root]
-        execution = self._added(probe(_with_writes(program, ordinary)))
+        """Halve the parts that raise an exception or lose ordinary values, and run the others."""
+        root = root_of(program.header)
+        ordinary = [write for write in writes if is_ordinary(write.key, root)]
+        execution = probe(_with_writes(program, ordinary))
         if execution is None or execution.fault or execution.violation:
             self.result.ordinary_fails |= execution is not None
             return
+        self.result.add(execution, ())
         rest = [*ordinary]
         violating = []
-        pending = [*_halves(awkward)]
+        pending = [*_halves([write for write in writes if not is_ordinary(write.key, root)])]
         while pending:
             part = pending.pop()
-            if (execution := self._added(probe(_with_writes(program, part)))) is None:
+            if (execution := probe(_with_writes(program, (*ordinary, *part)))) is None:
                 break
-            if execution.fault is None:
-                rest += part
-                violating += [execution.program] if execution.violation else []
-            elif len(part) > 1:
+            damaged = _damaged(execution)
+            spoils_all = execution.fault or _loses_ordinary(execution, damaged)
+            if spoils_all and len(part) > 1:
                 pending += _halves(part)
-            else:
-                self.result.damaged.append(raising_value(root, part[0], execution.fault.detail))
-                self.result.tried.add((part[0].key, part[0].name))
+                continue
+            if execution.fault:
+                damaged = [raising_value(root, part[0], execution.fault.detail)]
+            self.result.add(execution, [v for v in damaged if not is_ordinary(v.key, root)])
+            rest += () if spoils_all else part
+            violating += [execution.program] if execution.violation else []
         # Together again, because two names that a store confuses may be in different parts.
-        execution = self._added(self.run(_with_writes(program, rest)))
+        execution = self.run(_with_writes(program, rest))
+        if execution and not _loses_ordinary(execution, damaged := _damaged(execution)):
+            self.result.add(execution, damaged)
         if violating and not (execution and execution.violation):
             self.run(violating[0])
+
+
+def _damaged(execution: Execution) -> list[DamagedValue]:
+    report = execution.violation
+    return damaged_values(execution.trace, report.violation) if report and report.violation else []
+
+
+def _loses_ordinary(execution: Execution, damaged: Sequence[DamagedValue]) -> bool:
+    """A violation before the first write is one of the initial data, which is ordinary too."""
+    is_early = execution.violation is not None and not _writes(execution.sent)
+    return is_early or has_ordinary(damaged, root_of(execution.trace.header))
+
+
+def _places(values: Sequence[DamagedValue]) -> set[tuple[str, str]]:
+    return {(value.key, value.name) for value in values}
 
 
 def _raises(execution: Execution) -> bool:
