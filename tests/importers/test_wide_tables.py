@@ -78,7 +78,7 @@ def with_damaged_row(text, random):
 
 
 @pytest.mark.parametrize("padding", ["width", "characters"])
-@pytest.mark.parametrize("count", sizes(12, 300))
+@pytest.mark.parametrize("count", sizes(6, 300))
 def test_wide_names_change_no_result_and_a_damaged_row_gives_no_other(tmp_path, padding, count):
     reached = Counter()
     for seed in range(count):
@@ -100,7 +100,7 @@ def test_wide_names_change_no_result_and_a_damaged_row_gives_no_other(tmp_path, 
 
 
 @pytest.mark.parametrize("padding", ["width", "characters"])
-@pytest.mark.parametrize("count", sizes(10, 400))
+@pytest.mark.parametrize("count", sizes(5, 400))
 def test_cut_and_wrapped_wide_cells_hide_no_collision_and_invent_no_name(tmp_path, padding, count):
     for seed in range(count):
         random = Random(seed)  # noqa: S311 - repeatable

@@ -92,14 +92,14 @@ def group_dependent_pairs(given: ReviewInput, analysis: Analysis) -> tuple[Undec
     cluster = given.cluster
     hosts = hosts_of_resources(cluster)
     lost = {fold(r.name) for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP)}
-    limits_of_lost = {hosts[name].at_most for name in lost} - {None}
-    limits = {entry.at_most for entry in hosts.values()} - {None}
+    limits_of_lost = {hosts[name].at_least for name in lost}
+    limits = {entry.at_least for entry in hosts.values()}
 
     def may_be_apart(pair: Conflict) -> bool:
-        nodes = frozenset(map(fold, pair.nodes)).intersection(*filter(None, limits_of_lost))
+        nodes = frozenset(map(fold, pair.nodes)).intersection(*limits_of_lost)
         # A resource of the pair whose own group is lost may belong to any other.
         is_lost = not lost.isdisjoint(map(fold, pair.resources))
-        return not nodes or (is_lost and any(map(nodes.isdisjoint, filter(None, limits))))
+        return not nodes or (is_lost and any(map(nodes.isdisjoint, limits)))
 
     reason = "a row with the group of a resource is damaged, and that group may keep them apart"
     doubted = (pair for pair in analysis.conflicts if pair.cross_node and may_be_apart(pair))
