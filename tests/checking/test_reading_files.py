@@ -110,6 +110,15 @@ def test_a_choice_that_applies_elsewhere_hides_no_lost_write(setting, before, af
     assert checked(tiny_log("1 Started A N1", *before, *lines, *after), setting)[0] == status
 
 
+@pytest.mark.parametrize("flag", ["exact", "whole_tree"])
+def test_a_read_that_leaves_out_a_lost_value_violates_beside_an_excluded_key(flag):
+    seen = {"registry": {"N2": {KEY: {"X": 1}}}, flag: True}
+    read = {"call": "Observe", "at": 102, "done": 102, "observed": seen}
+    lines = write_to(f"{KEY}\\Sub"), write_to(KEY), "100 Stopped A N1", "101 Started A N2", read
+
+    assert checked(tiny_log("1 Started A N1", *lines), "exclude-keys")[0] == 1
+
+
 def test_one_path_in_two_views_is_checked_if_copies_are_sent_at_once():
     beta = "Software\\Beta"
     other_view = control(3, "ADD", beta) | {

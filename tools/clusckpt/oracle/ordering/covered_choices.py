@@ -256,22 +256,24 @@ def may_require_pending_capture(log: Log) -> bool:
 def _has_pending_write(log: Log, resource: Resource) -> bool:
     """Look for a write after a sign of a pending state, and before a poll of the same state."""
     possible: set[str] = set()  # the pending states that the latest line about it suggests
-    has_write = False
+    of_writes: set[str] = set()  # those in which a write may have come, and that may still last
     for moment in log.moments:
         event = moment.line.event
         if isinstance(event, events.RegistryWrite):
             key = key_path(event.key, event.view, log.start.platform)
-            has_write |= any(overlap(own.path, key) for own in resource.checkpoints)
+            if any(overlap(own.path, key) for own in resource.checkpoints):
+                of_writes |= possible
         elif moment.part is LinePart.EFFECT and _is_about(log, event, resource):
-            # A second sign of the same state does not end it.
             suggested = _PENDING_AFTER.get(type(event), set())
-            has_write &= bool(possible & suggested)
+            if not isinstance(event, events.RunEvent):  # A request ends no pending state.
+                suggested = suggested | possible
+            of_writes &= suggested
             possible = suggested
         if polled := _polled_states(moment.line, resource):
-            if has_write and possible & polled:
+            if of_writes & polled:
                 return True
             possible = polled & _BOTH_PENDING
-            has_write = False
+            of_writes = set()
     return False
 
 

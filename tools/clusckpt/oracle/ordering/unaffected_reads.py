@@ -13,11 +13,13 @@ from clusckpt.oracle.ordering.covered_choices import is_left_out
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
 from clusckpt_model.logs.cluster import Log
 from clusckpt_model.logs.moments import Moment, precedes
-from clusckpt_model.names import SEPARATOR, FoldedPath, fold, overlap
+from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.formats.values import WrittenTree
 
 
 def reduced_to_read(
@@ -37,33 +39,59 @@ def reduced_to_read(
     later -= {moment.line.number for moment in log.moments if not precedes(read, moment)}
     lines = []
     for line in trace.history.lines:
-        if line.number == read.line.number and line.observed:
-            only = {node: {key: line.observed.registry[node][key]}}
-            seen = structs.replace(_without_data(line.observed), registry=only)
-            lines.append(structs.replace(line, observed=seen))
-        elif not _is_unrelated(log, line, root, is_later=line.number in later):
-            lines.append(
-                structs.replace(line, observed=line.observed and _without_data(line.observed))
-            )
-    registry = {
-        name: {
-            text: values for text, values in tree.items() if not is_left_out(log, key_path(text))
-        }
+        seen = line.observed and _without_data(line.observed)
+        if line.observed and line.number == read.line.number:
+            seen = _only_key(line.observed, node, key)
+        elif _is_unrelated(line, root, is_later=line.number in later):
+            continue
+        event = line.event
+        if isinstance(event, events.RegistryWrite) and is_left_out(log, _path(log, event)):
+            if not isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx):
+                continue
+            # The write also creates the keys above it, and the read may show those.
+            parent = _kept_part(log, event.key, event.view)
+            event = events.RegCreateKeyEx(event.node, parent, view=event.view)
+        lines.append(structs.replace(line, event=event, observed=seen))
+    registry: dict[str, WrittenTree] = {
+        name: {_kept_part(log, text): {} for text in tree}
+        | {text: tree[text] for text in tree if not is_left_out(log, key_path(text))}
         for name, tree in trace.header.registry.items()
     }
     reduced = prepare(structs.replace(trace.header, registry=registry), lines, trace.rules)
     return replace(reduced, exceptions=trace.exceptions, allows_failures=trace.allows_failures)
 
 
+def _path(log: Log, write: events.RegistryWrite) -> FoldedPath:
+    return key_path(write.key, write.view, log.start.platform)
+
+
+def _kept_part(log: Log, key: str, view: View = "native") -> str:
+    """Return the nearest key, at or above one, that the product does not leave out."""
+    while SEPARATOR in key and is_left_out(log, key_path(key, view, log.start.platform)):
+        key = key.rpartition(SEPARATOR)[0]
+    return key
+
+
+def _only_key(seen: Observation, node: str, key: str) -> Observation:
+    """Return what an observation says of one key, which a whole tree can show by leaving it out."""
+    tree = seen.registry.get(node, {})
+    path = key_path(key)
+    listed = {key_path(text): values for text, values in tree.items()}
+    if path not in listed and not seen.whole_tree:
+        return _without_data(seen)
+    is_above = any(lies_under(path, other) and listed[other] is not None for other in listed)
+    values = listed.get(path, {} if is_above else None)
+    is_exact = seen.exact or seen.whole_tree
+    return structs.replace(_without_data(seen), registry={node: {key: values}}, exact=is_exact)
+
+
 def _without_data(seen: Observation) -> Observation:
     return Observation(seen.states, seen.owners, groups=seen.groups, logged=seen.logged)
 
 
-def _is_unrelated(log: Log, line: TraceLine, root: FoldedPath, *, is_later: bool) -> bool:
+def _is_unrelated(line: TraceLine, root: FoldedPath, *, is_later: bool) -> bool:
     """Return whether a line is of a kind that choices apply to, and cannot affect the read."""
     event = line.event
-    if isinstance(event, events.RegistryWrite):
-        return is_left_out(log, key_path(event.key, event.view, log.start.platform))
     if isinstance(event, events.ClusterResourceControl) and not is_later:
         # Whatever the view or the spelling, a root above or below this one has one of its names.
         names = [name for name in fold(event.input or "").split(SEPARATOR) if name]
