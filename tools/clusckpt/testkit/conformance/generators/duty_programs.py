@@ -8,13 +8,14 @@ Each duty is a function. It begins and ends with the resource online, and shows 
 itself. For example, a save shows only without a wait, and a capture only without a stop.
 """
 
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
 from clusckpt.testkit.conformance.generators.shapes import Shape, ShapedBuilder, Shapes
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.sandbox import PLAIN_CONTAINERS
 from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.values import WrittenValue
 from clusckpt_spec.register import RuleID
 
@@ -155,9 +156,8 @@ def remove_and_add(program: ShapedBuilder) -> None:
     program.call("offline", program.name)
     program.call("remove_checkpoint", program.name, program.root)
     program.probe()
-    for other in program.others:  # A restore of the database has put all groups on one node.
-        if other.group != program.group:
-            program.call("move", other.group, program.away())
+    # A restore of the database has put all groups on one node. Additions need other placements.
+    _move_away(program, [other for other in program.others if other not in program.sharing])
     program.call("add_checkpoint", program.name, program.root)
     if program.companion:
         program.call("remove_checkpoint", program.name, program.companion)
@@ -165,9 +165,16 @@ def remove_and_add(program: ShapedBuilder) -> None:
     program.call("offline", program.name)
     program.call("remove_checkpoint", program.name, program.root)
     program.spoil()
+    _move_away(program, program.sharing)
     for root in filter(None, (program.root, program.companion)):
         program.call("add_checkpoint", program.name, root)
     program.probe()
+
+
+def _move_away(program: ShapedBuilder, others: Iterable[Resource]) -> None:
+    for other in others:
+        if other.group != program.group:
+            program.call("move", other.group, program.away())
 
 
 def delete(program: ShapedBuilder) -> None:
@@ -252,6 +259,7 @@ PROGRAMS: Final = (
         (*_DATABASE, drop_nothing_else, restore_again),
     ),
     *_pairings({*_EVENTFUL, *_REPEATED, Shape.SIBLING}, _CHANGES),
+    *_pairings({*_REPEATED, Shape.DEEP_SUBKEY, Shape.ADDED_ROOT}, _CHANGES[:3]),
     *_pairings(_EVENTFUL, _DATABASE),
     *_pairings({*_REPEATED, Shape.SIBLING}, (containers, back_up, delete)),
     *_pairings(
