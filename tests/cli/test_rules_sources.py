@@ -12,10 +12,11 @@ from clusckpt.cli.app import app
 from clusckpt.cli.rules import REVIEW_ADVICE
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt_spec.ambiguities import AMBIGUITIES
+from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
 from clusckpt_spec.sources import cited, sources_with_ids
 from tests.support.commands import run
-from tests.support.documents import page
+from tests.support.documents import DOCS, page
 
 SOURCES = {
     **{(str(rule.id),): cited(rule.source) for rule in RULES.values()},
@@ -98,3 +99,22 @@ def test_microsofts_rules_have_their_numbers():
     assert " 7. " in run("rules").stdout
     assert run("rules", "8").returncode == 2
     assert run("rules", "-h").stdout == run("rules", "--help").stdout
+
+
+@pytest.mark.parametrize("number", range(1, 8))
+def test_a_published_rule_is_printed_with_its_formula_and_readings(number):
+    """The specification's page has the same formula, and the same result for each reading."""
+    specification = (DOCS.parent / "spec/README.md").read_text(encoding="utf-8")
+    section = specification.partition(f"\n### {number}. ")[2]
+    formula = re.search(r"(?s)```text\n(.*?)```", section)[1]
+    (row,) = re.findall(rf"(?m)^\| (?:\d+, )*{number}(?:, \d+)* \| (.+) \|$", specification)
+    results = dict(zip(READINGS, row.split(" | "), strict=True))
+
+    printed = run("rules", str(number)).stdout
+
+    assert " ".join(formula.split()) in " ".join(printed.split())
+    for label, result in ("Proved", "proved"), ("False", "false"):
+        names = ", ".join(re.findall(rf"(?m)^{label} under: (.+)", printed)).split(", ")
+        expected = [name for name in results if results[name] == result] or ["no reading"]
+        assert sorted(names) == sorted(expected)
+    assert len(printed.splitlines()) < 60

@@ -236,8 +236,12 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
             shown += f" {definition}"
     events = map(_row, declarations(Event))
     symbols = [*(item for system in systems for item in system.symbols), *events]
+    by_result: dict[tuple[bool, ...], list[int]] = {}
+    for number, entry in enumerate(PAGE, 1):
+        by_result.setdefault(tuple(map(entry.holds_under, READINGS.values())), []).append(number)
     return {
         **texts,
+        "formulas_by_result": by_result,
         "page": list(zip(PAGE, formulas, strict=True)),
         "published": len(PUBLISHED),
         "theorem_purpose": cleandoc(seven_rules.setting_survives.__doc__ or ""),

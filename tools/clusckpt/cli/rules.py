@@ -20,10 +20,13 @@ from clusckpt.testkit.rule_table import Cell, Column, link_errors, links, table
 from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity, AmbiguityID
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.prose import clauses_text
+from clusckpt_spec.prose.clauses import clause_text, clauses_for
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES, Origin, Rule, RuleID, rule
 from clusckpt_spec.register.record import PENDING, LinkKind
 from clusckpt_spec.sources import AddressStatus, Source, cited, sources_with_ids
+from clusckpt_spec.system.departures import COUNTEREXAMPLES, departure
+from clusckpt_spec.system.rule_theorems import PUBLISHED
 
 REVIEW_ADVICE: Final[tuple[AdviceText, ...]] = (*ALL_ADVICE, *EVIDENCE_ADVICE)
 """Every warning and note that a review can report."""
@@ -178,7 +181,7 @@ AsTable = Annotated[
 ]
 Full = Annotated[
     bool,
-    typer.Option("--full", help="With a rule ID, also print its formulas, proofs and tests."),
+    typer.Option("--full", help="With a rule ID, also print all its formulas, proofs and tests."),
 ]
 AsAdvice = Annotated[
     bool,
@@ -263,11 +266,32 @@ def print_rule(console: Console, entry: Rule, *, full: bool = False) -> None:
     if full:
         _print_links(console, entry)
         return
+    if entry.id in _NUMBERED.values():
+        _print_formula(console, entry.id)
     console.print("Linked to this rule:")
     for kind, targets in links()[entry.id].items():
         pending = f" (pending: {PENDING[entry.id, kind]})" if (entry.id, kind) in PENDING else ""
         console.print(f"  {kind:14}{len(targets):4}{pending}")
-    console.print(f"\nFor the formulas and the full lists, run: clusckpt rules {entry.id} --full")
+    console.print(f"\nFor every formula and the full lists, run: clusckpt rules {entry.id} --full")
+
+
+def _print_formula(console: Console, rule_id: RuleID) -> None:
+    """Print the formula of one of Microsoft's rules, and its result under each reading."""
+    (page,) = (entry for entry in PUBLISHED if rule_id in entry.rules)
+    (clause,) = (entry for entry in clauses_for(rule_id) if entry.name == page.formula.name)
+    console.print(f"Formula {clause.name} (a prime, as in copy\N{PRIME}, means after the step):")
+    for line in clause_text(clause).splitlines():
+        if not line.startswith("readings"):
+            console.print(f"  {escape(line)}", soft_wrap=True)
+    proved = [name for name, reading in READINGS.items() if page.holds_under(reading)]
+    console.print(f"\nProved under: {', '.join(proved)}")
+    by_cause: dict[str, list[str]] = {}
+    for name, reading in READINGS.items():
+        if name not in proved:
+            by_cause.setdefault(departure(clause.name, reading), []).append(name)
+    for cause, names in by_cause.items():
+        console.print(f"False under: {', '.join(names)}\n  {COUNTEREXAMPLES[cause]}")
+    console.print("" if by_cause else "False under: no reading\n")
 
 
 def _print_links(console: Console, entry: Rule) -> None:
