@@ -96,7 +96,7 @@ def test_the_node_with_the_right_value_is_named():
     values = ("--should-be", "2", "--now", "N2=1", "--now", "N1=2")
     answer = run("--online", "yes", "--then", "failover", "--on-list", "no", *values)
 
-    assert answer["good"].startswith("In the registry of N1,")
+    assert answer["good"] == "In the registry of N1."
 
 
 def test_the_printed_command_confirms_the_text():

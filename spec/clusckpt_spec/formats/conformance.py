@@ -64,8 +64,8 @@ class FindingRecord(_Part, frozen=True):
 class DamagedValue(_Part, frozen=True):
     """An awkward value that did not arrive as it was `written`, or that raised an `error`.
 
-    `type` is that of the written data, or of what `arrived` if the value is new. `kind` is the
-    narrowest kind of input that would exclude the value, if there is one.
+    `symptom` says how it differs. `type` is that of the written data, or of what `arrived` if the
+    value is new. `kind` is the narrowest kind of input that would exclude the value, if any.
     """
 
     symptom: Symptom

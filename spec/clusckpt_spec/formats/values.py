@@ -24,7 +24,7 @@ class RegistryType(IntEnum):
 
 
 class RawValue(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A registry value of any type, with its exact bytes in hexadecimal.
+    """A registry value of any `type`, with its exact bytes as `hex` digits.
 
     A type without a name is written as its decimal number, such as "12".
     """
