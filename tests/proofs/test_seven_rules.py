@@ -253,7 +253,7 @@ def test_restored_is_documented_as_set_by_a_failed_restore():
 
     assert result.verdict == "reachable"
     assert "fail_restore" in str(result)
-    for page in ("spec/reference/state.md", "docs/how-to/query-invariants.md"):
+    for page in ("spec/reference/state.md", "docs/reference/queries.md"):
         lines = (ROOT / page).read_text("utf-8").splitlines()
         (row,) = (line for line in lines if "`restored(r, p)` |" in line)
         assert "failed" in row

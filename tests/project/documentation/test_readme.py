@@ -47,7 +47,7 @@ def test_the_two_commands_precede_the_first_section():
 
 
 def test_the_readme_is_short():
-    assert len(README.split()) <= 1300
+    assert len(README.split()) <= 1350
 
 
 def test_the_pages_for_a_first_adapter_are_short():

@@ -54,13 +54,13 @@ def matches(shown, output):
     return re.fullmatch(pattern, "".join(f"{x.rstrip()}\n" for x in output.rstrip().splitlines()))
 
 
-# The tutorial takes the same steps as these guides, with another bug.
-LIKE_THE_TUTORIAL = {"test-with-hypothesis", "verify-an-implementation"}
+# The tutorial, or the example of two instances, takes the same steps as these guides.
+LIKE_OTHER_TESTS = {"test-a-property", "test-with-hypothesis", "verify-an-implementation"}
 
 
 @pytest.mark.parametrize(
     "path",
-    [repeated(page) if page.stem in LIKE_THE_TUTORIAL else page for page in PAGES],
+    [repeated(page) if page.stem in LIKE_OTHER_TESTS else page for page in PAGES],
     ids=lambda path: path.stem,
 )
 def test_a_reader_can_follow_the_page(path, tmp_path, monkeypatch):
@@ -103,3 +103,10 @@ def test_the_sample_log_becomes_a_trace(tmp_path):
 
     assert run("export", *files, "--to", "trace", "--output", trace).returncode == 0
     assert "(1 event, " in run("check", trace).stdout
+
+
+@pytest.mark.parametrize("path", PAGES, ids=lambda path: path.stem)
+def test_a_guide_is_short(path):
+    prose = re.sub(r"(?sm)^```.*?^```", "", path.read_text(encoding="utf-8"))
+
+    assert len(prose.split()) < 1200
