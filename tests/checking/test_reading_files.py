@@ -146,3 +146,25 @@ def test_a_reading_that_follows_a_recreated_root_gets_a_hint(setting, has_hint):
     status, text = checked(lost, setting)
 
     assert (status == 1) == ('A45 = "not-followed"' in text) == has_hint
+
+
+@pytest.mark.parametrize(
+    ("lines", "wrong_status"),
+    [
+        # The write survived its start, so it had to be captured.
+        (
+            (
+                "1 online A 997, 2 poll A OnlinePending, 3 set N1 5, 60 Started A N1 5, "
+                "5000 poll A Online, 5020 Started A N2 1"
+            ),
+            0,
+        ),
+        # The stop may have ended before the write.
+        ("1 Started A N1, 2 Stopped A N1, 30 set N1 5, 102 Started A N1 1", 1),
+    ],
+)
+def test_a_write_that_may_be_pending_gets_no_wrong_verdict(lines, wrong_status):
+    status, text = checked(tiny_log(*lines.split(", ")), "A3 captured")
+
+    assert status != wrong_status
+    assert status != 3 or "A3 captured" in text

@@ -83,11 +83,18 @@ class GuardSearch:
         """Whether a reading file has a choice that the guards lack, and that can matter."""
         return self._trace.rules.reading.name not in READINGS and bool(self._uncovered)
 
+    @property
+    def _has_needless_pending_write(self) -> bool:
+        """Whether A3 `captured` applies to the run only if it lets a stop last too long."""
+        log = self._problem.log
+        return log.reading.captures_pending_changes and not may_require_pending_capture(log)
+
     def _named_choices(self) -> str:
         """Name the choices of a reading file that the guards leave to the model, if any."""
         if self._trace.rules.reading.name in READINGS:
             return ""
-        choices = " or ".join(self._uncovered or loose_choices(self._problem.log))
+        pending = ["A3 captured"] if self._has_needless_pending_write else []
+        choices = " or ".join(self._uncovered or [*pending, *loose_choices(self._problem.log)])
         return choices and f"the choice {choices}"
 
     def _with_choices(self, why: str) -> str:
@@ -453,6 +460,7 @@ class GuardSearch:
             if self._has_own_choice and self._is_refuted_without_choices(wrong):
                 return True
             has_other_runs = self._history.has_choices or self._has_own_choice
+            has_other_runs |= self._has_needless_pending_write
             return not (has_other_runs or needs_unchecked or self._is_too_eager())
         moment = step.moment
         return all(

@@ -254,7 +254,8 @@ def may_require_pending_capture(log: Log) -> bool:
 
 
 def _has_pending_write(log: Log, resource: Resource) -> bool:
-    """Look for a write after a sign of a pending state, and before a poll of the same state."""
+    """Look for a write in a start that a line shows, or between two signs of a pending state."""
+    is_starting = False  # whether the latest poll shows a start
     possible: set[str] = set()  # the pending states that the latest line about it suggests
     of_writes: set[str] = set()  # those in which a write may have come, and that may still last
     for moment in log.moments:
@@ -262,8 +263,13 @@ def _has_pending_write(log: Log, resource: Resource) -> bool:
         if isinstance(event, events.RegistryWrite):
             key = key_path(event.key, event.view, log.start.platform)
             if any(overlap(own.path, key) for own in resource.checkpoints):
+                if is_starting:
+                    return True
                 of_writes |= possible
         elif moment.part is LinePart.EFFECT and _is_about(log, event, resource):
+            if isinstance(event, events.Started) and "OnlinePending" in of_writes:
+                return True
+            is_starting = is_starting and not isinstance(event, events.RunEvent)
             suggested = _PENDING_AFTER.get(type(event), set())
             if not isinstance(event, events.RunEvent):  # A request ends no pending state.
                 suggested = suggested | possible
@@ -273,6 +279,7 @@ def _has_pending_write(log: Log, resource: Resource) -> bool:
             if of_writes & polled:
                 return True
             possible = polled & _BOTH_PENDING
+            is_starting = "OnlinePending" in polled
             of_writes = set()
     return False
 

@@ -11,6 +11,7 @@ from msgspec import structs
 
 from clusckpt.oracle.ordering.covered_choices import is_left_out
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
+from clusckpt_model.key_filters import fold_paths
 from clusckpt_model.logs.cluster import Log
 from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under, overlap
@@ -35,6 +36,9 @@ def reduced_to_read(
     is_alone = sum(overlap(checkpoint.path, root) for checkpoint in log.checkpoints) == 1
     if not is_alone or trace.rules.reading.restores_all_or_nothing:
         return None
+    excluded = fold_paths(log.reading.product.exclude_keys)
+    if path != root and any(lies_under(path, below) for below in excluded):
+        return None  # A restore keeps a key that has an excluded one below it.
     later = {moment.line.number for moment in log.moments if precedes(read, moment)}
     later -= {moment.line.number for moment in log.moments if not precedes(read, moment)}
     lines = []
