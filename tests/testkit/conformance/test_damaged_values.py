@@ -17,7 +17,9 @@ from clusckpt.testkit import conformance
 from clusckpt.testkit.conformance import Budget, Plan, run
 from clusckpt.testkit.conformance.generators.awkward_data import ORDINARY, catalogue
 from clusckpt.testkit.conformance.reports.report import dump_report
+from clusckpt.testkit.exclusions import start_without
 from clusckpt.testkit.systems.objects import ReportingSystem
+from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.values import RawValue
 
 ROOT = "Software\\App"
@@ -229,6 +231,35 @@ def test_a_narrow_predicate_is_not_blamed_for_types_that_the_budget_left_out():
         return b"\n" in Correct.to_bytes(value)[1]
 
     assert not conform(Correct, excluded_inputs=(has_line_feed, "large-trees")).types_not_written
+
+
+class InvertedPredicate(LosesEverything):
+    excluded_inputs = (lambda _key, name, _value: name.isascii(),)
+
+
+def test_a_predicate_for_all_ordinary_values_leaves_the_root_to_be_tested():
+    assert conform(InvertedPredicate).verdict == "violates"
+    with pytest.raises(RuleBroken):
+        run_machine(InvertedPredicate)
+
+
+def test_an_empty_key_gets_no_excluded_value():
+    start = ResetParams(colliding_design(), {"N1": {ROOT: {"Port": 1}}})
+    exclusions = ["empty-keys", lambda _key, _name, value: isinstance(value, int)]
+
+    assert start_without(exclusions, start).registry == {"N1": {ROOT: {"Port": "x"}}}
+
+
+@pytest.mark.repeated
+def test_damage_that_depends_on_a_position_lists_one_value():
+    class DropsLast(Correct):
+        def capture(self, node, root):
+            tree = super().capture(node, root)
+            if sum(map(len, tree.values())) > 100:
+                [values for values in tree.values() if values][-1].popitem()
+            return tree
+
+    assert len(conform(DropsLast, keep_going=True).damaged_values) == 1
 
 
 def run_machine(system):

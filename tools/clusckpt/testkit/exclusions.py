@@ -49,6 +49,7 @@ _NUMBER_BYTES: Final[dict[int, int]] = {
     RegistryType.REG_DWORD_BIG_ENDIAN: 4,
     RegistryType.REG_QWORD: 8,
 }
+_ORDINARY_KEY: Final = "Software\\App"
 _ORDINARY: Final[dict[str, WrittenValue]] = {"v": 1, "Port": "x", "": RawValue("REG_BINARY", "07")}
 
 
@@ -77,14 +78,23 @@ def is_excluded(
     """Return whether input is excluded.
 
     A predicate excludes a key, or a name without a value, if it matches whatever the rest is.
+    One that matches the ordinary values in an ordinary key excludes no key, because a test
+    without roots would check nothing.
     """
-    cases = [
-        (key, other if name is None else name, data if value is None else value)
-        for other, data in _ORDINARY.items()
-    ]
+
+    def matches(test: Predicate, in_key: str) -> bool:
+        return all(
+            test(in_key, other if name is None else name, data if value is None else value)
+            for other, data in _ORDINARY.items()
+        )
+
+    is_only_key = name is None and value is None
     return bool(exclusions) and (
         not kinds_of(key, name, value).isdisjoint(exclusions)
-        or any(all(test(*case) for case in cases) for test in predicates_in(exclusions))
+        or any(
+            matches(test, key) and not (is_only_key and matches(test, _ORDINARY_KEY))
+            for test in predicates_in(exclusions)
+        )
     )
 
 
@@ -195,9 +205,14 @@ def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[st
         allowed = (item for item in values.items() if not is_excluded(kinds, key, *item))
         has_room = limit is None or key in roots or len(kept.keys() - roots) < limit
         if has_room and not is_excluded(kinds, key):
-            filler: dict[str, WrittenValue] = {"Port": 1} if "empty-keys" in kinds else {}
-            kept[key] = dict(islice(allowed, limit)) or filler
+            kept[key] = dict(islice(allowed, limit)) or _filler(kinds, key)
     return kept
+
+
+def _filler(kinds: Collection[Exclusion], key: str) -> dict[str, WrittenValue]:
+    """Return a value for an empty key, if those are excluded and an ordinary value is not."""
+    candidates = [("Port", 1), *_ORDINARY.items()] if "empty-keys" in kinds else []
+    return dict(islice((item for item in candidates if not is_excluded(kinds, key, *item)), 1))
 
 
 def calls_without(kinds: Collection[Exclusion], calls: Sequence[AnyEvent]) -> Iterator[AnyEvent]:

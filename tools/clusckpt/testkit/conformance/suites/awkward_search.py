@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -24,6 +25,9 @@ from clusckpt.testkit.systems.system import FaultKind, SystemFault
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.conformance import DamagedValue
 from clusckpt_spec.formats.events import MoveClusterGroup, OnlineClusterResource, RegSetValueEx
+
+MAX_RERUNS: Final = 20
+"""How often one program is run again without the values that it has shown to be damaged."""
 
 _Run = Callable[[Program], Execution | None]
 """Runs a program, or returns None if no more may be run."""
@@ -65,10 +69,7 @@ class AwkwardResult:
         """Record an execution of a program with awkward data, and what it has damaged."""
         self.damaged += damaged
         sent = {(write.key, write.name) for write in _writes(execution.sent)}
-        lines = execution.trace.lines
-        last = lines[-1].event if lines and not execution.fault else None
-        is_restored = isinstance(last, MoveClusterGroup | OnlineClusterResource)
-        self.tried |= sent if is_restored else sent & _places(damaged)
+        self.tried |= sent if _is_restored(execution) else sent & _places(damaged)
 
 
 @dataclass
@@ -86,8 +87,11 @@ class AwkwardSearch:
     probe: _Run | None
     keep_going: bool
 
-    def check(self, program: Program) -> None:
-        """Run one confined program, and then the values whose test its failure has cut short."""
+    def check(self, program: Program, failed_after: int = -1, reruns: int = 0) -> None:
+        """Run one confined program, and then the values whose test its failure has cut short.
+
+        `failed_after` is the number of calls other than writes that the run before has made.
+        """
         if (execution := self.run(program)) is None:
             return
         writes = _writes(execution.program.events)
@@ -97,13 +101,16 @@ class AwkwardSearch:
         if may_go_on and self.probe and (loses_ordinary or _raises(execution)):
             self._split(program, writes, self.probe)
             return
+        calls = len(execution.sent) - len(_writes(execution.sent))
+        if calls == failed_after and _is_restored(execution):
+            return  # The damage depends on a position, which other values have now taken.
         self.result.add(execution, damaged)
         self.result.ordinary_fails |= loses_ordinary
         places = _places(damaged)
         rest = [write for write in writes if (write.key, write.name) not in places]
-        is_cut_short = len(execution.sent) < len(program.events)
+        is_cut_short = len(execution.sent) < len(program.events) and reruns < MAX_RERUNS
         if may_go_on and is_cut_short and not loses_ordinary and 0 < len(rest) < len(writes):
-            self.check(_with_writes(program, rest))
+            self.check(_with_writes(program, rest), calls, reruns + 1)
 
     def _split(self, program: Program, writes: _Writes, probe: _Run) -> None:
         """Halve the parts that raise an exception or lose ordinary values, and run the others."""
@@ -137,6 +144,12 @@ class AwkwardSearch:
             self.result.add(execution, damaged)
         if violating and not (execution and execution.violation):
             self.run(violating[0])
+
+
+def _is_restored(execution: Execution) -> bool:
+    lines = execution.trace.lines
+    last = lines[-1].event if lines and not execution.fault else None
+    return isinstance(last, MoveClusterGroup | OnlineClusterResource)
 
 
 def _damaged(execution: Execution) -> list[DamagedValue]:
