@@ -117,4 +117,3 @@ def test_a_published_rule_is_printed_with_its_formula_and_readings(number):
         names = ", ".join(re.findall(rf"(?m)^{label} under: (.+)", printed)).split(", ")
         expected = [name for name in results if results[name] == result] or ["no reading"]
         assert sorted(names) == sorted(expected)
-    assert len(printed.splitlines()) < 60

@@ -268,10 +268,13 @@ def print_rule(console: Console, entry: Rule, *, full: bool = False) -> None:
         return
     if entry.id in _NUMBERED.values():
         _print_formula(console, entry.id)
-    console.print("Linked to this rule:")
-    for kind, targets in links()[entry.id].items():
-        pending = f" (pending: {PENDING[entry.id, kind]})" if (entry.id, kind) in PENDING else ""
-        console.print(f"  {kind:14}{len(targets):4}{pending}")
+    else:
+        console.print("Linked to this rule:")
+        for kind, targets in links()[entry.id].items():
+            pending = (
+                f" (pending: {PENDING[entry.id, kind]})" if (entry.id, kind) in PENDING else ""
+            )
+            console.print(f"  {kind:14}{len(targets):4}{pending}")
     console.print(f"\nFor every formula and the full lists, run: clusckpt rules {entry.id} --full")
 
 
@@ -291,7 +294,8 @@ def _print_formula(console: Console, rule_id: RuleID) -> None:
             by_cause.setdefault(departure(clause.name, reading), []).append(name)
     for cause, names in by_cause.items():
         console.print(f"False under: {', '.join(names)}\n  {COUNTEREXAMPLES[cause]}")
-    console.print("" if by_cause else "False under: no reading\n")
+    if not by_cause:
+        console.print("False under: no reading")
 
 
 def _print_links(console: Console, entry: Rule) -> None:
