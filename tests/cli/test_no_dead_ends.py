@@ -1,6 +1,7 @@
 """Each command takes the files that our guides collect, and advises only what can help."""
 
 import shlex
+import shutil
 from pathlib import Path
 
 import pytest
@@ -44,6 +45,23 @@ def test_other_output_gets_the_command_that_converts_it():
         load_design("cluster.txt")
 
 
+@pytest.mark.parametrize("name", ["setdep.cmd", "exports/N1.reg"])
+def test_a_file_without_resources_gets_that_command_too(name):
+    with pytest.raises(UnusableInput, match="clusckpt export"):
+        load_design(name)
+
+
+def test_an_export_does_not_take_a_lost_alternative_for_absent(tmp_path):
+    """Disk A would keep Payroll on A1, and a query could prove that it never meets Billing."""
+    path = tmp_path / "exported.json"
+    run("export", "wrapped-or.txt", "--to", "cluster", "--output", path)
+
+    members = {member.name: member for member in load_design(path).members}
+
+    assert members["Payroll"].targets.at_most is None
+    assert members["Billing"].targets.at_most == {"B1"}
+
+
 def printed(command):
     done = run(*expand_wildcards(shlex.split(command)))
     return done.returncode, " ".join((done.stdout + done.stderr).split())
@@ -70,6 +88,52 @@ def test_explain_reads_every_file(files):
 
     assert "according to exports/N1.reg" in text
     assert "according to exports/N2.reg" in text
+
+
+def test_explain_reads_every_folder_and_refuses_a_mistyped_file(tmp_path):
+    for node in "N1", "N2":
+        (tmp_path / node).mkdir()
+        shutil.copy(f"exports/{node}.reg", tmp_path / node)
+    facts = "explain --key 'SOFTWARE\\Acme\\Portal' --setting Port --then failover --file"
+
+    _, text = printed(f"{facts} {tmp_path}/N1 {tmp_path}/N2")
+    status, error = printed(f"{facts} exports/N1.reg exports/N2.rge")
+
+    assert "N2.reg" in text
+    assert (status, "N2.rge" in error) == (2, True)
+
+
+def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
+    _, text = printed(
+        "explain --file cluster.txt --service 'Label Server' --setting Port --then start "
+        "--key 'SOFTWARE\\Wow6432Node\\Acme\\Labels' --online no --on-owner yes --on-list no"
+    )
+
+    assert "Do not start" in text
+
+
+@pytest.mark.parametrize(
+    ("command", "status"),
+    [
+        ("cut-spare-disks.txt", 1),  # The cut group cannot be that of either service.
+        ("disk-rows-shifted.txt", 3),  # The lost disk may keep the services apart.
+        ("wrap-without-or.txt", 0),
+        ("blank-type.txt --fail-on advice", 3),
+    ],
+)
+def test_a_damaged_row_leaves_open_only_what_it_may_hold(command, status, tmp_path):
+    assert printed(f"review {command}")[0] == status
+    assert printed(f"review {command} --stand-ins {tmp_path}/names.json")[0] == status
+
+
+@pytest.mark.parametrize("name", ["edit.ps1", "edit.cmd"])
+@pytest.mark.parametrize("switch", ["setdep", "SetDependencies"])
+def test_a_new_expression_matters_only_if_it_can_join_a_pair(name, switch, tmp_path):
+    """The PowerShell parser fails on this argument."""
+    (tmp_path / name).write_text(f'cluster res Payroll /{switch}:"[DA] or [DB]"', encoding="utf-8")
+
+    assert run("review", "disks-apart.yaml", tmp_path / name).returncode == 3
+    assert run("review", "role.yaml", tmp_path / name).returncode == 0
 
 
 FACTS = "explain --file cluster.txt --setting Port --online yes --on-owner yes --starts yes"

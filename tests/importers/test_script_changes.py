@@ -102,6 +102,7 @@ CHANGING_SWITCHES = [
     + ARGUMENTS.get(switch, r":1\P\K" if "crypto" in switch else r":Software\New")
     for (noun, switch), effect in SWITCHES.items()
     if effect in NOT_KNOWN and not switch.startswith("remove")
+    if effect is not Effect.DEPENDENCIES  # see test_no_dead_ends.py
 ] + [r"cluster res Payroll /removecheck:Software\Acme", "cluster res Billing /removeowner:N2"]
 FORMS = ["%s", "$null = %s", "%s | Out-Null", "Get-Date; %s # step 2"]
 CONDITIONAL_FORMS = [

@@ -355,7 +355,10 @@ def _members(cluster: Cluster, resources: Iterable[Resource]) -> Iterator[Member
 
 
 def _require_known(source: str, cluster: Cluster, selected: Iterable[Resource]) -> None:
-    advice = "complete the design and remove the entry from not_known"
+    advice = (
+        "complete the design and remove the entry from not_known; if this is the collector's JSON, "
+        "first convert it with clusckpt export --to cluster"
+    )
     if "nodes" in cluster.not_known:
         _refuse(source, "the list of nodes is not known", advice)
     for resource in selected:

@@ -29,9 +29,9 @@ def read_cluster(path: str | Path) -> Cluster:
             raise
         content = read_source(path)
         if all(contains_text(content, f'"{name}"') for name in ("Nodes", "RegistryCheckpoints")):
-            return given.with_open_lists()
+            return given.as_design()
         export = ["clusckpt", "export", str(path), "--to", "cluster", "--output", "exported.json"]
-        came = "a file that review reads, but that is no design"
+        came = "a file that review reads, but not a design"
         allowed = f"a {CLUSTER_FORMAT} file, or the collector's JSON"
         advice = f"convert it, with any other files of the cluster: {shell_command(export)}"
         raise UnusableInput(str(path), None, came, allowed, advice) from error
@@ -44,7 +44,8 @@ def _as_output(path: Path) -> ReviewInput | None:
     except UnusableInput:
         return None
     is_design = any(facts.is_native for facts in given.facts)
-    return given if given.cluster.resources and not is_design else None
+    is_other_kind = path.suffix.lower() not in {".json", ".yaml", ".yml"}
+    return given if (given.cluster.resources or is_other_kind) and not is_design else None
 
 
 def with_native_view(cluster: Cluster) -> tuple[Cluster, tuple[str, ...]]:

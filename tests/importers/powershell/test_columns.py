@@ -88,7 +88,7 @@ def test_indented_table() -> None:
 @pytest.mark.parametrize("line", ["R\tsoftware\\x", "R             a\x1b[0m", "R  \u202e"])
 def test_control_characters_make_columns_uncertain(line: str) -> None:
     """Tabs and control characters make columns uncertain."""
-    assert refusal(line) == "the row contains a tab or another non-printing character"
+    assert refusal(line).startswith("the row contains a tab or another non-printing character")
 
 
 @pytest.mark.parametrize("name", ["クラスター", "e\N{COMBINING ACUTE ACCENT}"])

@@ -1,6 +1,7 @@
 """Process arguments before a command runs: expand wildcards and reject conflicting paths."""
 
 import os
+import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from glob import glob
@@ -103,6 +104,10 @@ def _raise_conflict(path: Path, name: str, used: Path, other: str) -> None:
     raise UnusableInput(str(path), None, problem, allowed, f"choose another path for {option}")
 
 
+_FILE_NAME = re.compile(r"[^-\s]\S*\.[A-Za-z]{2,5}")
+"""One word with an extension, which is no description of an incident."""
+
+
 def expand_wildcards(arguments: Sequence[str]) -> list[str]:
     """Expand wildcards on Windows, where the shell leaves that to the program.
 
@@ -126,7 +131,8 @@ def _expand_file_options(arguments: Sequence[str]) -> Iterator[str]:
             for file in [value] if is_existing_file(value) else _matching_files(value):
                 yield from (option, file)
             follows_file = True
-        elif follows_file and is_existing_file(argument):  # The shell has expanded a pattern.
+        elif follows_file and (is_existing_file(argument) or _FILE_NAME.fullmatch(argument)):
+            # The shell has expanded a pattern, or the user has listed several files.
             yield from ("--file", argument)
         else:
             follows_file = False
@@ -134,8 +140,8 @@ def _expand_file_options(arguments: Sequence[str]) -> Iterator[str]:
 
 
 def is_existing_file(text: str) -> bool:
-    """Return whether a text is the name of a file. It may be too long for one, or invalid."""
-    return os.path.isfile(text)  # noqa: PTH113 - `Path.is_file` raises for a long name
+    """Return whether a text names a file or a folder. It may be too long for that, or invalid."""
+    return os.path.exists(text)  # noqa: PTH110 - `Path.exists` raises for a long name
 
 
 def _matching_files(argument: str) -> Iterator[str]:

@@ -113,7 +113,7 @@ def _read(inputs: Sequence[Path], mapping: Path | None) -> ReviewInput:
 def _convert(given: ReviewInput, to: Target, skew: float, pseudonyms: Pseudonyms | None) -> str:
     """Return the design or trace as text."""
     if to is Target.CLUSTER:
-        cluster = given.with_open_lists()
+        cluster = given.as_design()
         if pseudonyms:
             cluster = pseudonyms.consistently(partial(pseudonyms.cluster, cluster))
         if reason := doubt_lost_in_export(given, cluster):

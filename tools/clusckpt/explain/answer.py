@@ -228,7 +228,7 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
         Verdict.OPEN,
         False,  # noqa: FBT003 - set by the caller
         (),
-        (first, *candidates, *(() if causes else _other_view(incident))),
+        (first, *candidates, *_other_view(incident, has_causes=bool(causes))),
         HOW_CHECKPOINTS_WORK,
         None,
         _good_value(incident, diagnosis.setting, states if may_survive else ()),
@@ -254,10 +254,10 @@ def _next_checks(incident: Incident, diagnosis: Diagnosis) -> Iterator[Instructi
         yield _FIND_WRITER
 
 
-def _other_view(incident: Incident) -> Iterator[str]:
+def _other_view(incident: Incident, *, has_causes: bool) -> Iterator[str]:
     """A 32-bit program and a checkpoint can mean different keys by one path."""
     topology = incident.topology
-    if topology.twin:
+    if topology.twin and not has_causes:
         yield (
             f"Check the 32-bit view too: a 32-bit program uses {topology.twin}, which a checkpoint "
             "in the native view does not cover."

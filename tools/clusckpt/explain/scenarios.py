@@ -64,8 +64,9 @@ def setting_of(names: Names, topology: Topology, facts: Facts) -> Setting:
     if facts.then is Then.OTHER_SERVICE:
         second = second or node_for_guest(topology, first)
     value = Placeholder("RIGHT VALUE") if names.should_be is None else names.should_be
-    is_reached = topology.guests or topology.below or topology.listed or facts.shared
-    is_reached = is_reached or facts.then is Then.OTHER_SERVICE or facts.restore_failed
+    # A root that is listed in the native view may really be in the other one.
+    is_listed = topology.listed or topology.below or topology.listed_natively()
+    is_shared = topology.guests or facts.shared or facts.then is Then.OTHER_SERVICE
     return Setting(
         topology,
         names.setting or Placeholder("NAME OF THE VALUE"),
@@ -73,7 +74,8 @@ def setting_of(names: Names, topology: Topology, facts: Facts) -> Setting:
         first or Placeholder("ORIGINAL OWNER NODE"),
         second or Placeholder("OTHER NODE"),
         names.changed_on,
-        can_be_restored=facts.listed is not False or bool(is_reached),
+        can_be_restored=facts.listed is not False
+        or any((is_listed, is_shared, facts.restore_failed)),
     )
 
 

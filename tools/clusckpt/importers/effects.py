@@ -143,8 +143,8 @@ _SWITCHES = {
     "resource": {
         Effect.HARMLESS: f"{_LISTS} offline off wait checkpoints checkpoint check "
         "cryptocheckpoints cryptocheckpoint cryptocheck listdependencies listdep adddependency "
-        "adddep removedependency removedep setdependency setdep maintenance maint node group type "
-        "separate",
+        "adddep removedependency removedep maintenance maint node group type separate",
+        Effect.DEPENDENCIES: "setdependencies setdependency setdep",
         Effect.STARTS: "online on fail",
         Effect.PLACEMENT: "addowner removeowner create delete moveto move",
         Effect.NAMES: "rename ren",

@@ -5,6 +5,7 @@ different owners, or if the edit may add alternatives. Each member then still ke
 possible owners. So the edit matters only if those lists alone do not keep a pair apart.
 """
 
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from collections.abc import Set as AbstractSet
 
@@ -17,7 +18,7 @@ from clusckpt.files.doubtful_keys import SourceDoubt
 from clusckpt.importers.facts import DependencyEdit, Unread
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import GroupPlacement, place_groups, sets_of_alternatives
-from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Group
+from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Group, Resource
 
 _NOT_SHOWN = (DependencyEdit("", may_add_or=True),)
 
@@ -26,6 +27,16 @@ def may_join_a_pair(
     cluster: Cluster, lines: Sequence[Unread], doubts: Sequence[SourceDoubt]
 ) -> list[bool]:
     """Return for each line whether its edits may end the separation of a pair."""
+    group_of = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
+    widened = widened_groups(cluster, lines)
+    if not (every := set[Folded]().union(*widened)):
+        return [False] * len(lines)
+    at_risk = {group_of[fold(name)] for name in _newly_paired(cluster, every, doubts)}
+    return [bool(groups & at_risk) for groups in widened]
+
+
+def widened_groups(cluster: Cluster, lines: Sequence[Unread]) -> list[set[Folded]]:
+    """Return for each line the groups to which its edits may give further nodes."""
     placements = place_groups(cluster)
     open_groups = {name for name, group in placements.items() if _depends_on_expressions(group)}
     group_of = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
@@ -36,13 +47,33 @@ def may_join_a_pair(
         is_known = group is not None and not group.startswith(fold(UNKNOWN_GROUP))
         return groups & {group} if is_known else groups
 
-    widened = [
+    return [
         set[Folded]().union(*map(widened_by, line.dependency_edits or _NOT_SHOWN)) for line in lines
     ]
-    if not (every := set[Folded]().union(*widened)):
-        return [False] * len(lines)
-    at_risk = {group_of[fold(name)] for name in _newly_paired(cluster, every, doubts)}
-    return [bool(groups & at_risk) for groups in widened]
+
+
+def with_open_owners(cluster: Cluster, groups: AbstractSet[Folded]) -> Cluster:
+    """Return a cluster in which no member that may be an alternative limits one of some groups.
+
+    A design cannot say that an expression is unknown, so it says that such a list is incomplete.
+    If the edits can join no pair, the resources with checkpoints keep their lists.
+    """
+    may_join = "resources" in cluster.not_known
+    lists: defaultdict[Folded, set[frozenset[Folded] | None]] = defaultdict(set)
+    for resource in cluster.resources:
+        owners = resource.possible_owners
+        lists[fold(resource.group)].add(frozenset(map(fold, owners)) if owners else None)
+
+    def opened(resource: Resource) -> Resource:
+        group = fold(resource.group)
+        is_limit = group in groups and resource.possible_owners and len(lists[group]) > 1
+        has_checkpoints = resource.registry_checkpoints or resource.crypto_checkpoints
+        if not is_limit or (has_checkpoints and not may_join):
+            return resource
+        not_known = dict.fromkeys((*resource.not_known, "possible_owners"))
+        return replace(resource, not_known=tuple(not_known))
+
+    return replace(cluster, resources=tuple(map(opened, cluster.resources)))
 
 
 def _depends_on_expressions(group: GroupPlacement) -> bool:

@@ -17,8 +17,10 @@ from clusckpt.design.collisions.corrections import PossibleCollision, possible_c
 from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
+from clusckpt.design.review.dependency_edits import with_open_owners
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.hidden_types import hiding_a_type
+from clusckpt.design.review.lost_groups import possible_groups
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.design.review.sources import is_output, with_one_name_per_node, with_roles
 from clusckpt.design.review.versions import Versions, has_conflict, split_versions
@@ -62,7 +64,8 @@ class ReviewInput:
     that exists only in the middle of a script. `without_container` has the network names whose
     container a script removes. `hashes` has the SHA-256 of each file that was read.
     `hidden_types` are the unreadable rows that may hold a type which would give a warning.
-    `has_lost_groups` is true if such a row may hold the group of a resource.
+    `lost_groups` has the groups that a damaged row may hold, by the name of its resource.
+    `open_groups` may have further nodes, because a dependency expression is not known.
 
     If the cluster's output is given with a design or a script, `cluster` is the union of the
     `versions`, and `differences` are those between them. `with_reported_owners` names the groups
@@ -97,7 +100,8 @@ class ReviewInput:
     omitted_roles: tuple[str, ...] = ()
     spelling_advice: Mapping[str, frozenset[ListedKey]] = field(default_factory=dict)
     hidden_types: tuple[Unreadable, ...] = ()
-    has_lost_groups: bool = False
+    lost_groups: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    open_groups: frozenset[Folded] = frozenset()
 
     def of_real_cluster(self, versions: Versions) -> "ReviewInput":
         """Return the input for the cluster that exists, on which no script has run."""
@@ -157,6 +161,10 @@ class ReviewInput:
             for resource in self.cluster.resources
         )
         return replace(self.exported(), resources=resources)
+
+    def as_design(self) -> Cluster:
+        """Return a design that claims no more than the files show, for use without them."""
+        return with_open_owners(self.with_open_lists(), self.open_groups)
 
 
 def with_open_checkpoints(resource: Resource) -> Resource:
@@ -275,7 +283,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
             "installs or starts are assumed to change no checkpoint or owner."
         )
     open_parts = merging.open_parts()
-    rows = (part.row for parts in open_parts.values() for part in parts if part.row)
+    rows = [part.row for parts in open_parts.values() for part in parts if part.row]
     hidden_types = hiding_a_type(cluster, open_parts)
     notes += _count_lines(
         [(part.path, part.line) for part in hidden_types],
@@ -326,7 +334,8 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         with_reported_owners=_with_reported_owners(merging, differences),
         omitted_roles=merging.omitted_roles,
         hidden_types=tuple(hidden_types),
-        has_lost_groups=any(row.shows == "group" for row in rows),
+        lost_groups=possible_groups(cluster, rows),
+        open_groups=frozenset(merging.open_groups),
     )
 
 

@@ -13,7 +13,7 @@ from itertools import compress, groupby
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
-from clusckpt.design.review.dependency_edits import may_join_a_pair
+from clusckpt.design.review.dependency_edits import may_join_a_pair, widened_groups
 from clusckpt.design.review.dependency_sets import (
     restricted_to,
     without_redundant_sets,
@@ -96,6 +96,7 @@ class DesignMerger:
             The first call of `design` adds the invalid dependencies.
         unclear_owners: the path and the reason for each list of owners that is unclear or
             contradicted, by the folded name of its resource or group.
+        open_groups: the groups to which an unknown dependency expression may give further nodes.
         accepted: an ordered set with the path and number of each script line that is left out of
             `unreadable` because the user has accepted it.
         uncounted: the script changes that might have repaired a collision, but were not counted.
@@ -166,6 +167,7 @@ class DesignMerger:
         if any(facts.changes for facts in all_facts):
             self._apply_changes(files)
         self.unreadable += self._unknown_owners()
+        self.open_groups: set[Folded] = set()
         edits = self._dependency_edits()
         repeated = set(edits)  # A row of dependencies is already listed, as one that cannot matter.
         self.unreadable = [*(part for part in self.unreadable if part not in repeated), *edits]
@@ -182,7 +184,9 @@ class DesignMerger:
             return []
         doubts = [doubt for facts in self._files.values() for doubt in facts.doubts]
         cluster = with_links_resolved(self._draft())
-        kept = compress(edits, may_join_a_pair(cluster, [part for _, part in edits], doubts))
+        lines = [part for _, part in edits]
+        self.open_groups.update(*widened_groups(cluster, lines))
+        kept = compress(edits, may_join_a_pair(cluster, lines, doubts))
         return [entry for path, part in kept for entry in self._unless_accepted(path, part)]
 
     def _lost_expression(self, row: Unread) -> Unread | None:
@@ -195,6 +199,8 @@ class DesignMerger:
             edits = tuple(self._without_dependencies[name] for name in names)
         else:
             edits = self._any_expression
+        if not lost.may_add_or:
+            edits = tuple(replace(edit, may_add_or=False) for edit in edits)
         edit = replace(row, decides=True, effect=Effect.DEPENDENCIES, dependency_edits=edits)
         return edit if edits else None
 

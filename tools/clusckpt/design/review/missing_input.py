@@ -13,14 +13,13 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.design.collisions import Analysis, Conflict, Undecided, find_conflicts
+from clusckpt.design.collisions import Analysis, Undecided, find_conflicts
 from clusckpt.design.collisions.conflicts import (
     has_complete_lists,
     incompletely_known,
     pairs_without_a_host,
 )
 from clusckpt.design.collisions.hosts import (
-    hosts_of_resources,
     stranded_resources,
     with_current_owners,
 )
@@ -79,31 +78,6 @@ def owner_dependent_pairs(cluster: Cluster, analysis: Analysis) -> tuple[Undecid
         known = {pair.sort_key for pair in (*analysis.conflicts, *analysis.undecided, *pairs)}
         pairs += tuple(pair for pair in unplaced if pair.sort_key not in known)
     return pairs
-
-
-def group_dependent_pairs(given: ReviewInput, analysis: Analysis) -> tuple[Undecided, ...]:
-    """Return the conflicts that the group in a damaged row could rule out.
-
-    For example, the row of a disk with two possible owners is lost. If that disk is in the group of
-    one resource of a pair, it may keep the two apart.
-    """
-    if not given.has_lost_groups or given.versions or analysis.replicates:
-        return ()
-    cluster = given.cluster
-    hosts = hosts_of_resources(cluster)
-    lost = {fold(r.name) for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP)}
-    limits_of_lost = {hosts[name].at_least for name in lost}
-    limits = {entry.at_least for entry in hosts.values()}
-
-    def may_be_apart(pair: Conflict) -> bool:
-        nodes = frozenset(map(fold, pair.nodes)).intersection(*limits_of_lost)
-        # A resource of the pair whose own group is lost may belong to any other.
-        is_lost = not lost.isdisjoint(map(fold, pair.resources))
-        return not nodes or (is_lost and any(map(nodes.isdisjoint, limits)))
-
-    reason = "a row with the group of a resource is damaged, and that group may keep them apart"
-    doubted = (pair for pair in analysis.conflicts if pair.cross_node and may_be_apart(pair))
-    return tuple(Undecided(pair.first, pair.second, reason) for pair in doubted)
 
 
 def _stranded_pairs(cluster: Cluster, analysis: Analysis) -> tuple[Undecided, ...]:

@@ -93,7 +93,10 @@ def with_pseudonyms(
         registries=tuple(map(hide.registry, given.registries)),
         restores=tuple(map(hide.restore, given.restores)),
         if_corrected=tuple(map(hide.doubt, given.if_corrected)),
-        has_lost_groups=given.has_lost_groups,
+        lost_groups={
+            name and stand_ins.of("resources", name): frozenset(map(stand_ins.group, groups))
+            for name, groups in given.lost_groups.items()
+        },
         hand_written=given.hand_written,
         differences=tuple(map(hide.difference, given.differences)),
         versions=hide.versions(given.versions) if given.versions else None,

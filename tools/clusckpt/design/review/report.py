@@ -33,6 +33,7 @@ from clusckpt.design.review.findings import (
     with_uncounted,
 )
 from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.lost_groups import group_dependent_pairs
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import (
     ASSUMPTION,
@@ -40,7 +41,6 @@ from clusckpt.design.review.missing_input import (
     EXPORT_DATABASE,
     deciding_command,
     find_missing,
-    group_dependent_pairs,
     owner_dependent_pairs,
     view_dependent_pairs,
     with_hints,
@@ -213,7 +213,9 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
     """Return a review without advice and failures. A union gets no repairs: it exists nowhere."""
     cluster = given.cluster
     analysis = find_conflicts(cluster, replicates=options.rules.spreads_copies)
-    doubted = (*owner_dependent_pairs(cluster, analysis), *group_dependent_pairs(given, analysis))
+    doubted = owner_dependent_pairs(cluster, analysis)
+    if not (given.versions or analysis.replicates):
+        doubted += tuple(group_dependent_pairs(cluster, given.lost_groups, analysis.conflicts))
     unclear = (*view_dependent_pairs(given, analysis), *doubted)
     analysis = analysis.without_pairs(doubted)
     undecided = with_hints(given, (*analysis.undecided, *unclear))

@@ -244,7 +244,8 @@ class Columns:
         """
         reject_if(len(self.names) > COLUMN_LIMIT, f"the table has more than {COLUMN_LIMIT} columns")
         reject_if(
-            not is_printable(line), "the row contains a tab or another non-printing character"
+            not is_printable(line),
+            "the row contains a tab or another non-printing character, or is not saved as UTF-8",
         )
         if not self.starts:
             values = _between_pipes(line)

@@ -85,16 +85,31 @@ def shown_text(obj: CmdletObject, column: str) -> str:
     return value if isinstance(value, str) else ("..." if value else "")
 
 
-def visible_type(obj: CmdletObject) -> str | None:
-    """Return the certain beginning of a damaged resource's type, or None if none is printed."""
+def visible_type(obj: CmdletObject, *, may_wrap: bool = True) -> str | None:
+    """Return the certain beginning of a damaged resource's type, or None if none is printed.
+
+    Unless its table `may_wrap`, an object of several lines may be several rows.
+    """
     if "resourcetype" not in obj.properties:
         return None
-    shown = "" if obj.unclear else shown_text(obj, "resourcetype")
-    is_wrapped = isinstance(obj.properties["resourcetype"], LostValue) and shown == cell_value(
-        shown
-    )
-    # A wrapped cell may have gained a space at its first break.
-    return shown.partition(" ")[0] if is_wrapped else re.split(ELLIPSIS, shown)[0].rstrip()
+    if obj.unclear or (_is_wrapped(obj, "name") and not may_wrap):
+        return ""
+    shown = shown_text(obj, "resourcetype")
+    if _is_wrapped(obj, "resourcetype"):
+        return shown.partition(" ")[0]  # It may have gained a space at its first break.
+    return re.split(ELLIPSIS, shown)[0].rstrip()
+
+
+def _is_wrapped(obj: CmdletObject, column: str) -> bool:
+    shown = shown_text(obj, column)
+    return isinstance(obj.properties.get(column), LostValue) and shown == cell_value(shown)
+
+
+def may_hide_or(obj: CmdletObject) -> bool:
+    """Return whether a damaged row of dependencies may have alternatives."""
+    text = obj.text if obj.unclear else shown_text(obj, "dependencyexpression")
+    is_whole = text.count("(") == text.count(")") and text.count("[") == text.count("]")
+    return not is_whole or re.search(rf"(?i:\bor\b)|{ELLIPSIS}", text) is not None
 
 
 def _unclear_cells(text: str, reason: str) -> tuple[str, ...]:

@@ -35,7 +35,12 @@ from clusckpt.importers.powershell.checkpoints import WMI_LIST_PROPERTIES, is_ch
 from clusckpt.importers.powershell.cluster_identity import ClusterIdentity
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, PRINT_IN_FULL
 from clusckpt.importers.powershell.commands import ParsedCommand, unapplied_commands
-from clusckpt.importers.powershell.damaged_cells import FRAGMENTS, damaged_row, visible_type
+from clusckpt.importers.powershell.damaged_cells import (
+    FRAGMENTS,
+    damaged_row,
+    may_hide_or,
+    visible_type,
+)
 from clusckpt.importers.powershell.edits import CheckpointEdit
 from clusckpt.importers.powershell.inventory import Inventory
 from clusckpt.importers.powershell.objects import (
@@ -415,10 +420,11 @@ class _FactsBuilder:
             row = row._replace(may_be_new_resource=is_resource and not name)
             self._inventory.report(obj, reason, name, row=row)
         if kind == "dependencies":
-            edit = DependencyEdit(name, may_add_or=True)
+            edit = DependencyEdit(name, may_add_or=may_hide_or(obj))
             self._inventory.extend_report(dependency_edits=(edit,))
         elif kind == "resource":
-            self._inventory.extend_report(type_start=visible_type(obj))
+            may_wrap = self._output.formats_with("wrap")
+            self._inventory.extend_report(type_start=visible_type(obj, may_wrap=may_wrap))
 
     def _repeats_addition(self, cells: tuple[str, ...]) -> bool:
         """Return whether a damaged row is the echo of a command that names its checkpoint."""

@@ -100,7 +100,9 @@ def renamed_instead(review: ReviewDocument) -> Iterator[str]:
         if finding.repair and finding.repair.names:
             reasons = (cost for cost in finding.repair.costs if "possible owners" in cost)
             why = next(reasons, "Other possible owners alone do not repair it.")
-            yield escaped(f"renamed a key for {listed(finding.resources)} instead. {why}")
+            yield escaped(
+                f"the repair renames a key for {listed(finding.resources)} instead. {why}"
+            )
 
 
 def _conversion_help(
