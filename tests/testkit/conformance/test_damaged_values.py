@@ -243,6 +243,28 @@ def test_a_predicate_for_all_ordinary_values_leaves_the_root_to_be_tested():
         run_machine(InvertedPredicate)
 
 
+def test_a_predicate_that_keeps_only_unwritable_values_buys_no_pass():
+    class KeepsUnknownTypes(LosesEverything):
+        excluded_inputs = (lambda _key, _name, value: MemoryCopier.to_bytes(value)[0] < 12,)
+
+        def set_value(self, *_):
+            raise ValueError
+
+    assert conform(KeepsUnknownTypes).verdict == "undecided"
+
+
+@pytest.mark.repeated
+def test_no_reset_has_an_excluded_value():
+    class RejectsNumbers(Correct):
+        excluded_inputs = (lambda _key, _name, value: isinstance(value, int),)
+
+        def save(self, _key, name, value):
+            assert not isinstance(value, int)
+            return [(name, value)]
+
+    assert conform(RejectsNumbers).verdict == "conforms"
+
+
 def test_an_empty_key_gets_no_excluded_value():
     start = ResetParams(colliding_design(), {"N1": {ROOT: {"Port": 1}}})
     exclusions = ["empty-keys", lambda _key, _name, value: isinstance(value, int)]

@@ -26,7 +26,7 @@ class ExcludedValues:
     Attributes:
         count: how many awkward values only a predicate has excluded. It is 0 until they are due.
         has_written: whether any value was written.
-        _keeps_none: whether the predicates exclude every awkward value.
+        _keeps_none: whether the predicates exclude every awkward value of a common type.
         _excluded_types: the common types of which they exclude every well-formed awkward value.
         _written_types: the common types of which a well-formed value was written.
     """
@@ -49,7 +49,7 @@ class ExcludedValues:
             writes = catalogue_writes(start, kinds, own_value)
             kept = [w for w in writes if not is_excluded(exclusions, w.key, w.name, w.value)]
             self.count = len(writes) - len(kept)
-            self._keeps_none = bool(writes) and not kept
+            self._keeps_none = bool(self.count) and not _common_types(kept)
             self._excluded_types = _common_types(writes) - _common_types(kept)
 
     def add_lines(self, lines: Iterable[TraceLine]) -> None:

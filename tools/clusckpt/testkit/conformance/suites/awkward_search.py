@@ -20,7 +20,7 @@ from clusckpt.testkit.damaged_values import (
     raising_value,
     root_of,
 )
-from clusckpt.testkit.exclusions import excluding
+from clusckpt.testkit.exclusions import excluding, start_without
 from clusckpt.testkit.systems.system import FaultKind, SystemFault
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.conformance import DamagedValue
@@ -41,11 +41,13 @@ def prepare_catalogue(session: Session, start: ResetParams) -> list[Program]:
     excluded = (*own.excluded_inputs, *session.predicates)
     programs = catalogue_programs(start, excluded)
     session.excluded_values.add_catalogue(start, excluded)
+    allowed = start_without(excluded, start)
     try:
-        unwritable = [*unwritable_kinds(session.system, own, programs)]
+        probes = [replace(program, start=allowed) for program in programs]
+        unwritable = [*unwritable_kinds(session.system, own, probes)]
         session.capabilities = excluding(own, unwritable)
     except SystemFault as error:
-        session.recover(error.fault, start)
+        session.recover(error.fault, allowed)
     return programs
 
 
@@ -160,7 +162,7 @@ def _damaged(execution: Execution) -> list[DamagedValue]:
 def _loses_ordinary(execution: Execution, damaged: Sequence[DamagedValue]) -> bool:
     """A violation before the first write is one of the initial data, which is ordinary too."""
     is_early = execution.violation is not None and not _writes(execution.sent)
-    return is_early or has_ordinary(damaged, root_of(execution.trace.header))
+    return is_early or (bool(damaged) and has_ordinary(damaged, root_of(execution.trace.header)))
 
 
 def _places(values: Sequence[DamagedValue]) -> set[tuple[str, str]]:
