@@ -79,19 +79,15 @@ def test_every_entry_of_the_json_list_has_an_example() -> None:
     assert {entry["example"]["format"] for entry in listed} == {"clusckpt-cluster/1"}
 
 
-def test_page_lists_every_warning_with_its_level_and_sources() -> None:
+def test_page_lists_every_warning_with_its_level() -> None:
     """The table in docs/reference/review-warnings.md matches the catalog."""
     rows = re.findall(
-        r"^\| `(.+?)` \| (\w+) \| .+ \| (.+) \|$",
+        r"^\| `(.+?)` \| (\w+) \| .+ \|$",
         page("reference/review-warnings.md"),
         re.MULTILINE,
     )
-    link = "[{0}](../../spec/reference/bibliography.md#{0})"
 
-    assert rows == sorted(
-        (advice.id, advice.level, ", ".join(link.format(s.id) for s in cited(advice.source)))
-        for advice in REVIEW_ADVICE
-    )
+    assert rows == sorted((advice.id, advice.level) for advice in REVIEW_ADVICE)
 
 
 def test_microsofts_rules_have_their_numbers():

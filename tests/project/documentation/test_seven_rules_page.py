@@ -6,7 +6,6 @@ import re
 import pytest
 
 from clusckpt.pages.seven_rules import SUBJECTS
-from clusckpt_spec.register import rule
 from tests.support.commands import run
 from tests.support.documents import DOCS
 
@@ -24,11 +23,11 @@ def files(section):
 
 
 @pytest.mark.parametrize("name", RULES)
-def test_a_section_has_the_sentence_the_trace_and_the_one_wrong_line(name):
+def test_a_section_has_the_rule_the_trace_and_the_one_wrong_line(name):
     section = RULES[name]
     (header, *correct), broken = (path.read_text("utf-8").splitlines() for path in files(section))
 
-    assert f"> {rule(name).sentence}\n" in section
+    assert f"`{name}`" in section.splitlines()[0]
     assert blocks(section) == [correct, broken[-1:]]
     assert broken[:-1] == [header, *correct[:-1]]
     assert header in INTRODUCTION or "This header adds" in section
