@@ -117,6 +117,9 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
     [
         ("cut-spare-disks.txt", 1),  # The cut group cannot be that of either service.
         ("disk-rows-shifted.txt", 3),  # The lost disk may keep the services apart.
+        ("all-groups-cut.txt", 3),  # A service and its disk have both lost their group.
+        ("joined-rows.txt", 3),
+        ("wrap-inside-or.txt", 3),
         ("wrap-without-or.txt", 0),
         ("blank-type.txt --fail-on advice", 3),
     ],

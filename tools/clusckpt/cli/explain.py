@@ -181,7 +181,8 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         started_outside=started_outside.fact,
         alternates=alternates.fact,
     )
-    if question and is_existing_file(question):  # It was meant as a file, and says nothing as text.
+    # A file says nothing as text. The name of a folder may also be that of a service.
+    if question and is_existing_file(question) and not Path(question).is_dir():
         files = [*(files or ()), Path(question)]
         question = None
     values = list(map(_node_value, now or ()))

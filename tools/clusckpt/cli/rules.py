@@ -200,7 +200,7 @@ def rules(
     form: FormatOption = Format.TEXT,
     output: OutputOption = None,
 ) -> None:
-    """List the checkpoint rules, or show one with its source and the number of proofs and tests.
+    """List the checkpoint rules, or show one with its source. Microsoft's seven get a formula too.
 
     Example: clusckpt rules CKPT-CAPTURE-ONLINE
 

@@ -205,7 +205,9 @@ def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[st
         allowed = (item for item in values.items() if not is_excluded(kinds, key, *item))
         has_room = limit is None or key in roots or len(kept.keys() - roots) < limit
         if has_room and not is_excluded(kinds, key):
-            kept[key] = dict(islice(allowed, limit)) or _filler(kinds, key)
+            contents = dict(islice(allowed, limit)) or _filler(kinds, key)
+            if contents or "empty-keys" not in kinds:
+                kept[key] = contents
     return kept
 
 

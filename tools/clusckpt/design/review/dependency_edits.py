@@ -24,13 +24,12 @@ _NOT_SHOWN = (DependencyEdit("", may_add_or=True),)
 
 
 def may_join_a_pair(
-    cluster: Cluster, lines: Sequence[Unread], doubts: Sequence[SourceDoubt]
+    cluster: Cluster, widened: Sequence[set[Folded]], doubts: Sequence[SourceDoubt]
 ) -> list[bool]:
-    """Return for each line whether its edits may end the separation of a pair."""
+    """Return for each entry of `widened_groups` whether it may end the separation of a pair."""
     group_of = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
-    widened = widened_groups(cluster, lines)
     if not (every := set[Folded]().union(*widened)):
-        return [False] * len(lines)
+        return [False] * len(widened)
     at_risk = {group_of[fold(name)] for name in _newly_paired(cluster, every, doubts)}
     return [bool(groups & at_risk) for groups in widened]
 
@@ -56,9 +55,7 @@ def with_open_owners(cluster: Cluster, groups: AbstractSet[Folded]) -> Cluster:
     """Return a cluster in which no member that may be an alternative limits one of some groups.
 
     A design cannot say that an expression is unknown, so it says that such a list is incomplete.
-    If the edits can join no pair, the resources with checkpoints keep their lists.
     """
-    may_join = "resources" in cluster.not_known
     lists: defaultdict[Folded, set[frozenset[Folded] | None]] = defaultdict(set)
     for resource in cluster.resources:
         owners = resource.possible_owners
@@ -66,9 +63,7 @@ def with_open_owners(cluster: Cluster, groups: AbstractSet[Folded]) -> Cluster:
 
     def opened(resource: Resource) -> Resource:
         group = fold(resource.group)
-        is_limit = group in groups and resource.possible_owners and len(lists[group]) > 1
-        has_checkpoints = resource.registry_checkpoints or resource.crypto_checkpoints
-        if not is_limit or (has_checkpoints and not may_join):
+        if not (group in groups and resource.possible_owners and len(lists[group]) > 1):
             return resource
         not_known = dict.fromkeys((*resource.not_known, "possible_owners"))
         return replace(resource, not_known=tuple(not_known))

@@ -27,13 +27,15 @@ def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, f
 
     @cache
     def beginning_with(start: str) -> frozenset[str]:
-        return frozenset(name for name, text in groups.items() if text.startswith(start))
+        matching = [name for name, text in groups.items() if text.startswith(start)]
+        return frozenset(matching or groups)
 
     starts: dict[str, set[str]] = {}
     for row in rows:
         if row.shows == "group":
+            # A row with a lost name may be two rows, and show the group of only one.
             name = fold(row.name) if fold(row.name) in resources else NAMELESS
-            starts.setdefault(name, set()).add(_visible_group(row))
+            starts.setdefault(name, set()).add(name and _visible_group(row))
     found = {name: frozenset[str]().union(*map(beginning_with, starts[name])) for name in starts}
     of_any = found.get(NAMELESS, frozenset())
     lost = (r.name for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP))
@@ -49,8 +51,8 @@ def _without_spaces(name: str) -> str:
 
 
 def _visible_group(row: DamagedRow) -> str:
-    """Return the beginning of the group's name, which is empty if the cells are unclear."""
-    cell = row.cells[0].partition(NEXT_COLUMN)[2] if row.name else ""
+    """Return the beginning of the group's name."""
+    cell = row.cells[0].partition(NEXT_COLUMN)[2]
     return _without_spaces(re.split(ELLIPSIS, cell)[0])
 
 
@@ -80,7 +82,8 @@ def group_dependent_pairs(
     def may_be_apart(pair: Conflict) -> bool:
         nodes = frozenset(map(fold, pair.nodes))
         for name in pair.resources:
-            nodes = nodes.intersection(*limits.get(group_of[name], ()))
+            for group in lost.get(name, [group_of[name]]):
+                nodes = nodes.intersection(*limits.get(group, ()))
         # A resource of the pair whose own group is lost may be limited by that group.
         own = (group for name in pair.resources for group in lost.get(name, ()))
         return not nodes or any(nodes.isdisjoint(limit_of_group.get(group, nodes)) for group in own)

@@ -184,9 +184,9 @@ class DesignMerger:
             return []
         doubts = [doubt for facts in self._files.values() for doubt in facts.doubts]
         cluster = with_links_resolved(self._draft())
-        lines = [part for _, part in edits]
-        self.open_groups.update(*widened_groups(cluster, lines))
-        kept = compress(edits, may_join_a_pair(cluster, lines, doubts))
+        widened = widened_groups(cluster, [part for _, part in edits])
+        self.open_groups.update(*widened)
+        kept = compress(edits, may_join_a_pair(cluster, widened, doubts))
         return [entry for path, part in kept for entry in self._unless_accepted(path, part)]
 
     def _lost_expression(self, row: Unread) -> Unread | None:

@@ -23,6 +23,8 @@ _CELL_END = re.compile(
 )
 """A review does not keep the states, so they only end a cell."""
 
+_ONLY_AND = re.compile(r"(?:(?i:and)?\(*+\[[^\]]*+\]\)*+)*+")
+
 _MORE_ITEMS = re.compile(rf"{ELLIPSIS}\}}")
 
 _COLUMNS: Final[dict[ObjectKind, tuple[Shown, str, tuple[str, ...]]]] = {
@@ -107,9 +109,11 @@ def _is_wrapped(obj: CmdletObject, column: str) -> bool:
 
 def may_hide_or(obj: CmdletObject) -> bool:
     """Return whether a damaged row of dependencies may have alternatives."""
-    text = obj.text if obj.unclear else shown_text(obj, "dependencyexpression")
-    is_whole = text.count("(") == text.count(")") and text.count("[") == text.count("]")
-    return not is_whole or re.search(rf"(?i:\bor\b)|{ELLIPSIS}", text) is not None
+    if obj.unclear or re.search(ELLIPSIS, obj.text):
+        return True
+    # A line can break inside a word.
+    text = "".join(shown_text(obj, "dependencyexpression").split())
+    return text.count("(") != text.count(")") or not _ONLY_AND.fullmatch(text)
 
 
 def _unclear_cells(text: str, reason: str) -> tuple[str, ...]:
