@@ -51,7 +51,7 @@ def test_the_printed_cluster_can_be_pasted():
     steps = [note for note in failure.value.__notes__ if note.startswith("state")]
 
     assert steps[1].startswith("state.reset(cluster={")
-    assert "N3" not in steps[1]
+    assert steps[1].count("'group':") == 1  # of three resources
     with pytest.raises(RuleBroken, match=failure.value.rule):
         exec("\n".join(steps), {"Machine": machine})  # noqa: S102
 

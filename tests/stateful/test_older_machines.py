@@ -32,7 +32,8 @@ def test_programs_with_empty_registries_are_skipped_if_the_system_needs_its_data
     with without_catalogue():
         summary = machine_summary(base, 5, create_system=create, large_trees=False)
 
-    assert "skipped 2 fixed programs with empty registries" in summary
+    # Two change the configuration, and three check duties on a root without a copy.
+    assert "skipped 5 fixed programs with empty registries" in summary
     assert "KeyError" in summary
 
 

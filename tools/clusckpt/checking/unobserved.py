@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from clusckpt.files.messages import counted, quoted
 from clusckpt.files.trace_line import SUCCESS_OR_OMITTED, is_refused_write
-from clusckpt.oracle.common.calls import may_be_pending
+from clusckpt.oracle.common import may_be_pending
 from clusckpt.oracle.explanation import added_root
 from clusckpt_model.logs.cluster import PENDING
 from clusckpt_model.logs.moments import orders_by_time

@@ -14,6 +14,7 @@ This cannot change a verdict. It has two steps:
    inference rules out.
 """
 
+from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.failed_calls import REFUSED_WITH
 from clusckpt.oracle.blame.rules import blame_substitutes, reportable_rules
@@ -28,6 +29,7 @@ from clusckpt.oracle.blame.seen_trees import (
 from clusckpt.oracle.blame.violations import report_of
 
 __all__ = [
+    "CAPTURE_RULES",
     "REFUSED_WITH",
     "CheckpointHistory",
     "SeenTrees",

@@ -11,7 +11,7 @@ from clusckpt.oracle.common.budget import (
     default_budget,
     work_budget,
 )
-from clusckpt.oracle.common.calls import input_text
+from clusckpt.oracle.common.calls import input_text, may_be_pending
 from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.policy import (
     Policy,
@@ -38,6 +38,7 @@ __all__ = [
     "input_text",
     "is_from_system",
     "is_planned",
+    "may_be_pending",
     "precedes",
     "rulebook_for",
     "source_of",

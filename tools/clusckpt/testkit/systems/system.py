@@ -7,7 +7,7 @@ reference model alike. Recorded logs are checked by `clusckpt check` instead.
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Protocol, runtime_checkable
+from typing import Final, Protocol, runtime_checkable
 
 from clusckpt.files.messages import escaped
 from clusckpt_spec.formats.adapter import Answer, Capabilities, ObserveParams, ResetParams
@@ -101,6 +101,10 @@ class FaultKind(StrEnum):
     WRONG_ANSWER = "wrong answer"
     """It returned JSON that does not match the schema for the method's result."""
     LEFT_BEHIND = "leaves children behind"
+
+
+PROMPT_FAULTS: Final = (FaultKind.RAISES, FaultKind.CRASHED, FaultKind.REFUSES)
+"""The faults that are cheap to repeat. Each hang would take the whole timeout."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -191,7 +191,10 @@ class ShapedBuilder(ProgramBuilder):
         if Shape.SECOND_ROOT in self.shapes and not self._keys[1:]:
             self.add_root(self.second_root)
         if Shape.NESTED_ROOTS in self.shapes and not self._keys[-1].endswith(_INNER):
+            # Offline, the two copies would differ, and no source says which is restored last.
+            self.call("online", self.name)
             self.add_root(self._keys[-1] + _INNER)
+            self.call("wait")
 
     @property
     def sharing(self) -> list[Resource]:

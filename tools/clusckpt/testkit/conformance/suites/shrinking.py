@@ -10,7 +10,7 @@ from msgspec import structs
 
 from clusckpt.files.messages import counted
 from clusckpt.files.secondary_output import secondary_output
-from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
+from clusckpt.oracle.blame import CAPTURE_RULES
 from clusckpt.oracle.explanation import coarse_subtraces
 from clusckpt.testkit.conformance.execution.checked_run import Execution, calls_of
 from clusckpt.testkit.conformance.programs.program import Program
@@ -18,7 +18,7 @@ from clusckpt.testkit.conformance.programs.reduction import shrink_program
 from clusckpt.testkit.conformance.suites.result import Finding
 from clusckpt.testkit.conformance.suites.session import RecordedFault, SystemLost, broken_rule
 from clusckpt.testkit.progress import progress_lines
-from clusckpt.testkit.systems.system import Fault, FaultKind
+from clusckpt.testkit.systems.system import PROMPT_FAULTS, Fault, FaultKind
 from clusckpt_model.rules import Part
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import CaptureDelayPasses
@@ -160,10 +160,6 @@ def _has_one_rule(finding: Finding) -> bool:
 def _run_like(original: Program, smaller: Program) -> Program:
     """Return a smaller program that is read and judged as the original is."""
     return structs.replace(original, start=smaller.start, events=smaller.events)
-
-
-PROMPT_FAULTS: Final = (FaultKind.RAISES, FaultKind.CRASHED, FaultKind.REFUSES)
-"""The faults that are shrunk. Each attempt at a hang would take the whole timeout."""
 
 
 def _cause(fault: Fault) -> tuple[FaultKind, str, str]:
