@@ -62,6 +62,13 @@ def test_an_export_does_not_take_a_lost_alternative_for_absent(tmp_path):
     assert members["Billing"].targets.at_most == {"B1"}
 
 
+def test_an_export_has_no_collision_that_a_lost_group_may_rule_out(tmp_path):
+    path = tmp_path / "exported.json"
+    run("export", "all-groups-cut.txt", "--to", "cluster", "--output", path)
+
+    assert run("review", path).returncode == 3
+
+
 def printed(command):
     done = run(*expand_wildcards(shlex.split(command)))
     return done.returncode, " ".join((done.stdout + done.stderr).split())
@@ -79,6 +86,7 @@ def test_a_diff_says_why_it_renames_although_owners_were_asked_for():
         "--file exports/N1.reg exports/N2.reg",
         "--file 'exports/*.reg'",
         "exports/N2.reg --file exports/N1.reg",
+        "exports",
     ],
 )
 def test_explain_reads_every_file(files):
@@ -121,6 +129,8 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
         ("joined-rows.txt", 3),
         ("wrap-inside-or.txt", 3),
         ("wrap-without-or.txt", 0),
+        ("cut-name-without-or.txt", 0),
+        ("cut-name-elsewhere.txt", 1),
         ("blank-type.txt --fail-on advice", 3),
     ],
 )

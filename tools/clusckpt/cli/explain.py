@@ -181,8 +181,9 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         started_outside=started_outside.fact,
         alternates=alternates.fact,
     )
-    # A file says nothing as text. The name of a folder may also be that of a service.
-    if question and is_existing_file(question) and not Path(question).is_dir():
+    # A file says nothing as text. An empty folder may just have the name of a service.
+    is_path = question and is_existing_file(question)
+    if question and is_path and (Path(question).is_file() or any(Path(question).glob("*"))):
         files = [*(files or ()), Path(question)]
         question = None
     values = list(map(_node_value, now or ()))

@@ -20,7 +20,7 @@ from clusckpt.design.review.damaged_rows import ClusterOutput
 from clusckpt.design.review.dependency_edits import with_open_owners
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.hidden_types import hiding_a_type
-from clusckpt.design.review.lost_groups import possible_groups
+from clusckpt.design.review.lost_groups import possible_groups, without_doubted_owners
 from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.design.review.sources import is_output, with_one_name_per_node, with_roles
 from clusckpt.design.review.versions import Versions, has_conflict, split_versions
@@ -164,7 +164,8 @@ class ReviewInput:
 
     def as_design(self) -> Cluster:
         """Return a design that claims no more than the files show, for use without them."""
-        return with_open_owners(self.with_open_lists(), self.open_groups)
+        cluster = without_doubted_owners(self.with_open_lists(), self.lost_groups)
+        return with_open_owners(cluster, self.open_groups)
 
 
 def with_open_checkpoints(resource: Resource) -> Resource:

@@ -5,10 +5,13 @@ one resource of a pair, it may keep the two apart.
 """
 
 import re
+from bisect import bisect_left
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 
-from clusckpt.design.collisions import Conflict, Undecided
+from msgspec.structs import replace
+
+from clusckpt.design.collisions import Conflict, Undecided, find_conflicts
 from clusckpt.design.collisions.hosts import hosts_of_resources
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.facts import DamagedRow
@@ -30,12 +33,14 @@ def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, f
         matching = [name for name, text in groups.items() if text.startswith(start)]
         return frozenset(matching or groups)
 
+    names = sorted([*resources, *(fold(row.name) for row in rows if row.shows == "owners")])
     starts: dict[str, set[str]] = {}
     for row in rows:
         if row.shows == "group":
-            # A row with a lost name may be two rows, and show the group of only one.
             name = fold(row.name) if fold(row.name) in resources else NAMELESS
-            starts.setdefault(name, set()).add(name and _visible_group(row))
+            # Otherwise it may be two rows, and show the group of only one.
+            is_one_row = name or _begins_a_name(row.name, names)
+            starts.setdefault(name, set()).add(_visible_group(row) if is_one_row else "")
     found = {name: frozenset[str]().union(*map(beginning_with, starts[name])) for name in starts}
     of_any = found.get(NAMELESS, frozenset())
     lost = (r.name for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP))
@@ -43,6 +48,13 @@ def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, f
     if any(_may_limit(row, cluster) and fold(row.name) not in resources for row in rows):
         possible[NAMELESS] = of_any
     return {name: candidates for name, candidates in possible.items() if candidates}
+
+
+def _begins_a_name(cell: str, names: Sequence[str]) -> bool:
+    """Return whether a cell is a cut form of one of some sorted names."""
+    start, *lost = re.split(ELLIPSIS, fold(cell))
+    index = bisect_left(names, start)
+    return bool(lost) and any(name.startswith(start) for name in names[index : index + 1])
 
 
 def _without_spaces(name: str) -> str:
@@ -92,3 +104,16 @@ def group_dependent_pairs(
     for pair in conflicts:
         if pair.cross_node and may_be_apart(pair):
             yield Undecided(pair.first, pair.second, reason)
+
+
+def without_doubted_owners(cluster: Cluster, lost: Mapping[str, frozenset[str]]) -> Cluster:
+    """Return a cluster without the possible owners of the pairs that a lost group may separate."""
+    if not lost:
+        return cluster
+    pairs = group_dependent_pairs(cluster, lost, find_conflicts(cluster).conflicts)
+    doubted = {name for pair in pairs for name in pair.resources}
+    resources = (
+        replace(resource, possible_owners=None) if resource.name in doubted else resource
+        for resource in cluster.resources
+    )
+    return replace(cluster, resources=tuple(resources))

@@ -109,7 +109,7 @@ def _is_wrapped(obj: CmdletObject, column: str) -> bool:
 
 def may_hide_or(obj: CmdletObject) -> bool:
     """Return whether a damaged row of dependencies may have alternatives."""
-    if obj.unclear or re.search(ELLIPSIS, obj.text):
+    if obj.unclear:
         return True
     # A line can break inside a word.
     text = "".join(shown_text(obj, "dependencyexpression").split())

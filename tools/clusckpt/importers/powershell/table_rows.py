@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
 from clusckpt.files.messages import quoted
+from clusckpt.importers.pasted_text import ELLIPSES
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.columns import (
     CHECKPOINT_LISTING,
@@ -59,6 +60,9 @@ class Table:
         if self._continues_expression(number, line):
             self._add_unclear(number, line, "the line continues an expression", may_continue=True)
             return
+        if self._ends_before_expression(line):
+            self._add_unclear(number, line, "the end of the row is lost", may_continue=False)
+            return
         try:
             cells = columns.cells(line)
         except UnclearInput as unclear:
@@ -76,6 +80,13 @@ class Table:
             self._note_cells(number, line, cells)
             values = {name: cell_value(cell) for name, cell in cells.items()}
             rows.append(CmdletObject(values, number, line))
+
+    def _ends_before_expression(self, line: str) -> bool:
+        """PowerShell pads a cut name, so an ellipsis that ends a line may have cut the row."""
+        columns = self.columns
+        if "dependencyexpression" not in columns.names[1:] or not columns.starts:
+            return False
+        return line.endswith(ELLIPSES) and columns.width(line) < columns.starts[-1]
 
     def _continues_expression(self, number: int, line: str) -> bool:
         """Return whether a line at the margin is the rest of the dependencies in the row above."""
