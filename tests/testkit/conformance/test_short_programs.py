@@ -224,6 +224,23 @@ def test_a_pass_says_that_no_history_ran():
     assert "return a key to an earlier state: a longer run includes them." in text
 
 
+def test_a_root_that_is_added_after_a_write_shrinks_to_a_root_of_the_cluster():
+    added = "Software\\App2"
+    move = event_of("move", "G1", "N2")
+    write = event_of("set_value", "N1", added, "v", 1)
+    addition = event_of("add_checkpoint", "R1", added)
+
+    def fails(program):
+        resources = program.start.cluster.resources
+        roots = [entry.key for resource in resources for entry in resource.registry_checkpoints]
+        is_added = bool(resources) and program.events[:2] == (write, addition)
+        return (added in roots or is_added) and move in program.events
+
+    shrunk = shrink_program(Program(start_with(), (write, addition, move)), fails)
+
+    assert shrunk.events == (move,)
+
+
 def advice_after_shrinking(root, needs):
     calls = (event_of("set_value", "N1", root, "v", 1), event_of("move", "G1", "N2"))
 

@@ -268,13 +268,14 @@ def _with_nodes_exchanged(event: AnyEvent, first: str, second: str) -> AnyEvent:
 
 
 def _with_root_at_the_start(program: Program) -> Iterator[Program]:
-    """Yield a variant of a program that begins with a root in place of a call that adds it."""
+    """Yield variants of a program that begin with a root in place of a call that adds it."""
     start = program.start
-    first = next(iter(program.events), None)
-    rest = program.events[1:]
-    if isinstance(first, ClusterResourceControl) and first.code == _ADD and first.input and rest:
-        added = first.resource, RegistryCheckpoint(first.input)
-        yield Program(_with_roots(start, [*_roots(start), added]), rest)
+    events = program.events
+    for index, call in enumerate(events):
+        if isinstance(call, ClusterResourceControl) and call.code == _ADD and call.input:
+            added = call.resource, RegistryCheckpoint(call.input)
+            if rest := (*events[:index], *events[index + 1 :]):
+                yield Program(_with_roots(start, [*_roots(start), added]), rest)
 
 
 _ADD: Final = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
