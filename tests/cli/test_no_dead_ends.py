@@ -69,6 +69,20 @@ def test_an_export_has_no_collision_that_a_lost_group_may_rule_out(tmp_path):
     assert run("review", path).returncode == 3
 
 
+@pytest.mark.parametrize(("comment", "status"), [("", 3), ("  # clusckpt: harmless", 0)])
+def test_an_export_doubts_the_owners_only_after_an_edit_that_is_not_accepted(
+    comment, status, tmp_path
+):
+    script = tmp_path / "edit.ps1"
+    script.write_text(f"Set-ClusterResourceDependency -Resource Payroll -Dependency $new{comment}")
+    files = "cut-name-without-or.txt", script
+    path = tmp_path / "exported.json"
+    run("export", *files, "--to", "cluster", "--output", path)
+
+    assert run("review", *files).returncode == status
+    assert run("review", path).returncode == status
+
+
 def printed(command):
     done = run(*expand_wildcards(shlex.split(command)))
     return done.returncode, " ".join((done.stdout + done.stderr).split())

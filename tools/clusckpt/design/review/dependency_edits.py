@@ -55,7 +55,13 @@ def with_open_owners(cluster: Cluster, groups: AbstractSet[Folded]) -> Cluster:
     """Return a cluster in which no member that may be an alternative limits one of some groups.
 
     A design cannot say that an expression is unknown, so it says that such a list is incomplete.
+    A resource that shares a key keeps its list if no edit can join a pair. That list then keeps
+    the pair apart, so without it the export of a review that passes would be undecided.
     """
+    if not groups:
+        return cluster
+    may_join = "resources" in cluster.not_known
+    kept = set[str]() if may_join else _kept_apart(cluster)
     lists: defaultdict[Folded, set[frozenset[Folded] | None]] = defaultdict(set)
     for resource in cluster.resources:
         owners = resource.possible_owners
@@ -63,12 +69,23 @@ def with_open_owners(cluster: Cluster, groups: AbstractSet[Folded]) -> Cluster:
 
     def opened(resource: Resource) -> Resource:
         group = fold(resource.group)
-        if not (group in groups and resource.possible_owners and len(lists[group]) > 1):
+        is_limit = group in groups and resource.possible_owners and len(lists[group]) > 1
+        if not is_limit or resource.name in kept:
             return resource
         not_known = dict.fromkeys((*resource.not_known, "possible_owners"))
         return replace(resource, not_known=tuple(not_known))
 
     return replace(cluster, resources=tuple(map(opened, cluster.resources)))
+
+
+def _kept_apart(cluster: Cluster) -> set[str]:
+    """Return the resources that share a key with one that has no node in common with them."""
+    try:
+        analysis = find_conflicts(cluster)
+    except TooManyOverlaps:
+        return set()
+    causes = (*analysis.causes, *analysis.latent)
+    return {name for cause in causes for pair in cause.apart for name in pair.resources}
 
 
 def _depends_on_expressions(group: GroupPlacement) -> bool:

@@ -185,7 +185,8 @@ class DesignMerger:
         doubts = [doubt for facts in self._files.values() for doubt in facts.doubts]
         cluster = with_links_resolved(self._draft())
         widened = widened_groups(cluster, [part for _, part in edits])
-        self.open_groups.update(*widened)
+        counts = (not self._is_accepted(path, part) for path, part in edits)
+        self.open_groups.update(*compress(widened, counts))
         kept = compress(edits, may_join_a_pair(cluster, widened, doubts))
         return [entry for path, part in kept for entry in self._unless_accepted(path, part)]
 
@@ -260,14 +261,18 @@ class DesignMerger:
         self.every_resource &= all(self.resources[name].get_text("group") for name in added)
         self.group_of = self._groups_of_resources()
 
+    def _is_accepted(self, path: str, part: Unread) -> bool:
+        script = self._files[path].script
+        return bool(script and part.line in script.accepted)
+
     def _unless_accepted(
         self, path: str, part: Unread, *, calls_file: bool = False
     ) -> Iterator[Unreadable]:
         """Yield a part with its next step, or else count its line as accepted."""
-        script = self._files[path].script
-        if script and part.line in script.accepted:
+        if self._is_accepted(path, part):
             self.accepted[path, part.line or 0] = None
             return
+        script = self._files[path].script
         step = part.next_step or (
             script.next_step(part.line, calls_file=calls_file) if script else ""
         )
