@@ -174,6 +174,7 @@ def test_damage_at_the_move_hides_no_exception_of_the_second_restore():
     assert any("awkward data, exception" in line for line in report.caveats())
 
 
+@pytest.mark.repeated
 def test_the_awkward_data_follows_a_series_of_exceptions():
     class CannotFail(ThreeDefects):
         def fail(self, _resource):

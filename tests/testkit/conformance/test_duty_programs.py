@@ -188,6 +188,7 @@ def test_a_missed_capture_is_reported_as_one_after_shrinking(bug):
     assert "CAPTURE-ONLINE" in finding.rule
 
 
+@pytest.mark.repeated
 def test_a_failure_counts_the_programs_so_far_and_not_the_runs_that_shrink_it():
     report = clusckpt.conform(bugs.CaptureSecondRoot, budget=10)
 
