@@ -2,7 +2,8 @@
 # ruff: noqa: D101, D102
 
 import asyncio
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, Phase, assume, given, settings
@@ -252,6 +253,34 @@ def test_an_async_helper_after_a_block_is_followed_by_a_read_too(oracle):
     oracle.check_at_end()
 
     assert "__exit__() and purge_later()" in oracle.undecided_reason
+
+
+def test_a_context_manager_after_a_block_is_followed_by_a_read_too(oracle):
+    class Later(Purges):
+        @contextmanager
+        def purging(self):
+            yield
+            self.keys["N1"].clear()
+
+    with after_block(oracle.watch(Later)).purging():
+        pass
+    oracle.check_at_end()
+
+    assert "__exit__() and purging()" in oracle.undecided_reason
+
+
+@pytest.mark.parametrize("result", [None, 2, "text", {"moves": 1}, Path("store")])
+def test_a_test_may_clean_up_after_a_helper_that_returns_data(oracle, result):
+    class Reports(Purges):
+        def stats(self):
+            return result
+
+    system = after_block(oracle.watch(Reports))
+    system.stats()
+    system.keys.clear()
+    oracle.check_at_end()
+
+    assert not oracle.undecided_reason
 
 
 def test_a_helper_of_an_object_that_cannot_be_read_any_more_leaves_the_test_undecided(oracle):

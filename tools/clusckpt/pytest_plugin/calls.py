@@ -6,8 +6,10 @@ A call is passed on as given, with three conversions: a key loses its hive, a di
 
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import is_dataclass
 from inspect import Parameter, isfunction
 from os import PathLike, fspath
+from types import NoneType
 from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
@@ -36,6 +38,7 @@ FIELDS: Final = {name: fields for name, (_, fields) in ALL_OPERATIONS.items()} |
 """For each operation, the fields of its event that are its arguments."""
 
 _FIELD_OF_KEYWORD: Final = {"root": "input", "container": "input", "subkey": "key"}
+_PLAIN_DATA: Final = (NoneType, int, float, str, bytes, PathLike, dict, list, tuple, set, frozenset)
 _POSITIONAL: Final = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
 
 _Place = int | str
@@ -203,6 +206,12 @@ def is_inherited(call: Call) -> bool:
         *vars(Copier).values(),
         *vars(MemoryCopier).values(),
     )
+
+
+def is_plain_data(result: object) -> bool:
+    """Return whether a result is only data. A coroutine or a context manager does work later."""
+    is_record = is_dataclass(result) and not hasattr(result, "__exit__")
+    return is_record or isinstance(result, _PLAIN_DATA)
 
 
 def is_refusal(result: object) -> bool:
