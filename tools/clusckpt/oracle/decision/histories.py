@@ -84,8 +84,12 @@ class GuardSearch:
         return self._trace.rules.reading.name not in READINGS and bool(self._uncovered)
 
     @property
-    def _has_needless_pending_write(self) -> bool:
-        """Whether A3 `captured` applies to the run only if it lets a stop last too long."""
+    def _may_capture_in_long_stop(self) -> bool:
+        """Whether the reading has A3 `captured`, and no line shows a write in a pending state.
+
+        The guards may still let a stop last until a later write. The model then captures that
+        write, but it would not in another run, in which the stop has ended earlier.
+        """
         log = self._problem.log
         return log.reading.captures_pending_changes and not may_require_pending_capture(log)
 
@@ -93,7 +97,7 @@ class GuardSearch:
         """Name the choices of a reading file that the guards leave to the model, if any."""
         if self._trace.rules.reading.name in READINGS:
             return ""
-        pending = ["A3 captured"] if self._has_needless_pending_write else []
+        pending = ["A3 captured"] if self._may_capture_in_long_stop else []
         choices = " or ".join(self._uncovered or [*pending, *loose_choices(self._problem.log)])
         return choices and f"the choice {choices}"
 
@@ -460,7 +464,7 @@ class GuardSearch:
             if self._has_own_choice and self._is_refuted_without_choices(wrong):
                 return True
             has_other_runs = self._history.has_choices or self._has_own_choice
-            has_other_runs |= self._has_needless_pending_write
+            has_other_runs |= self._may_capture_in_long_stop
             return not (has_other_runs or needs_unchecked or self._is_too_eager())
         moment = step.moment
         return all(

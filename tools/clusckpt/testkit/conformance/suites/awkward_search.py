@@ -89,30 +89,33 @@ class AwkwardSearch:
     probe: _Run | None
     keep_going: bool
 
-    def check(self, program: Program, failed_after: int = -1, reruns: int = 0) -> None:
-        """Run one confined program, and then the values whose test its failure has cut short.
-
-        `failed_after` is the number of calls other than writes that the run before has made.
-        """
-        if (execution := self.run(program)) is None:
-            return
-        writes = _writes(execution.program.events)
-        damaged = _damaged(execution)
-        loses_ordinary = _loses_ordinary(execution, damaged)
-        may_go_on = self.keep_going and not self.result.ordinary_fails
-        if may_go_on and self.probe and (loses_ordinary or _raises(execution)):
-            self._split(program, writes, self.probe)
-            return
-        calls = len(execution.sent) - len(_writes(execution.sent))
-        if calls == failed_after and _is_restored(execution):
-            return  # The damage depends on a position, which other values have now taken.
-        self.result.add(execution, damaged)
-        self.result.ordinary_fails |= loses_ordinary
-        places = _places(damaged)
-        rest = [write for write in writes if (write.key, write.name) not in places]
-        is_cut_short = len(execution.sent) < len(program.events) and reruns < MAX_RERUNS
-        if may_go_on and is_cut_short and not loses_ordinary and 0 < len(rest) < len(writes):
-            self.check(_with_writes(program, rest), calls, reruns + 1)
+    def check(self, program: Program) -> None:
+        """Run one confined program, and then the values whose test its failure has cut short."""
+        earlier_calls = None  # how many calls other than writes the run before has made
+        for _ in range(1 + MAX_RERUNS):
+            if (execution := self.run(program)) is None:
+                return
+            writes = _writes(execution.program.events)
+            damaged = _damaged(execution)
+            loses_ordinary = _loses_ordinary(execution, damaged)
+            may_go_on = self.keep_going and not self.result.ordinary_fails
+            if may_go_on and self.probe and (loses_ordinary or _raises(execution)):
+                self._split(program, writes, self.probe)
+                return
+            calls = len(execution.sent) - len(_writes(execution.sent))
+            if calls == earlier_calls and _is_restored(execution):
+                return  # The damage depends on a position, which other values have now taken.
+            self.result.add(execution, damaged)
+            self.result.ordinary_fails |= loses_ordinary
+            is_cut_short = len(execution.sent) < len(program.events)
+            if loses_ordinary or not (may_go_on and is_cut_short):
+                return
+            places = _places(damaged)
+            rest = [write for write in writes if (write.key, write.name) not in places]
+            if not 0 < len(rest) < len(writes):
+                return
+            program = _with_writes(program, rest)
+            earlier_calls = calls
 
     def _split(self, program: Program, writes: _Writes, probe: _Run) -> None:
         """Halve the parts that raise an exception or lose ordinary values, and run the others."""
