@@ -104,8 +104,8 @@ def _raise_conflict(path: Path, name: str, used: Path, other: str) -> None:
     raise UnusableInput(str(path), None, problem, allowed, f"choose another path for {option}")
 
 
-_FILE_NAME = re.compile(r"[^-\s]\S*\.[A-Za-z]{2,5}")
-"""One word with an extension, which is no description of an incident."""
+_WORD_WITH_EXTENSION = re.compile(r"([^-\s]\S*)\.([A-Za-z]{2,5})")
+_INPUT_EXTENSIONS = {"csv", "json", "jsonl", "log", "reg", "txt", "xml", "yaml", "yml"}
 
 
 def expand_wildcards(arguments: Sequence[str]) -> list[str]:
@@ -131,12 +131,21 @@ def _expand_file_options(arguments: Sequence[str]) -> Iterator[str]:
             for file in [value] if is_existing_file(value) else _matching_files(value):
                 yield from (option, file)
             follows_file = True
-        elif follows_file and (is_existing_file(argument) or _FILE_NAME.fullmatch(argument)):
+        elif follows_file and (is_existing_file(argument) or _is_missing_file(argument)):
             # The shell has expanded a pattern, or the user has listed several files.
             yield from ("--file", argument)
         else:
             follows_file = False
             yield argument
+
+
+def _is_missing_file(text: str) -> bool:
+    """Tell a mistyped file, such as `N3.reg` or `N2.rge`, from a description like `Acme.Port`."""
+    if not (word := _WORD_WITH_EXTENSION.fullmatch(text)):
+        return False
+    stem, extension = word.groups()
+    has_namesake = any(is_existing_file(f"{stem}.{other}") for other in _INPUT_EXTENSIONS)
+    return has_namesake or extension.lower() in _INPUT_EXTENSIONS
 
 
 def is_existing_file(text: str) -> bool:

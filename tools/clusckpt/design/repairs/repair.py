@@ -41,6 +41,7 @@ NO_OWNERS = (
     "the resources cannot be kept on separate nodes while each group keeps at least "
     f"{MIN_NODES} possible owners for failover"
 )
+OWNERS_REFUSED = "Changing possible owners is not an alternative"
 OWNERS_NOT_KNOWN = "the possible owners cannot be restricted, because they are unknown"
 EXPRESSION_NOT_KNOWN = (
     "the possible owners cannot be restricted, because the input does not show whether a group "
@@ -319,7 +320,7 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
     if repair.by_owners is not None:
         refusal = repair.by_owners.refusal
         yield (
-            f"Changing possible owners is not an alternative: {refusal}."
+            f"{OWNERS_REFUSED}: {refusal}."
             if refusal
             else "To restrict possible owners instead, use --repair owners."
         )

@@ -283,9 +283,8 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
             "Each command of a script is assumed to succeed. The services and applications that it "
             "installs or starts are assumed to change no checkpoint or owner."
         )
-    open_parts = merging.open_parts()
-    rows = [part.row for parts in open_parts.values() for part in parts if part.row]
-    hidden_types = hiding_a_type(cluster, open_parts)
+    rows = [part.row for parts in merging.open_parts.values() for part in parts if part.row]
+    hidden_types = hiding_a_type(cluster, merging.open_parts)
     notes += _count_lines(
         [(part.path, part.line) for part in hidden_types],
         "damaged where a resource type may be, so a warning can be missing",

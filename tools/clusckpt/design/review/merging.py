@@ -7,13 +7,12 @@ Possible owners that no file gives stay unknown, and so does any list that no fi
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
-from functools import cached_property
 from itertools import compress, groupby
 
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
-from clusckpt.design.review.dependency_edits import may_join_a_pair, widened_groups
+from clusckpt.design.review.dependency_edits import LostExpressions, may_join_a_pair, widened_groups
 from clusckpt.design.review.dependency_sets import (
     restricted_to,
     without_redundant_sets,
@@ -33,7 +32,6 @@ from clusckpt.importers.facts import (
     ALL_KINDS,
     NO_KINDS,
     Action,
-    DependencyEdit,
     Facts,
     GroupFacts,
     OwnerList,
@@ -111,6 +109,7 @@ class DesignMerger:
         omitted_roles: the roles that the output shows and the design lacks, if they can hide a
             collision.
         _output: what the cluster itself has reported, without designs and scripts.
+        open_parts: each file's unreadable parts, except for rows that other output has in full.
         _edits_checkpoints: whether a script has a change that adds or removes checkpoints.
         every_resource: whether some file claims to list all resources, and no other lists more. A
             script may add more, provided that their groups are known.
@@ -149,9 +148,10 @@ class DesignMerger:
         self._edits_checkpoints = any(
             c.checkpoint or c.kinds or c.provider for f in all_facts for c in f.changes
         )
+        self.open_parts = {path: [*self._output.open_parts(facts)] for path, facts in files.items()}
         self.unreadable[:0] = [
             entry
-            for path, parts in self.open_parts().items()
+            for path, parts in self.open_parts.items()
             for part in parts
             if part.effect is not Effect.DEPENDENCIES
             for entry in self._unless_accepted(path, part)
@@ -174,11 +174,12 @@ class DesignMerger:
 
     def _dependency_edits(self) -> list[Unreadable]:
         """Return the edits of dependencies, if they can bring a pair of resources together."""
+        lost = LostExpressions(self.resources, self.group_of)
         edits = [
             (path, edit)
             for path, facts in self._files.items()
             for part in facts.unread
-            if (edit := part if part.effect is Effect.DEPENDENCIES else self._lost_expression(part))
+            if (edit := part if part.effect is Effect.DEPENDENCIES else lost.as_edit(part))
         ]
         if not edits:
             return []
@@ -189,36 +190,6 @@ class DesignMerger:
         self.open_groups.update(*compress(widened, counts))
         kept = compress(edits, may_join_a_pair(cluster, widened, doubts))
         return [entry for path, part in kept for entry in self._unless_accepted(path, part)]
-
-    def _lost_expression(self, row: Unread) -> Unread | None:
-        """Return a damaged row as an unknown edit of each resource whose expression it may hold."""
-        if not row.dependency_edits:
-            return None
-        (lost,) = row.dependency_edits
-        if lost.resource:
-            names = self._without_dependencies.keys() & {fold(lost.resource)}
-            edits = tuple(self._without_dependencies[name] for name in names)
-        else:
-            edits = self._any_expression
-        if not lost.may_add_or:
-            edits = tuple(replace(edit, may_add_or=False) for edit in edits)
-        edit = replace(row, decides=True, effect=Effect.DEPENDENCIES, dependency_edits=edits)
-        return edit if edits else None
-
-    @cached_property
-    def _without_dependencies(self) -> dict[Folded, DependencyEdit]:
-        """An unknown edit of each resource whose dependencies the output does not show."""
-        return {
-            name: DependencyEdit(resource.name, may_add_or=True)
-            for name, resource in self.resources.items()
-            if not resource.is_reported("dependencies")
-        }
-
-    @cached_property
-    def _any_expression(self) -> tuple[DependencyEdit, ...]:
-        """One edit for each group that has such a resource, because an edit affects its group."""
-        by_group = {self.group_of[name]: e for name, e in self._without_dependencies.items()}
-        return tuple(by_group.values())
 
     def _add_created(self, names: Iterable[Folded]) -> None:
         """A resource that is newer than a complete list has only the checkpoints that it gets."""
@@ -346,10 +317,6 @@ class DesignMerger:
             not_known=tuple(self._not_known()),
         )
         return without_redundant_sets(cluster)
-
-    def open_parts(self) -> dict[str, list[Unread]]:
-        """Return each file's unreadable parts, except for rows that other output has in full."""
-        return {path: [*self._output.open_parts(facts)] for path, facts in self._files.items()}
 
     def listed(self) -> frozenset[ListedKey]:
         """Return the keys whose registry view no file shows."""

@@ -19,10 +19,7 @@ from clusckpt.design.collisions.conflicts import (
     incompletely_known,
     pairs_without_a_host,
 )
-from clusckpt.design.collisions.hosts import (
-    stranded_resources,
-    with_current_owners,
-)
+from clusckpt.design.collisions.hosts import stranded_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.collisions.pairs import (
     AVAILABILITY_GROUP,

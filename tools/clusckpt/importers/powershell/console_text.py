@@ -16,17 +16,8 @@ from itertools import pairwise, takewhile
 from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_checkpoint_subject
 from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted_text import (
-    ELLIPSES,
-    PROMPT,
-    is_structured,
-    strip_colours,
-)
-from clusckpt.importers.powershell.columns import (
-    PRINT_IN_FULL,
-    Columns,
-    is_dashed,
-)
+from clusckpt.importers.pasted_text import ELLIPSES, PROMPT, is_structured, strip_colours
+from clusckpt.importers.powershell.columns import PRINT_IN_FULL, Columns, is_dashed
 from clusckpt.importers.powershell.commands import (
     ParsedCommand,
     is_understood,

@@ -12,7 +12,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from clusckpt.design.repairs.repair import cautions
+from clusckpt.design.repairs.repair import OWNERS_REFUSED, cautions
 from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.files.documents import is_json
 from clusckpt.files.json_text import json_tokens
@@ -98,7 +98,7 @@ def renamed_instead(review: ReviewDocument) -> Iterator[str]:
     """Yield a line for each finding that gets new names, although other owners were asked for."""
     for finding in open_findings(review):
         if finding.repair and finding.repair.names:
-            reasons = (cost for cost in finding.repair.costs if "possible owners" in cost)
+            reasons = (cost for cost in finding.repair.costs if cost.startswith(OWNERS_REFUSED))
             why = next(reasons, "Other possible owners alone do not repair it.")
             yield escaped(
                 f"the repair renames a key for {listed(finding.resources)} instead. {why}"
