@@ -58,20 +58,34 @@ def stored(time, value):
     return {"call": "Observe", "at": time, "done": time, "observed": seen}
 
 
-def test_a_required_capture_during_a_stop_is_not_passed_unchecked():
-    lines = "1 Started A N1", "4 Stopped A N1", "6 set N1 5", "108 poll A OfflinePending"
+PENDING_WRITES = {
+    "a polled stop": "1 Started A N1, 4 Stopped A N1, 6 set N1 5, 108 poll A OfflinePending",
+    "a polled start": "1 online A 997, 2 poll A OnlinePending, 3 set N1 5, 60 Started A N1 5",
+    "a slow start": "1-10 Started A N1, 5 set N1 5, 20 read N1 5",
+    "a slow request": "1-10 online A 0, 5 set N1 5, 20 read N1 5",
+}
 
-    status, text = checked(tiny_log(*lines, stored(110, 1)), "A3 captured", strict=True)
 
-    assert status == 3
-    assert "A3 captured" in text
+@pytest.mark.parametrize(("value", "status"), [(1, 1), (5, 0)])
+@pytest.mark.parametrize("lines", PENDING_WRITES.values(), ids=PENDING_WRITES)
+def test_a_write_in_a_pending_state_must_be_captured_if_the_reading_says_so(lines, value, status):
+    log = tiny_log(*lines.split(", "), stored(200, value))
+
+    assert checked(log, "A3 captured", strict=True)[0] == status
+    assert checked(log, "A3 either", strict=True)[0] == 0
 
 
-def test_a_poll_of_another_resource_does_not_end_a_pending_state():
-    lines = "1 Started A N1", "4 Stopped A N1", "6 set N1 5", "7 poll B Offline"
-    log = tiny_log(*lines, "108 poll A OfflinePending", stored(110, 1))
-
-    assert checked(log, "A3 captured", strict=True)[0] == 3
+@pytest.mark.parametrize(
+    "lines",
+    [
+        # The stop may have ended before the write, or not.
+        "1 Started A N1, 2 Stopped A N1, 30 set N1 5, 102 Started A N1 1",
+        "1 Started A N1, 2 Stopped A N1, 30 set N1 5, 102 Started A N2 5",
+        "2-3 online A 0, 2.3 Started A N1, 1000 set N1 5, 2000 NodeCrash N1, 2010 Started A N2 5",
+    ],
+)
+def test_a_correct_log_conforms_if_pending_changes_are_captured(lines):
+    assert checked(tiny_log(*lines.split(", ")), "A3 captured", strict=True)[0] == 0
 
 
 def test_an_online_write_before_a_pending_state_is_decided():
@@ -146,25 +160,3 @@ def test_a_reading_that_follows_a_recreated_root_gets_a_hint(setting, has_hint):
     status, text = checked(lost, setting)
 
     assert (status == 1) == ('A45 = "not-followed"' in text) == has_hint
-
-
-@pytest.mark.parametrize(
-    ("lines", "wrong_status"),
-    [
-        # The write survived its start, so it had to be captured.
-        (
-            (
-                "1 online A 997, 2 poll A OnlinePending, 3 set N1 5, 60 Started A N1 5, "
-                "5000 poll A Online, 5020 Started A N2 1"
-            ),
-            0,
-        ),
-        # The stop may have ended before the write.
-        ("1 Started A N1, 2 Stopped A N1, 30 set N1 5, 102 Started A N1 1", 1),
-    ],
-)
-def test_a_write_that_may_be_pending_gets_no_wrong_verdict(lines, wrong_status):
-    status, text = checked(tiny_log(*lines.split(", ")), "A3 captured")
-
-    assert status != wrong_status
-    assert status != 3 or "A3 captured" in text

@@ -55,25 +55,29 @@ def fully_restored(resource: Resource, *excuses: Option) -> Action:
 def begins_to_stop(log: Log, resource: Resource) -> Action:
     """Begin a stop, after the dependents. Its save replaces the deadline of any earlier change.
 
-    A resource that is being terminated has no save, and does not wait for its dependents.
+    The deadline stays if the reading requires captures during a stop (A3). A resource that is being
+    terminated has no save, and does not wait for its dependents.
     """
     action = Action()
     is_terminated = resource.must_stop.is_(TERMINATED)
     for other in (dependent for dependent in resource.dependents if dependent.is_logging):
         action.needs("dependents", other.state.is_not(ONLINE), is_terminated)
+    keeps_deadline = log.reading.captures_pending_changes
     save = AT_ONCE if log.reading.overwrites_pending_changes else EVENTUALLY
     for checkpoint in resource.checkpoints:
         is_due = [log.rules.saves_at_offline, checkpoint.restored.is_set, ~is_terminated]
-        action.includes(without_deadlines(checkpoint))
-        action.sets(checkpoint.due, save, when=is_due)
+        action.includes(without_deadlines(checkpoint), when=not keeps_deadline or is_terminated)
+        action.sets(checkpoint.due, AtMost(save) if keeps_deadline else save, when=is_due)
     return action.sets(resource.state, STOPPING).clears(resource.started_by)
 
 
-def has_shut_down(resource: Resource) -> Action:
+def has_shut_down(log: Log, resource: Resource) -> Action:
     """Require that a stop can end: every root is saved, and the dependents have stopped."""
     dues = (due for checkpoint in resource.checkpoints for due in checkpoint.deadlines)
     is_last = [other.state.is_not(*RUNNING) for other in resource.dependents]
-    action = Action().needs("shutdown", [~due.is_below(OPTIONAL) for due in dues])
+    # Without a save, a stop waits only for the captures that are due at once.
+    limit = OPTIONAL if log.rules.saves_at_offline else 0
+    action = Action().needs("shutdown", [~due.is_below(limit) for due in dues])
     return action.needs("dependents", is_last, resource.must_stop.is_(TERMINATED))
 
 
@@ -86,10 +90,15 @@ def moves_to(group: Group, node: Folded) -> Action:
     )
 
 
-def has_no_capture_due(checkpoint: Checkpoint) -> Action:
+def owes_captures(log: Log, resource: Resource) -> Test:
+    """Return the test for the states in which the reading requires a change to be captured (A3)."""
+    return resource.state.is_(*RUNNING if log.reading.captures_pending_changes else [ONLINE])
+
+
+def has_no_capture_due(log: Log, checkpoint: Checkpoint) -> Action:
     """Require that every change of an online resource has been captured."""
     is_captured = [~due.is_below(OPTIONAL) for due in checkpoint.deadlines]
-    return Action().needs("capture", is_captured, checkpoint.resource.state.is_not(ONLINE))
+    return Action().needs("capture", is_captured, ~owes_captures(log, checkpoint.resource))
 
 
 def without_deadlines(checkpoint: Checkpoint) -> Action:

@@ -12,6 +12,7 @@ from clusckpt_model.logs.checkpoint_rules import (
     created,
     finds,
     matches,
+    owes_captures,
     touched,
     watched,
 )
@@ -158,7 +159,8 @@ class Accesses:
                 # A start without a run explains no write, but may capture that of another instance.
                 for is_other_running in self._others(checkpoint, node, path):
                     action.includes(touched(log, checkpoint, node), when=is_other_running)
-            is_due = [*is_watched, *is_real_run, resource.must_stop.is_not(TERMINATED)]
+            is_due = [*is_watched[:-1], owes_captures(log, resource), *is_real_run]
+            is_due.append(resource.must_stop.is_not(TERMINATED))
             deadlines.sets(checkpoint.due, when=[resource not in excuses.before_crash, *is_due])
             is_severed = (
                 is_tree and lies_under(path, checkpoint.path) and log.rules.severs_deleted_roots
@@ -169,12 +171,16 @@ class Accesses:
             )
             # The sources let a change undo a restore, but `Started` is taken at its word.
             is_early = [
-                not resource.confirming_resources,
+                not (resource.confirming_resources or log.reading.captures_pending_changes),
                 resource.state.is_(STARTING),
                 *is_watched[1:-1],
             ]
             undone = None if log.reading.overwrites_pending_changes else MAY_RESTORE_AGAIN
             on_change.sets(checkpoint.restored, undone, when=is_early)
+            # The save at the end of a stop includes even a change that needs no capture.
+            is_saved = [log.rules.saves_at_offline, log.reading.captures_pending_changes]
+            is_late = [*is_saved, resource.state.is_(STOPPING), *is_due[1:]]
+            action.sets(checkpoint.due, AtMost(EVENTUALLY), when=is_late)
         return _Change(checkpoints, action.effects, on_change.effects, deadlines.effects)
 
     def write(

@@ -263,10 +263,12 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
     elif label == STARTING:
         ways.append([is_logging, is_online, resource.polled.is_(None, STARTING)])
     elif label == STOPPING:
+        # Under A3 `captured`, a stop that a poll shows is not over: it has yet to save a change.
+        may_be_over = not log.reading.captures_pending_changes
         ways += (
             [is_logging, is_online],
-            [is_logging, resource.state_before_end.is_(STOPPING)],
-            may_have_failed,
+            [is_logging, may_be_over, resource.state_before_end.is_(STOPPING)],
+            [*may_have_failed, may_be_over or resource.state_before_end.is_not(None, STOPPING)],
         )
         ways.append([resource.unpolled_change.is_(*FAILURES), has_ended])
     elif label == FAILED:

@@ -41,7 +41,7 @@ from clusckpt.oracle.decision import (
 from clusckpt.oracle.explanation import header_hint, writes_in_transitions
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
-from clusckpt_spec.readings import MS_CMRP
+from clusckpt_spec.readings import MS_CMRP, READINGS
 
 ADDITION_SHARE: Final = 0.25
 """The budget of each part of the report other than the verdict, relative to the full search."""
@@ -206,7 +206,8 @@ class _Check:
                     'this is allowed with A45 = "not-followed", as under windows-observed; a '
                     'reading file that omits A45 has "followed", whatever its base'
                 )
-        if report.kind is VerdictKind.UNDECIDED:
+        # Under a reading file, the lines to leave out may be those to which a choice applies.
+        if report.kind is VerdictKind.UNDECIDED and report.reading in READINGS:
             advice += undecided_advice(trace)
         if report.violation:
             advice += time_out_advice(trace, report.violation)

@@ -28,11 +28,7 @@ from clusckpt.oracle.ordering.broken_guards import (
     overlap_in,
     with_broken_guard,
 )
-from clusckpt.oracle.ordering.covered_choices import (
-    loose_choices,
-    may_require_pending_capture,
-    uncovered_choices,
-)
+from clusckpt.oracle.ordering.covered_choices import loose_choices, uncovered_choices
 from clusckpt.oracle.ordering.inferences import inferences
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
@@ -83,22 +79,11 @@ class GuardSearch:
         """Whether a reading file has a choice that the guards lack, and that can matter."""
         return self._trace.rules.reading.name not in READINGS and bool(self._uncovered)
 
-    @property
-    def _may_capture_in_long_stop(self) -> bool:
-        """Whether the reading has A3 `captured`, and no line shows a write in a pending state.
-
-        The guards may still let a stop last until a later write. The model then captures that
-        write, but it would not in another run, in which the stop has ended earlier.
-        """
-        log = self._problem.log
-        return log.reading.captures_pending_changes and not may_require_pending_capture(log)
-
     def _named_choices(self) -> str:
         """Name the choices of a reading file that the guards leave to the model, if any."""
         if self._trace.rules.reading.name in READINGS:
             return ""
-        pending = ["A3 captured"] if self._may_capture_in_long_stop else []
-        choices = " or ".join(self._uncovered or [*pending, *loose_choices(self._problem.log)])
+        choices = " or ".join(self._uncovered or loose_choices(self._problem.log))
         return choices and f"the choice {choices}"
 
     def _with_choices(self, why: str) -> str:
@@ -260,12 +245,8 @@ class GuardSearch:
         results = []
         for is_planned in self._plans:
             results.append(self._followed(create(), self._steps(is_planned=is_planned)))
-            if results[-1].kind is not VerdictKind.CONFORMS:
-                continue
-            if may_require_pending_capture(self._problem.log):
-                why = _NOT_COVERED.format("the choice A3 captured")
-                return replace(results[-1], kind=VerdictKind.UNDECIDED, why_undecided=why)
-            return results[-1]
+            if results[-1].kind is VerdictKind.CONFORMS:
+                return results[-1]
         best = max(results, key=_progress)
         if (wrong := best.rejection) is None:
             return replace(best, why_undecided=self._with_choices(best.why_undecided))
@@ -464,7 +445,6 @@ class GuardSearch:
             if self._has_own_choice and self._is_refuted_without_choices(wrong):
                 return True
             has_other_runs = self._history.has_choices or self._has_own_choice
-            has_other_runs |= self._may_capture_in_long_stop
             return not (has_other_runs or needs_unchecked or self._is_too_eager())
         moment = step.moment
         return all(

@@ -14,16 +14,15 @@ from typing import Final, NamedTuple
 from clusckpt.files.hive_prefixes import HIVE
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt_model.key_filters import effective_excludes, fold_paths
-from clusckpt_model.logs.cluster import FAILED, PARTLY_ONLINE, PENDING, Log, Resource
+from clusckpt_model.logs.cluster import FAILED, PARTLY_ONLINE, Log
 from clusckpt_model.logs.definition import shows_copy
-from clusckpt_model.logs.moments import LinePart
-from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.ambiguities import AmbiguityID as A
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.formats.trace import TraceLine
 
 
 class Row(NamedTuple):
@@ -173,7 +172,7 @@ AMBIGUITY_ROWS: Final[Mapping[A, Row]] = {
     # The guards read these choices.
     A.A1: Row(("immediate", "eventual", "optional")),
     A.A2: Row(("not-saved", "saved")),
-    A.A3: Row(("overwritten", "either", "captured")),  # but see `may_require_pending_capture`
+    A.A3: Row(("overwritten", "either", "captured"), loose=["captured"]),
     A.A24: Row(("not-recaptured", "either", "recaptured")),
     A.A25: Row(("fatal", "logged-and-survived"), loose=["fatal"]),
     A.A26: Row(("independent", "all-or-nothing")),
@@ -241,73 +240,3 @@ def uncovered_choices(log: Log) -> list[str]:
 def loose_choices(log: Log) -> list[str]:
     """Return the choices that the guards allow but do not require, as a file names them."""
     return [name for name, choice, row in _rows(log) if choice in row.loose]
-
-
-def may_require_pending_capture(log: Log) -> bool:
-    """Return whether the polls may put a write in a pending state, and the reading captures it.
-
-    The guards allow that capture, but do not require it. Nor does the replay of their run, in which
-    a stop ends with its save. So they can show a violation of such a log, but not a pass.
-    """
-    resources = log.resources.values() if log.reading.captures_pending_changes else ()
-    return any(_has_pending_write(log, resource) for resource in resources)
-
-
-def _has_pending_write(log: Log, resource: Resource) -> bool:
-    """Look for a write in a start that a line shows, or between two signs of a pending state."""
-    is_starting = False  # whether the latest poll shows a start
-    possible: set[str] = set()  # the pending states that the latest line about it suggests
-    of_writes: set[str] = set()  # those in which a write may have come, and that may still last
-    for moment in log.moments:
-        event = moment.line.event
-        if isinstance(event, events.RegistryWrite):
-            key = key_path(event.key, event.view, log.start.platform)
-            if any(overlap(own.path, key) for own in resource.checkpoints):
-                if is_starting:
-                    return True
-                of_writes |= possible
-        elif moment.part is LinePart.EFFECT and _is_about(log, event, resource):
-            if isinstance(event, events.Started) and "OnlinePending" in of_writes:
-                return True
-            is_starting = is_starting and not isinstance(event, events.RunEvent)
-            suggested = _PENDING_AFTER.get(type(event), set())
-            if not isinstance(event, events.RunEvent):  # A request ends no pending state.
-                suggested = suggested | possible
-            of_writes &= suggested
-            possible = suggested
-        if polled := _polled_states(moment.line, resource):
-            if of_writes & polled:
-                return True
-            possible = polled & _BOTH_PENDING
-            is_starting = "OnlinePending" in polled
-            of_writes = set()
-    return False
-
-
-_BOTH_PENDING: Final = {"OnlinePending", "OfflinePending"}
-_PENDING_AFTER: Final[Mapping[type, set[str]]] = {
-    events.OnlineClusterResource: {"OnlinePending"},
-    events.OfflineClusterResource: {"OfflinePending"},
-    events.Stopped: {"OfflinePending"},
-    events.MoveClusterGroup: _BOTH_PENDING,
-    events.FailClusterResource: _BOTH_PENDING,
-    events.NodeCrash: _BOTH_PENDING,
-}
-
-
-def _is_about(log: Log, event: events.Event, resource: Resource) -> bool:
-    if isinstance(event, events.RunEvent):
-        return log.resource_of(event) is resource
-    # A request for another member of the group can reach it through a dependency.
-    is_of_group = isinstance(event, events.NodeCrash) or log.group_of(event) is resource.group
-    return is_of_group and type(event) in _PENDING_AFTER
-
-
-def _polled_states(line: TraceLine, resource: Resource) -> set[str]:
-    """Return the states in which a line may show a resource."""
-    seen = line.observed or Observation()
-    own = {state for name, state in seen.states.items() if fold(name) == fold(resource.name)}
-    group = {
-        state for name, state in seen.groups.items() if fold(name) == fold(resource.group.name)
-    }
-    return own or (_BOTH_PENDING if PENDING in group else group)

@@ -37,8 +37,9 @@ def reduced_to_read(
     if not is_alone or trace.rules.reading.restores_all_or_nothing:
         return None
     excluded = fold_paths(log.reading.product.exclude_keys)
-    if path != root and any(lies_under(path, below) for below in excluded):
-        return None  # A restore keeps a key that has an excluded one below it.
+    is_above_excluded = path != root and any(lies_under(path, below) for below in excluded)
+    if is_above_excluded and not _shows_value(read.line, node, key):
+        return None  # A restore keeps such a key, but none of its values.
     later = {moment.line.number for moment in log.moments if precedes(read, moment)}
     later -= {moment.line.number for moment in log.moments if not precedes(read, moment)}
     lines = []
@@ -63,6 +64,13 @@ def reduced_to_read(
     }
     reduced = prepare(structs.replace(trace.header, registry=registry), lines, trace.rules)
     return replace(reduced, exceptions=trace.exceptions, allows_failures=trace.allows_failures)
+
+
+def _shows_value(line: TraceLine, node: str, key: str) -> bool:
+    """Return whether a line shows some value of a key, and not only whether the key exists."""
+    seen = _only_key(line.observed or Observation(), node, key)
+    values = seen.registry.get(node, {}).get(key) or {}
+    return any(data is not None for data in values.values())
 
 
 def _path(log: Log, write: events.RegistryWrite) -> FoldedPath:
