@@ -24,6 +24,10 @@ def read(node, value, key=KEY):
     return seen(registry={node: {key: {"Who": value}}})
 
 
+def timed(*lines):
+    return [line | {"at": 100 * n, "done": 100 * n + 1} for n, line in enumerate(lines)]
+
+
 def control(verb, **fields):
     code = f"CLUSCTL_RESOURCE_{verb}_REGISTRY_CHECKPOINT"
     call = {"call": "ClusterResourceControl", "resource": "Agent A", "code": code, "returned": 0}
@@ -110,6 +114,9 @@ def write(node):
     return {"call": "RegSetValueEx", "node": node, "key": KEY, "name": "Who", "value": "new"}
 
 
+IS_ON_A1 = seen(owners={"Pay": "A1"})
+TIMEOUT = {"returned": 1460}
+A_IS_ONLINE = seen(states={"Agent A": "Online"})
 A_IS_OFFLINE = seen(states={"Agent A": "Offline"})
 FAILED_START = ONLINE | {"resource": "Agent A", "returned": 5038}
 STOP = ONLINE | {"call": "OfflineClusterResource"}
@@ -141,18 +148,44 @@ WITHOUT_OWNERS = {
         0,
     ),
     "online at the next poll": (
-        [ONLINE, move("B1"), A_IS_OFFLINE, seen(states={"Agent A": "Online"}), *SURVIVES],
+        [ONLINE, move("B1"), A_IS_OFFLINE, A_IS_ONLINE, *SURVIVES],
         0,
     ),
     "online after the next move": (
-        [ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES, seen(states={"Agent A": "Online"})],
+        [ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES, A_IS_ONLINE],
         3,
     ),
     "polled after a timed move": (
+        timed(ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES),
+        3,
+    ),
+    "online within a move that is logged at its end": (
         [
-            line | {"at": 100 * number, "done": 100 * number + 1}
-            for number, line in enumerate([ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES])
+            ONLINE | {"at": 1, "done": 2},
+            move("B1") | {"at": 10, "done": 20},
+            A_IS_OFFLINE | {"at": 30, "done": 30},
+            write("B1") | {"at": 40, "done": 40},
+            A_IS_ONLINE | {"at": 49, "done": 55},
+            move("A1") | {"at": 50, "done": 60},
+            read("A1", "new") | {"at": 70, "done": 70},
         ],
+        3,
+    ),
+    "the polls come first in the file": (
+        [
+            A_IS_OFFLINE | {"at": 30, "done": 30},
+            ONLINE | {"at": 1, "done": 2},
+            move("B1") | {"at": 10, "done": 20},
+            write("B1") | {"at": 40, "done": 40},
+        ],
+        3,
+    ),
+    "online after a move with an error": (
+        [ONLINE, move("B1"), A_IS_OFFLINE, write("B1"), move("A1") | TIMEOUT, A_IS_ONLINE],
+        3,
+    ),
+    "online after a failover that a later poll shows": (
+        timed(ONLINE, move("B1"), A_IS_OFFLINE, write("B1"), A_IS_ONLINE, IS_ON_A1),
         3,
     ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),

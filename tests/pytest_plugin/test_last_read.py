@@ -269,7 +269,7 @@ def test_a_context_manager_after_a_block_is_followed_by_a_read_too(oracle):
     assert "__exit__() and purging()" in oracle.undecided_reason
 
 
-@pytest.mark.parametrize("result", [None, 2, "text", {"moves": 1}, Path("store")])
+@pytest.mark.parametrize("result", [None, {"moves": 1}, Path("store"), object()])
 def test_a_test_may_clean_up_after_a_helper_that_returns_data(oracle, result):
     class Reports(Purges):
         def stats(self):

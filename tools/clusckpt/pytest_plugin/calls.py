@@ -4,12 +4,11 @@ A call is passed on as given, with three conversions: a key loses its hive, a di
 `RawValue`, and the keywords of `CheckpointMachine` become positional if the method has others.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
-from dataclasses import is_dataclass
+from collections.abc import AsyncGenerator, Awaitable, Generator, Iterable, Mapping, Sequence
+from concurrent.futures import Future
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, suppress
 from inspect import Parameter, isfunction
 from os import PathLike, fspath
-from types import NoneType
 from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
@@ -38,7 +37,14 @@ FIELDS: Final = {name: fields for name, (_, fields) in ALL_OPERATIONS.items()} |
 """For each operation, the fields of its event that are its arguments."""
 
 _FIELD_OF_KEYWORD: Final = {"root": "input", "container": "input", "subkey": "key"}
-_PLAIN_DATA: Final = (NoneType, int, float, str, bytes, PathLike, dict, list, tuple, set, frozenset)
+_LAZY_RESULTS: Final = (
+    Awaitable,
+    Future,
+    Generator,
+    AsyncGenerator,
+    AbstractContextManager,
+    AbstractAsyncContextManager,
+)
 _POSITIONAL: Final = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
 
 _Place = int | str
@@ -208,10 +214,10 @@ def is_inherited(call: Call) -> bool:
     )
 
 
-def is_plain_data(result: object) -> bool:
-    """Return whether a result is only data. A coroutine or a context manager does work later."""
-    is_record = is_dataclass(result) and not hasattr(result, "__exit__")
-    return is_record or isinstance(result, _PLAIN_DATA)
+def may_work_later(result: object) -> bool:
+    """Return whether a result, such as a coroutine, does the work of its call when it is used."""
+    # Until Python 3.13, a `Path` is a context manager that does nothing.
+    return isinstance(result, _LAZY_RESULTS) and not isinstance(result, PathLike)
 
 
 def is_refusal(result: object) -> bool:

@@ -45,11 +45,12 @@ class Alternatives:
         rewritten = _RewrittenLines(self, lines)
         return tuple(rewritten) if isinstance(lines, Sequence) else rewritten
 
-    def line(self, line: TraceLine) -> TraceLine:
+    def line(self, line: TraceLine, *, is_new: bool = True) -> TraceLine:
         """Return a line without the states of idle alternatives, or a failed start of one."""
         if not self._optional:
             return line
-        self.idle.note(line)
+        if is_new:
+            self.idle.note(line)
         match line.event:
             case OnlineClusterResource(name) if fold(name) in self._optional and call_failed(line):
                 line = replace(line, event=Observe(), returned=None)
@@ -81,11 +82,14 @@ class Alternatives:
                         yield from names
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class _RewrittenLines:
     alternatives: Alternatives
     lines: Iterable[TraceLine]
+    noted: int = 0  # how many lines the earlier passes have read
 
     def __iter__(self) -> Iterator[TraceLine]:
-        self.alternatives.idle.rewind()
-        return map(self.alternatives.line, self.lines)
+        for count, line in enumerate(self.lines, 1):
+            is_new = count > self.noted
+            self.noted = max(count, self.noted)
+            yield self.alternatives.line(line, is_new=is_new)

@@ -66,11 +66,6 @@ class IdleCheckpoints:
     def _path(self, key: str, view: View = "native") -> FoldedPath:
         return key_path(key, view, self._platform)
 
-    def rewind(self) -> None:
-        """Expect the first line again."""
-        if self._seen_idle:
-            self._seen_idle.rewind()
-
     def note(self, line: TraceLine) -> None:
         """Record the keys that a line uses, a checkpoint that it may add, and what is idle."""
         if not self._seen_idle:

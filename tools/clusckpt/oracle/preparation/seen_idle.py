@@ -30,7 +30,7 @@ class _Sighting(NamedTuple):
 
 
 class SeenIdle:
-    """Follows the owners and the states that the lines of a trace give, in file order."""
+    """Follows the owners and the states that the lines of a trace give, in the order of times."""
 
     def __init__(self, header: Header) -> None:
         """Take a header that still has its dependency sets."""
@@ -44,18 +44,30 @@ class SeenIdle:
         self._sightings: set[_Sighting] = set()
         # By alternative, the polls since the last request that a later poll can still withdraw.
         self._recent = defaultdict[Folded, set[_Sighting]](set)
+        # Those that a poll without the owner has withdrawn. An unexplained new owner undoes that.
+        self._withdrawn = defaultdict[Folded, set[_Sighting]](set)
         self._requests = defaultdict[Folded, set[tuple[float, float]]](set)  # by group
-        self.rewind()
-
-    def rewind(self) -> None:
-        """Expect the first line."""
-        groups = self._start.groups
-        self._owners = {name: frozenset({group.owner}) for name, group in groups.items()}
+        self._owners = {name: frozenset({group.owner}) for name, group in state.groups.items()}
         self._online: set[Folded] = set()
-        self._sightings.update(*self._recent.values())
-        self._recent.clear()
+        self._unsorted: list[TraceLine] = []  # the latest lines with a time, not yet followed
 
     def read(self, line: TraceLine) -> None:
+        """Take the next line of the file."""
+        seen = line.observed or Observation()
+        is_poll = seen.states or seen.owners or seen.groups
+        if line.at is None:
+            self._follow_unsorted()
+            self._follow(line)
+        elif is_poll or line.event.traits.can_change("states", "owners"):
+            self._unsorted.append(line)
+
+    def _follow_unsorted(self) -> None:
+        """Logs can be concatenated, and a call can be logged when it returns."""
+        for line in sorted(self._unsorted, key=_time):
+            self._follow(line)
+        self._unsorted.clear()
+
+    def _follow(self, line: TraceLine) -> None:
         """Record each alternative that a line shows as stopped while a dependent is online."""
         seen = line.observed or Observation()
         self._follow_call(line)
@@ -78,6 +90,7 @@ class SeenIdle:
 
         Within a start, a stop or a move, an alternative that works is offline too.
         """
+        self._follow_unsorted()
         found = set()
         for name, owners, times in self._sightings.union(*self._recent.values()):
             if (name, owners) in found:
@@ -92,16 +105,25 @@ class SeenIdle:
 
     def _follow_call(self, line: TraceLine) -> None:
         event = line.event
-        if call_failed(line) or not event.traits.can_change("states", "owners"):
+        if not event.traits.can_change("states", "owners"):
             return
-        name = resource_of(event)
         node = fold(getattr(event, "node", None) or "")
-        named = fold(getattr(event, "group", "")) or self._groups.get(name)
+        named = fold(getattr(event, "group", "")) or self._groups.get(resource_of(event))
         groups = [named] if named else [*self._owners]
         if isinstance(event, events.NodeCrash):
             groups = [group for group in groups if node in self._owners[group]]
-        for alternative in [own for own in self._recent if self._groups[own] in groups]:
-            self._sightings |= self._recent.pop(alternative)
+        # A move may have taken place despite its error.
+        if not call_failed(line) or isinstance(event, events.MoveClusterGroup):
+            for group in groups:
+                self._sightings |= self._take(self._recent, group)
+                self._take(self._withdrawn, group)
+        if not call_failed(line):
+            self._follow_effect(line, groups, node if named else None)
+
+    def _follow_effect(self, line: TraceLine, groups: list[Folded], node: Folded | None) -> None:
+        """Follow a call that has not failed. `node` is where it puts its one group, if anywhere."""
+        event = line.event
+        name = resource_of(event)
         is_finished = not may_be_pending(line)
         if isinstance(event, events.OnlineClusterResource):
             self._online |= {name} if is_finished else set()
@@ -110,13 +132,15 @@ class SeenIdle:
         for group in groups:
             if line.at is not None and line.done is not None:
                 self._requests[group].add((line.at - self._skew, line.done + self._skew))
-            if named and node and has_succeeded(line):
+            if node and has_succeeded(line):
                 self._owners[group] = frozenset({node})
             elif event.traits.can_change("owners") or isinstance(event, events.FailClusterResource):
                 self._owners[group] = frozenset(self._start.nodes)
 
     def _follow_poll(self, seen: Observation) -> None:
         for group, node in seen.owners.items():
+            withdrawn = self._take(self._withdrawn, fold(group))
+            self._sightings |= {old for old in withdrawn if fold(node) not in old.owners}
             self._owners[fold(group)] = frozenset({fold(node)})
         for group, state in seen.groups.items():
             if state not in {ONLINE, PARTLY_ONLINE}:
@@ -125,5 +149,19 @@ class SeenIdle:
             (self._online.add if state == ONLINE else self._online.discard)(fold(name))
             if state == ONLINE and (recent := self._recent.get(fold(name))):
                 # It came online by itself, so it was on its way there when it was seen offline.
-                owners = self._owners[self._groups[fold(name)]]
-                recent -= {sighting for sighting in recent if owners <= sighting.owners}
+                group = self._groups[fold(name)]
+                withdrawn = {old for old in recent if self._owners[group] <= old.owners}
+                recent -= withdrawn
+                if group not in map(fold, seen.owners):
+                    self._withdrawn[fold(name)] |= withdrawn
+
+    def _take(self, sightings: dict[Folded, set[_Sighting]], group: Folded) -> set[_Sighting]:
+        """Remove and return the sightings of a group's alternatives."""
+        names = [name for name in sightings if self._groups[name] == group]
+        return set[_Sighting]().union(*map(sightings.pop, names))
+
+
+def _time(line: TraceLine) -> float:
+    """A poll of states alone comes after each request that it overlaps, whose work it may show."""
+    is_poll = isinstance(line.event, events.Observe) and line.observed and not line.observed.owners
+    return (line.done if is_poll else None) or line.at or 0
