@@ -14,7 +14,7 @@ from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.testkit import conformance
 from clusckpt.testkit.conformance import Budget, Plan, execute, run
 from clusckpt.testkit.conformance.generators.shapes import Shape
-from clusckpt.testkit.conformance.suites.shape_search import run_duty_programs
+from clusckpt.testkit.conformance.suites.shape_search import MAX_FAULTS_IN_A_ROW, run_duty_programs
 from clusckpt.testkit.systems.methods import method_of
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.objects import ReportingSystem
@@ -99,6 +99,29 @@ def test_a_deletion_in_the_root_itself_is_tested_without_any_feature():
                 self.copies[r][root][root] = old | self.copies[r][root][root]
 
     assert duty_runs(SaveMergesRoot)[0][-1].violation
+
+
+@pytest.mark.parametrize("is_apart", [False, True])
+def test_a_shared_key_gets_its_first_copy_although_another_instance_runs(is_apart):
+    class ReliesOnTheOther(Cluster):
+        def _first_copy(self, r, root):
+            running = [x for x in self.roots if x != r and self.status[x] == "Online"]
+            nodes = [self._node(x) for x in running if root in self.roots[x]]
+            if not any((node != self._node(r)) == is_apart for node in nodes):
+                super()._first_copy(r, root)
+
+    assert duty_runs(ReliesOnTheOther, rules=[RuleID.KB_CAPTURE_AT_ADD])[0][-1].violation
+
+
+def test_the_programs_end_if_a_system_keeps_failing():
+    class Broken(Cluster):
+        def online(self, _resource):
+            raise OSError
+
+    runs, untested = duty_runs(Broken)
+
+    assert len(runs) == MAX_FAULTS_IN_A_ROW
+    assert untested == {*Shape}
 
 
 class TwoNodes(Cluster):

@@ -171,6 +171,25 @@ def remove_and_add(program: ShapedBuilder) -> None:
     program.probe()
 
 
+def add_shared(program: ShapedBuilder) -> None:
+    """Take the first copy from the owner, wherever another instance runs or has stopped."""
+    for other in program.sharing:
+        for is_apart, is_running in (False, True), (True, True), (True, False):
+            program.call("remove_checkpoint", program.name, program.root)
+            node = program.away() if is_apart and other.group != program.group else program.owner
+            if is_running:
+                program.call("move", other.group, node)
+            else:
+                program.call("offline", other.name)
+            program.write(node, program.root)
+            program.call("wait")
+            program.write(program.owner, program.root, "v")
+            program.call("add_checkpoint", program.name, program.root)
+            program.end_without_save()
+        program.call("online", other.name)
+        program.call("online", program.name)  # It may depend on the other.
+
+
 def _move_away(program: ShapedBuilder, others: Iterable[Resource]) -> None:
     for other in others:
         if other.group != program.group:
@@ -229,6 +248,7 @@ DUTIES: Final[Mapping[Duty, _Scope]] = {
     containers: _Scope(("generate_keys", "add_crypto_checkpoint"), _KEYS | _DELETION | _BACKUP),
     back_up: _Scope(("back_up",), _BACKUP),
     remove_and_add: _Scope(_LISTS, _REMOVAL),
+    add_shared: _Scope((*_LISTS, "move", "offline"), _REMOVAL),
     delete: _Scope(("delete_resource", "create_resource"), _DELETION | _BACKUP),
     restore_again: _Scope(("back_up", "restore_backup"), _BACKUP),
     drop_nothing_else: _Scope((), _REMOVAL | _DELETION | _BACKUP),
@@ -265,7 +285,7 @@ PROGRAMS: Final = (
     *_pairings(
         {Shape.NESTED_ROOTS}, (*_CHANGES, ignore_earlier_owner, store_nested), _DATABASE[1:]
     ),
-    *_pairings({Shape.SHARED_KEY}, _CHANGES, (*_DATABASE, drop_nothing_else)),
+    *_pairings({Shape.SHARED_KEY}, (*_CHANGES, add_shared), (*_DATABASE, drop_nothing_else)),
     *_pairings({Shape.SHARED_KEY, *_SECOND_KEY}, (overwrite,)),
     *_pairings({Shape.SHARED_KEY, *_EVENTFUL, *_REPEATED}, (overwrite,)),
     # Most duties give the root a copy, so they need programs of their own.
