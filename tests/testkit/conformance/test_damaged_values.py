@@ -16,6 +16,7 @@ from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit import conformance
 from clusckpt.testkit.conformance import Budget, Plan, run
 from clusckpt.testkit.conformance.generators.awkward_data import ORDINARY, catalogue
+from clusckpt.testkit.conformance.programs.sandbox import Sandbox
 from clusckpt.testkit.conformance.reports.report import dump_report
 from clusckpt.testkit.exclusions import start_without
 from clusckpt.testkit.systems.objects import ReportingSystem
@@ -264,6 +265,27 @@ def test_no_reset_has_an_excluded_value():
             return [(name, value)]
 
     assert conform(RejectsNumbers).verdict == "conforms"
+
+
+def test_the_probe_of_unknown_types_uses_no_excluded_name():
+    class LosesUnknownTypes(Correct):
+        excluded_inputs = (lambda _key, name, _value: len(name) == 1,)
+
+        def set_value(self, node, key, name, value):
+            assert len(name) != 1
+            super().set_value(node, key, name, value)
+
+        def save(self, _key, name, value):
+            return [] if self.to_bytes(value)[0] > 11 else [(name, value)]
+
+    assert conform(LosesUnknownTypes).verdict == "violates"
+
+
+def test_a_predicate_leaves_the_root_under_a_key_prefix_too():
+    class SkipsRoot(ThreeDefects):
+        excluded_inputs = (lambda key, _name, _value: key == "Software\\Test\\App",)
+
+    assert conform(SkipsRoot, sandbox=Sandbox.under("Software\\Test")).verdict == "violates"
 
 
 def test_an_empty_key_gets_no_excluded_value():

@@ -42,6 +42,7 @@ from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT, Walk
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
 from clusckpt.testkit.conformance.programs.sandbox import Sandbox
 from clusckpt.testkit.exclusions import (
+    ORDINARY_KEY,
     calls_without,
     excluding,
     own_predicates,
@@ -151,7 +152,8 @@ class Driver(Settings, Operations):
         """Validate a start, and remove from it what the system must not be given."""
         header = checked_header(type(self).__name__, Program(start, ()).header)
         flat = without_dependency_sets(header.cluster)
-        allowed = start_without(self._excluded, ResetParams(flat, header.registry))
+        ordinary_key = Sandbox.under(self.key_prefix or None).key(ORDINARY_KEY)
+        allowed = start_without(self._excluded, ResetParams(flat, header.registry), ordinary_key)
         return self._confined(Program(allowed, ()))
 
     def _reset_through_adapter(self, start: ResetParams) -> None:

@@ -49,7 +49,7 @@ _NUMBER_BYTES: Final[dict[int, int]] = {
     RegistryType.REG_DWORD_BIG_ENDIAN: 4,
     RegistryType.REG_QWORD: 8,
 }
-_ORDINARY_KEY: Final = "Software\\App"
+ORDINARY_KEY: Final = "Software\\App"
 _ORDINARY: Final[dict[str, WrittenValue]] = {"v": 1, "Port": "x", "": RawValue("REG_BINARY", "07")}
 
 
@@ -92,7 +92,7 @@ def is_excluded(
     return bool(exclusions) and (
         not kinds_of(key, name, value).isdisjoint(exclusions)
         or any(
-            matches(test, key) and not (is_only_key and matches(test, _ORDINARY_KEY))
+            matches(test, key) and not (is_only_key and matches(test, ORDINARY_KEY))
             for test in predicates_in(exclusions)
         )
     )
@@ -182,13 +182,22 @@ def _is_malformed(data: Value, text: str) -> bool:
     return not is_valid or body == text or body.endswith("\0") or is_bad_list
 
 
-def start_without(kinds: Collection[Exclusion], start: ResetParams) -> ResetParams:
-    """Return an initial state without the roots, keys and values of some kinds."""
+def start_without(
+    kinds: Collection[Exclusion], start: ResetParams, ordinary_key: str = ORDINARY_KEY
+) -> ResetParams:
+    """Return an initial state without the roots, keys and values of some kinds.
+
+    The root `ordinary_key` always stays. Under a key prefix, it is another one.
+    """
     if not kinds:
         return start
     resources = []
     for resource in start.cluster.resources:
-        roots = [r for r in resource.registry_checkpoints if not is_excluded(kinds, r.key)]
+        roots = [
+            root
+            for root in resource.registry_checkpoints
+            if root.key == ordinary_key or not is_excluded(kinds, root.key)
+        ]
         kept = roots[: MAX_ROOTS if "large-trees" in kinds else None]
         resources.append(replace(resource, registry_checkpoints=tuple(kept)))
     named = {root.key for resource in resources for root in resource.registry_checkpoints}
@@ -204,7 +213,7 @@ def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[st
     for key, values in tree.items():
         allowed = (item for item in values.items() if not is_excluded(kinds, key, *item))
         has_room = limit is None or key in roots or len(kept.keys() - roots) < limit
-        if has_room and not is_excluded(kinds, key):
+        if has_room and (key in roots or not is_excluded(kinds, key)):
             contents = dict(islice(allowed, limit)) or _filler(kinds, key)
             if contents or "empty-keys" not in kinds:
                 kept[key] = contents

@@ -28,6 +28,7 @@ from clusckpt.testkit.conformance.execution.whole_trees import observe
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
 from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.exclusions import (
+    ORDINARY_KEY,
     Predicate,
     calls_without,
     start_without,
@@ -107,7 +108,8 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
         may_omit=may_omit(system, capabilities) and not sparing,
     )
     excluded = (*capabilities.excluded_inputs, *predicates) if reset else ()
-    program = replace(program, start=start_without(excluded, program.start))
+    allowed = start_without(excluded, program.start, sandbox.key(ORDINARY_KEY))
+    program = replace(program, start=allowed)
     confined = sandbox.confine(program)
     fault = None
     refused = list[Fault]()

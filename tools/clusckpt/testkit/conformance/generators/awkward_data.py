@@ -17,7 +17,7 @@ from clusckpt.testkit.conformance.execution.whole_trees import observe
 from clusckpt.testkit.conformance.programs.alphabets import TOKENS, is_key_name, is_value_name
 from clusckpt.testkit.conformance.programs.contents import NAME_POOL, VALUE_POOL
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.exclusions import MAX_ITEMS, Exclusion, is_excluded, kinds_of
+from clusckpt.testkit.exclusions import MAX_ITEMS, Exclusion, is_excluded, kinds_of, start_without
 from clusckpt.testkit.systems.system import FaultKind, Restartable, SystemFault, SystemUnderTest
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import SEPARATOR, fold
@@ -234,7 +234,10 @@ def catalogue_programs(
 
 
 def unwritable_kinds(
-    system: SystemUnderTest, capabilities: Capabilities, programs: Sequence[Program]
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    programs: Sequence[Program],
+    exclusions: Collection[Exclusion],
 ) -> Iterator[InputKind]:
     """Yield the kinds of data in confined programs that a system cannot even write and read back.
 
@@ -247,8 +250,14 @@ def unwritable_kinds(
     writes = [e for p in programs for e in p.events if isinstance(e, events.RegSetValueEx)]
     kind: InputKind
     for kind in ("malformed-data", "unknown-types"):
-        own = [replace(e, name="v") for e in writes if kind in kinds_of("", "v", e.value)]
-        if own and _cannot_write(system, capabilities, programs[0].start, own):
+        own = [
+            e if is_excluded(exclusions, e.key, "v", e.value) else replace(e, name="v")
+            for e in writes
+            if kind in kinds_of("", "v", e.value)
+        ]
+        if not own:
+            continue
+        if _cannot_write(system, capabilities, start_without(exclusions, programs[0].start), own):
             yield kind
 
 

@@ -41,13 +41,11 @@ def prepare_catalogue(session: Session, start: ResetParams) -> list[Program]:
     excluded = (*own.excluded_inputs, *session.predicates)
     programs = catalogue_programs(start, excluded)
     session.excluded_values.add_catalogue(start, excluded)
-    allowed = start_without(excluded, start)
     try:
-        probes = [replace(program, start=allowed) for program in programs]
-        unwritable = [*unwritable_kinds(session.system, own, probes)]
+        unwritable = [*unwritable_kinds(session.system, own, programs, excluded)]
         session.capabilities = excluding(own, unwritable)
     except SystemFault as error:
-        session.recover(error.fault, allowed)
+        session.recover(error.fault, start_without(excluded, start))
     return programs
 
 
