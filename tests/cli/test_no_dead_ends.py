@@ -100,7 +100,9 @@ def test_a_diff_says_why_it_renames_although_owners_were_asked_for():
         "--file exports/N1.reg exports/N2.reg",
         "--file 'exports/*.reg'",
         "exports/N2.reg --file exports/N1.reg",
-        "exports",
+        "exports/",
+        "'exports/*.reg'",
+        "--file cluster.txt 'exports/*.reg'",
     ],
 )
 def test_explain_reads_every_file(files):
@@ -112,17 +114,23 @@ def test_explain_reads_every_file(files):
     assert "according to exports/N2.reg" in text
 
 
-def test_explain_reads_every_folder_and_refuses_a_mistyped_file(tmp_path):
+def test_explain_reads_every_folder(tmp_path):
     for node in "N1", "N2":
         (tmp_path / node).mkdir()
         shutil.copy(f"exports/{node}.reg", tmp_path / node)
     facts = "explain --key 'SOFTWARE\\Acme\\Portal' --setting Port --then failover --file"
 
     _, text = printed(f"{facts} {tmp_path}/N1 {tmp_path}/N2")
-    status, error = printed(f"{facts} exports/N1.reg exports/N2.rge")
 
     assert "N2.reg" in text
-    assert (status, "N2.rge" in error) == (2, True)
+
+
+@pytest.mark.parametrize("word", ["exports/N2.rge", "00000002.CPT", "exprots/", "exports"])
+def test_explain_warns_of_a_path_that_it_takes_as_the_description(word):
+    status, text = printed(f"explain {word} --file exports/N1.reg --setting Port --then failover")
+
+    assert status == 3
+    assert f'"{word}" is taken as the description' in text
 
 
 def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
@@ -144,13 +152,25 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
         ("wrap-inside-or.txt", 3),
         ("wrap-without-or.txt", 0),
         ("cut-name-without-or.txt", 0),
+        ("cut-name-trimmed.txt", 0),  # An editor has removed the spaces after a cut name.
         ("cut-name-elsewhere.txt", 1),
+        ("two-cut-names.txt", 1),  # Each row shows the group of its own resource.
+        ("cut-in-both-tables.txt", 1),
+        ("wrapped-name.txt", 1),
         ("blank-type.txt --fail-on advice", 3),
     ],
 )
 def test_a_damaged_row_leaves_open_only_what_it_may_hold(command, status, tmp_path):
     assert printed(f"review {command}")[0] == status
     assert printed(f"review {command} --stand-ins {tmp_path}/names.json")[0] == status
+
+
+def test_a_certain_collision_gets_a_repair_beside_a_doubted_one():
+    status, text = printed("review doubted-and-certain.txt")
+
+    assert status == 1
+    assert "internal error" not in text
+    assert "repair" in text
 
 
 @pytest.mark.parametrize("name", ["edit.ps1", "edit.cmd"])

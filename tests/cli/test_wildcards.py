@@ -37,12 +37,3 @@ def test_explain_expands_a_wildcard_into_repeated_file_options(
 
     assert expand_wildcards(["explain", "*", "--file", "*.reg"]) == ["explain", "*", *both]
     assert expand_wildcards(["explain", "--file=N?.reg"]) == ["explain", *both]
-
-
-@pytest.mark.parametrize(
-    ("word", "is_file"), [("N3.reg", True), ("LOG.TXT", True), ("Acme.Port", False)]
-)
-def test_a_word_after_a_file_may_be_a_missing_file_or_a_description(word, is_file):
-    expanded = expand_wildcards(["explain", "--file", "N1.reg", word])
-
-    assert expanded[3:] == (["--file", word] if is_file else [word])

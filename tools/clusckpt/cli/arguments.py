@@ -1,7 +1,6 @@
 """Process arguments before a command runs: expand wildcards and reject conflicting paths."""
 
 import os
-import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from glob import glob
@@ -104,10 +103,6 @@ def _raise_conflict(path: Path, name: str, used: Path, other: str) -> None:
     raise UnusableInput(str(path), None, problem, allowed, f"choose another path for {option}")
 
 
-_WORD_WITH_EXTENSION = re.compile(r"([^-\s]\S*)\.([A-Za-z]{2,5})")
-_INPUT_EXTENSIONS = {"csv", "json", "jsonl", "log", "reg", "txt", "xml", "yaml", "yml"}
-
-
 def expand_wildcards(arguments: Sequence[str]) -> list[str]:
     """Expand wildcards on Windows, where the shell leaves that to the program.
 
@@ -128,29 +123,22 @@ def _expand_file_options(arguments: Sequence[str]) -> Iterator[str]:
     for argument in rest:
         option, equals, value = argument.partition("=")
         if option == "--file" and (value := value if equals else next(rest, "")):
-            for file in [value] if is_existing_file(value) else _matching_files(value):
-                yield from (option, file)
-            follows_file = True
-        elif follows_file and (is_existing_file(argument) or _is_missing_file(argument)):
-            # The shell has expanded a pattern, or the user has listed several files.
-            yield from ("--file", argument)
+            files = existing_files(value) or [value]
         else:
-            follows_file = False
+            # The shell has expanded a pattern, or the user has listed several files.
+            files = existing_files(argument) if follows_file else []
+        follows_file = bool(files)
+        if not files:
             yield argument
+        for file in files:
+            yield from ("--file", file)
 
 
-def _is_missing_file(text: str) -> bool:
-    """Tell a mistyped file, such as `N3.reg` or `N2.rge`, from a description like `Acme.Port`."""
-    if not (word := _WORD_WITH_EXTENSION.fullmatch(text)):
-        return False
-    stem, extension = word.groups()
-    has_namesake = any(is_existing_file(f"{stem}.{other}") for other in _INPUT_EXTENSIONS)
-    return has_namesake or extension.lower() in _INPUT_EXTENSIONS
-
-
-def is_existing_file(text: str) -> bool:
-    """Return whether a text names a file or a folder. It may be too long for that, or invalid."""
-    return os.path.exists(text)  # noqa: PTH110 - `Path.exists` raises for a long name
+def existing_files(text: str) -> list[str]:
+    """Return the file or folder that a text names, or those that it matches as a pattern."""
+    # `Path.exists` raises an exception for a long name.
+    files = [text] if os.path.exists(text) else _matching_files(text)  # noqa: PTH110
+    return [*filter(os.path.exists, files)]
 
 
 def _matching_files(argument: str) -> Iterator[str]:

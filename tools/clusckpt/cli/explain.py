@@ -3,6 +3,7 @@
 This module reads options and files and writes the report. The diagnosis is in `clusckpt.explain`.
 """
 
+import re
 import sys
 from collections.abc import Sequence
 from dataclasses import replace
@@ -13,7 +14,7 @@ from typing import Annotated, Any, Final
 import msgspec
 import typer
 
-from clusckpt.cli.arguments import is_existing_file
+from clusckpt.cli.arguments import existing_files
 from clusckpt.cli.explain_questions import (
     ask_facts,
     ask_names,
@@ -22,7 +23,7 @@ from clusckpt.cli.explain_questions import (
     read_typed_key,
 )
 from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import errors_field, open_report, write_json
+from clusckpt.cli.output import errors_field, open_report, stderr_console, write_json
 from clusckpt.design.plans import key_path, physical_key
 from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.explain import containers
@@ -50,6 +51,8 @@ from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 
 _HEAD_BYTES: Final = 65_536
+_LIKE_A_PATH: Final = re.compile(r"\S*[/*]\S*|\S+\.\w+|\.\\\S+|.+[/\\]")
+"""One word with a slash, a wildcard, an extension or a leading `.\\`, or a folder's final slash."""
 
 
 class Answer(StrEnum):
@@ -181,10 +184,8 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         started_outside=started_outside.fact,
         alternates=alternates.fact,
     )
-    # A file says nothing as text. An empty folder may just have the name of a service.
-    is_path = question and is_existing_file(question)
-    if question and is_path and (Path(question).is_file() or any(Path(question).glob("*"))):
-        files = [*(files or ()), Path(question)]
+    if question and (more_files := _files_in_place_of(question)):
+        files = [*(files or ()), *more_files]
         question = None
     values = list(map(_node_value, now or ()))
     trace_paths = [path for path in files or () if path.is_file() and _is_trace(path)]
@@ -218,6 +219,21 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     if reg is not None:
         write_stored_copy(reg, incident, inputs)
     raise typer.Exit(write_answer(incident, inputs, form, output))
+
+
+def _files_in_place_of(description: str) -> list[Path]:
+    """Return the files that a description names. Warn if it only looks like a path."""
+    paths = [*map(Path, existing_files(description))]
+    looks_like_path = _LIKE_A_PATH.fullmatch(description)
+    # A plain word may be the name of a service, which can have a folder of that name.
+    if paths and (looks_like_path or not paths[0].is_dir()):
+        return paths
+    if paths or looks_like_path:
+        stderr_console().print(
+            f"warning: {quoted(description)} is taken as the description, and not read; "
+            "if it is a file or a folder, give its path with --file"
+        )
+    return []
 
 
 def _warn_of_replaced_names(given: Names, used: Names) -> None:

@@ -274,8 +274,18 @@ def _check_repaired(cluster: Cluster, analysis: Analysis, repairs: Iterable[Repa
         if repair.refusal
     ]
     repaired = repaired_cluster(cluster, repairs)
-    for conflict in find_conflicts(repaired, replicates=analysis.replicates).conflicts:
-        if not any(names.issuperset(conflict.resources) for names in refused):
+    left = [
+        conflict
+        for conflict in find_conflicts(repaired, replicates=analysis.replicates).conflicts
+        if not any(names.issuperset(conflict.resources) for names in refused)
+    ]
+    if not left:
+        return
+    # A review takes the pairs that a damaged row puts in doubt out of the analysis.
+    before = find_conflicts(cluster, replicates=analysis.replicates).conflicts
+    doubted = {pair.resources for pair in before} - {pair.resources for pair in analysis.conflicts}
+    for conflict in left:
+        if conflict.resources not in doubted:
             message = f"{conflict.resources} still collide at {conflict.key.text} after the repair"
             raise ModelBug(message)
 

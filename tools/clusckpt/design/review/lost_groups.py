@@ -6,7 +6,8 @@ one resource of a pair, it may keep the two apart.
 
 import re
 from bisect import bisect_left
-from collections.abc import Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
 
 from msgspec.structs import replace
@@ -33,28 +34,68 @@ def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, f
         matching = [name for name, text in groups.items() if text.startswith(start)]
         return frozenset(matching or groups)
 
-    names = sorted([*resources, *(fold(row.name) for row in rows if row.shows == "owners")])
-    starts: dict[str, set[str]] = {}
+    owner_rows = [row for row in rows if row.shows == "owners"]
+    shown = _ShownGroups([*resources, *(row.name for row in owner_rows)], rows)
     for row in rows:
         if row.shows == "group":
-            name = fold(row.name) if fold(row.name) in resources else NAMELESS
-            # Otherwise it may be two rows, and show the group of only one.
-            is_one_row = name or _begins_a_name(row.name, names)
-            starts.setdefault(name, set()).add(_visible_group(row) if is_one_row else "")
-    found = {name: frozenset[str]().union(*map(beginning_with, starts[name])) for name in starts}
-    of_any = found.get(NAMELESS, frozenset())
+            shown.add(row, is_whole=fold(row.name) in resources)
+
+    def groups_of(name: str) -> frozenset[str]:
+        return frozenset[str]().union(*map(beginning_with, shown.of(name)))
+
     lost = (r.name for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP))
-    possible = {name: found.get(fold(name), of_any) for name in lost}
-    if any(_may_limit(row, cluster) and fold(row.name) not in resources for row in rows):
-        possible[NAMELESS] = of_any
+    possible = {name: groups_of(name) for name in lost}
+    limits = (row for row in owner_rows if fold(row.name) not in resources)
+    nameless = {row.name for row in limits if _may_limit(row, cluster)}
+    possible[NAMELESS] = frozenset[str]().union(*map(groups_of, nameless))
     return {name: candidates for name, candidates in possible.items() if candidates}
 
 
-def _begins_a_name(cell: str, names: Sequence[str]) -> bool:
-    """Return whether a cell is a cut form of one of some sorted names."""
-    start, *lost = re.split(ELLIPSIS, fold(cell))
-    index = bisect_left(names, start)
-    return bool(lost) and any(name.startswith(start) for name in names[index : index + 1])
+class _ShownGroups:
+    """The beginnings of the groups in damaged rows, by the resources that a row may be about.
+
+    Two cut names may be the same if they agree as far as the shortest one is visible.
+    """
+
+    def __init__(self, names: Iterable[str], rows: Iterable[DamagedRow]) -> None:
+        self._names = sorted(map(_without_spaces, names))
+        cut = (row.name for row in rows if row.shows in {"group", "owners"} and _is_cut(row.name))
+        self._length = min(filter(None, map(len, map(_visible, cut))), default=None)
+        self._by_name = defaultdict[Folded, set[str]](set)
+        self._by_start = defaultdict[str, set[str]](set)
+        self._of_any: set[str] = set()  # in rows that may be about any resource
+        self._of_unnamed: set[str] = set()  # in all rows without a whole name
+
+    def add(self, row: DamagedRow, *, is_whole: bool) -> None:
+        """Record a row. `is_whole` is true if it has the whole name of a resource."""
+        group = _visible(row.cells[0].partition(NEXT_COLUMN)[2])
+        if is_whole:
+            self._by_name[fold(row.name)].add(group)
+            return
+        if not self._fits_a_name(row.name):
+            group = ""  # It may be two rows, and show the group of only one.
+            self._of_any.add(group)
+        elif start := _visible(row.name)[: self._length]:
+            self._by_start[start].add(group)
+        else:
+            self._of_any.add(group)
+        self._of_unnamed.add(group)
+
+    def of(self, name: str) -> set[str]:
+        """Return the groups in the rows that may be about a resource. Its name may be cut too."""
+        if own := self._by_name.get(fold(name)):
+            return own
+        similar = self._by_start.get(_visible(name)[: self._length])
+        return similar | self._of_any if similar else self._of_unnamed
+
+    def _fits_a_name(self, cell: str) -> bool:
+        """Return whether a cell is a cut or wrapped form of a known name."""
+        start = _visible(cell)
+        index = bisect_left(self._names, start)
+        following = self._names[index : index + 1]
+        if _is_cut(cell):
+            return any(name.startswith(start) for name in following)
+        return bool(start) and following == [start]
 
 
 def _without_spaces(name: str) -> str:
@@ -62,9 +103,12 @@ def _without_spaces(name: str) -> str:
     return fold(name).replace(" ", "")
 
 
-def _visible_group(row: DamagedRow) -> str:
-    """Return the beginning of the group's name."""
-    cell = row.cells[0].partition(NEXT_COLUMN)[2]
+def _is_cut(cell: str) -> bool:
+    return re.search(ELLIPSIS, cell) is not None
+
+
+def _visible(cell: str) -> str:
+    """Return the beginning of a name that a cell shows."""
     return _without_spaces(re.split(ELLIPSIS, cell)[0])
 
 
