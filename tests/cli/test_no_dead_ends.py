@@ -1,5 +1,6 @@
 """Each command takes the files that our guides collect, and advises only what can help."""
 
+import json
 import shlex
 import shutil
 from pathlib import Path
@@ -157,12 +158,33 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
         ("two-cut-names.txt", 1),  # Each row shows the group of its own resource.
         ("cut-in-both-tables.txt", 1),
         ("wrapped-name.txt", 1),
+        ("cut-names-of-two-widths.txt", 1),
+        ("cut-owners-show-every-node.txt", 1),
+        ("wrapped-in-both-tables.txt", 1),
+        ("wide-name-trimmed.txt", 0),
         ("blank-type.txt --fail-on advice", 3),
     ],
 )
 def test_a_damaged_row_leaves_open_only_what_it_may_hold(command, status, tmp_path):
     assert printed(f"review {command}")[0] == status
     assert printed(f"review {command} --stand-ins {tmp_path}/names.json")[0] == status
+
+
+def test_no_repair_narrows_a_group_that_a_lost_disk_may_limit():
+    _, text = printed("review lost-disk-limits-repair.txt --repair owners --format json")
+    repairs = [finding["repair"] for finding in json.loads(text)["findings"]]
+
+    assert any(repair["names"] for repair in repairs)
+    assert not any(repair.get("owners") for repair in repairs)
+
+
+def test_explain_overwrites_no_file_that_is_given_as_the_description(tmp_path):
+    export = Path(shutil.copy("exports/N1.reg", tmp_path))
+
+    status, _ = printed(f"explain {export} --setting Port --then failover --output {export}")
+
+    assert status == 2
+    assert export.read_bytes() == Path("exports/N1.reg").read_bytes()
 
 
 def test_a_certain_collision_gets_a_repair_beside_a_doubted_one():

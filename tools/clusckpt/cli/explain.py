@@ -14,7 +14,7 @@ from typing import Annotated, Any, Final
 import msgspec
 import typer
 
-from clusckpt.cli.arguments import existing_files
+from clusckpt.cli.arguments import existing_files, reject_path_conflicts
 from clusckpt.cli.explain_questions import (
     ask_facts,
     ask_names,
@@ -51,8 +51,10 @@ from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 
 _HEAD_BYTES: Final = 65_536
-_LIKE_A_PATH: Final = re.compile(r"\S*[/*]\S*|\S+\.\w+|\.\\\S+|.+[/\\]")
-"""One word with a slash, a wildcard, an extension or a leading `.\\`, or a folder's final slash."""
+_LIKE_A_PATH: Final = re.compile(
+    r"(?!HK)[!-~]*[/\\*][!-~]*|\S+\.\w+|.+\.(?:cpt|reg|txt)", re.IGNORECASE
+)
+"""One word with a separator, a wildcard or an extension, or any text that ends like our inputs."""
 
 
 class Answer(StrEnum):
@@ -185,6 +187,7 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         alternates=alternates.fact,
     )
     if question and (more_files := _files_in_place_of(question)):
+        reject_path_conflicts({"files": more_files, "output": output, "reg": reg})
         files = [*(files or ()), *more_files]
         question = None
     values = list(map(_node_value, now or ()))
@@ -224,11 +227,10 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
 def _files_in_place_of(description: str) -> list[Path]:
     """Return the files that a description names. Warn if it only looks like a path."""
     paths = [*map(Path, existing_files(description))]
-    looks_like_path = _LIKE_A_PATH.fullmatch(description)
     # A plain word may be the name of a service, which can have a folder of that name.
-    if paths and (looks_like_path or not paths[0].is_dir()):
+    if paths and not (paths[0].is_dir() and paths[0].name == description):
         return paths
-    if paths or looks_like_path:
+    if paths or _LIKE_A_PATH.fullmatch(description):
         stderr_console().print(
             f"warning: {quoted(description)} is taken as the description, and not read; "
             "if it is a file or a folder, give its path with --file"

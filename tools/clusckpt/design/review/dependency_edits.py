@@ -88,7 +88,7 @@ def widened_groups(cluster: Cluster, lines: Sequence[Unread]) -> list[set[Folded
     ]
 
 
-def with_open_owners(cluster: Cluster, groups: AbstractSet[Folded]) -> Cluster:
+def with_open_alternatives(cluster: Cluster, groups: AbstractSet[Folded]) -> Cluster:
     """Return a cluster in which no member that may be an alternative limits one of some groups.
 
     A design cannot say that an expression is unknown, so it says that such a list is incomplete.

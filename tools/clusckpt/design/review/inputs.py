@@ -17,7 +17,7 @@ from clusckpt.design.collisions.corrections import PossibleCollision, possible_c
 from clusckpt.design.collisions.overlaps import has_32bit_keys
 from clusckpt.design.review.changes import Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
-from clusckpt.design.review.dependency_edits import with_open_owners
+from clusckpt.design.review.dependency_edits import with_open_alternatives
 from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.hidden_types import hiding_a_type
 from clusckpt.design.review.lost_groups import possible_groups, without_doubted_owners
@@ -165,7 +165,7 @@ class ReviewInput:
     def as_design(self) -> Cluster:
         """Return a design that claims no more than the files show, for use without them."""
         cluster = without_doubted_owners(self.with_open_lists(), self.lost_groups)
-        return with_open_owners(cluster, self.open_groups)
+        return with_open_alternatives(cluster, self.open_groups)
 
 
 def with_open_checkpoints(resource: Resource) -> Resource:

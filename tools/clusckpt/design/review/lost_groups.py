@@ -9,16 +9,18 @@ from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
+from itertools import takewhile
 
 from msgspec.structs import replace
 
 from clusckpt.design.collisions import Conflict, Undecided, find_conflicts
 from clusckpt.design.collisions.hosts import hosts_of_resources
+from clusckpt.design.review.real_cluster import with_open_owners
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.facts import DamagedRow
 from clusckpt.importers.pasted_text import ELLIPSIS
 from clusckpt_model.names import Folded, fold
-from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster
+from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Resource
 
 NAMELESS = ""
 """A resource whose name is lost both in its own row and in that of its possible owners."""
@@ -35,67 +37,68 @@ def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, f
         return frozenset(matching or groups)
 
     owner_rows = [row for row in rows if row.shows == "owners"]
-    shown = _ShownGroups([*resources, *(row.name for row in owner_rows)], rows)
-    for row in rows:
-        if row.shows == "group":
-            shown.add(row, is_whole=fold(row.name) in resources)
+    names = sorted(map(_without_spaces, [*resources, *(row.name for row in owner_rows)]))
+    whole = defaultdict[Folded, set[str]](set)
+    cut = []
+    for row in (row for row in rows if row.shows == "group"):
+        group = _visible(row.cells[0].partition(NEXT_COLUMN)[2])
+        if fold(row.name) in resources:
+            whole[fold(row.name)].add(group)
+        else:  # If its name fits none, it may be two rows, and show the group of only one.
+            cut.append((row.name, group) if _fits_a_name(row.name, names) else ("", ""))
+    group_cells = _CellsByName(cut)
+    of_any = {group for _, group in cut}
 
     def groups_of(name: str) -> frozenset[str]:
-        return frozenset[str]().union(*map(beginning_with, shown.of(name)))
+        starts = whole.get(fold(name)) or group_cells.about(name) or of_any
+        return frozenset[str]().union(*map(beginning_with, starts))
 
-    lost = (r.name for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP))
-    possible = {name: groups_of(name) for name in lost}
-    limits = (row for row in owner_rows if fold(row.name) not in resources)
-    nameless = {row.name for row in limits if _may_limit(row, cluster)}
-    possible[NAMELESS] = frozenset[str]().union(*map(groups_of, nameless))
+    limiting = {fold(row.name) for row in owner_rows if _may_limit(row, cluster)}
+    owner_cells = _CellsByName((row.name, "") for row in owner_rows if _visible(row.name))
+
+    def matters(resource: Resource) -> bool:
+        """A damaged row of owners with another name shows every node, or counts as nameless."""
+        has_checkpoints = resource.registry_checkpoints or resource.crypto_checkpoints
+        if has_checkpoints or resource.possible_owners or fold(resource.name) in limiting:
+            return True
+        return not owner_cells.about(resource.name)
+
+    lost = (r for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP) and matters(r))
+    possible = {resource.name: groups_of(resource.name) for resource in lost}
+    possible[NAMELESS] = frozenset[str]().union(*map(groups_of, limiting - resources))
     return {name: candidates for name, candidates in possible.items() if candidates}
 
 
-class _ShownGroups:
-    """The beginnings of the groups in damaged rows, by the resources that a row may be about.
+class _CellsByName:
+    """Cells of damaged rows, by the visible beginning of the row's name."""
 
-    Two cut names may be the same if they agree as far as the shortest one is visible.
-    """
+    def __init__(self, rows: Iterable[tuple[str, str]]) -> None:
+        self._cells = defaultdict[str, set[str]](set)
+        self._cut_lengths = {0}  # A wrapped name is whole, so it begins no other.
+        for name, cell in rows:
+            self._cells[_visible(name)].add(cell)
+            if _is_cut(name):
+                self._cut_lengths.add(len(_visible(name)))
+        self._starts = sorted(self._cells)
 
-    def __init__(self, names: Iterable[str], rows: Iterable[DamagedRow]) -> None:
-        self._names = sorted(map(_without_spaces, names))
-        cut = (row.name for row in rows if row.shows in {"group", "owners"} and _is_cut(row.name))
-        self._length = min(filter(None, map(len, map(_visible, cut))), default=None)
-        self._by_name = defaultdict[Folded, set[str]](set)
-        self._by_start = defaultdict[str, set[str]](set)
-        self._of_any: set[str] = set()  # in rows that may be about any resource
-        self._of_unnamed: set[str] = set()  # in all rows without a whole name
+    def about(self, name: str) -> set[str]:
+        """Return the cells of the rows that may be about a resource. Its name may be cut too."""
+        visible = _visible(name)
+        starts = {visible, *(visible[:length] for length in self._cut_lengths)}
+        if _is_cut(name):
+            following = self._starts[bisect_left(self._starts, visible) :]
+            starts.update(takewhile(lambda start: start.startswith(visible), following))
+        return set[str]().union(*(self._cells.get(start, ()) for start in starts))
 
-    def add(self, row: DamagedRow, *, is_whole: bool) -> None:
-        """Record a row. `is_whole` is true if it has the whole name of a resource."""
-        group = _visible(row.cells[0].partition(NEXT_COLUMN)[2])
-        if is_whole:
-            self._by_name[fold(row.name)].add(group)
-            return
-        if not self._fits_a_name(row.name):
-            group = ""  # It may be two rows, and show the group of only one.
-            self._of_any.add(group)
-        elif start := _visible(row.name)[: self._length]:
-            self._by_start[start].add(group)
-        else:
-            self._of_any.add(group)
-        self._of_unnamed.add(group)
 
-    def of(self, name: str) -> set[str]:
-        """Return the groups in the rows that may be about a resource. Its name may be cut too."""
-        if own := self._by_name.get(fold(name)):
-            return own
-        similar = self._by_start.get(_visible(name)[: self._length])
-        return similar | self._of_any if similar else self._of_unnamed
-
-    def _fits_a_name(self, cell: str) -> bool:
-        """Return whether a cell is a cut or wrapped form of a known name."""
-        start = _visible(cell)
-        index = bisect_left(self._names, start)
-        following = self._names[index : index + 1]
-        if _is_cut(cell):
-            return any(name.startswith(start) for name in following)
-        return bool(start) and following == [start]
+def _fits_a_name(cell: str, names: Sequence[str]) -> bool:
+    """Return whether a cell is a cut or wrapped form of one of some sorted names."""
+    start = _visible(cell)
+    index = bisect_left(names, start)
+    following = names[index : index + 1]
+    if _is_cut(cell):
+        return any(name.startswith(start) for name in following)
+    return bool(start) and start in following
 
 
 def _without_spaces(name: str) -> str:
@@ -114,8 +117,6 @@ def _visible(cell: str) -> str:
 
 def _may_limit(row: DamagedRow, cluster: Cluster) -> bool:
     """Return whether a row of possible owners fails to show some node."""
-    if row.shows != "owners":
-        return False
     words = set(re.findall(r"[\w-]+", fold(" ".join(row.cells))))
     return any(fold(node).partition(".")[0] not in words for node in cluster.nodes)
 
@@ -158,6 +159,26 @@ def without_doubted_owners(cluster: Cluster, lost: Mapping[str, frozenset[str]])
     doubted = {name for pair in pairs for name in pair.resources}
     resources = (
         replace(resource, possible_owners=None) if resource.name in doubted else resource
+        for resource in cluster.resources
+    )
+    return replace(cluster, resources=tuple(resources))
+
+
+def with_lost_limits(cluster: Cluster, lost: Mapping[str, frozenset[str]]) -> Cluster:
+    """Return a cluster whose lists of owners are incomplete wherever a lost group may limit them.
+
+    No repair narrows such a list. It could choose the nodes on which a lost member cannot run.
+    """
+    if not lost:
+        return cluster
+    hosts = hosts_of_resources(cluster)
+    nodes = {*map(fold, cluster.nodes)}
+    limiting = (name for name in lost if name == NAMELESS or hosts[fold(name)].at_least < nodes)
+    groups = set[str]().union(*(lost[name] for name in limiting))
+    resources = (
+        with_open_owners(resource)
+        if resource.group in groups or resource.name in lost
+        else resource
         for resource in cluster.resources
     )
     return replace(cluster, resources=tuple(resources))

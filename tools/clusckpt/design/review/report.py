@@ -33,7 +33,7 @@ from clusckpt.design.review.findings import (
     with_uncounted,
 )
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.lost_groups import group_dependent_pairs
+from clusckpt.design.review.lost_groups import group_dependent_pairs, with_lost_limits
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import (
     ASSUMPTION,
@@ -223,13 +223,14 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
     not_proved = {name for entry in not_known for name in entry.resources}
     affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
     with_repairs = options.with_repairs and given.versions is None
+    limited = with_lost_limits(cluster, given.lost_groups)
     commands = {entry.command for entry in not_known}
     commands.update(deciding_command(given, pair) for pair in undecided[:MAX_NAMES])
     about_export = [EXPORT_CAUTION] if EXPORT_DATABASE in commands else []
     review = Review(
         given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, affected))),
         options=options,
-        findings=find_findings(cluster, analysis, options, with_repairs=with_repairs),
+        findings=find_findings(limited, analysis, options, with_repairs=with_repairs),
         advice=(),
         failures=(),
         undecided=undecided,

@@ -82,11 +82,14 @@ class Table:
             rows.append(CmdletObject(values, number, line))
 
     def _ends_before_expression(self, line: str) -> bool:
-        """A cut name fills its column, so an ellipsis that ends a line earlier has cut the row."""
+        """A cut name fills its column, so an ellipsis that ends a line earlier has cut the row.
+
+        One cell is the gap between the columns. A double-width character may leave another empty.
+        """
         columns = self.columns
         if "dependencyexpression" not in columns.names[1:] or not columns.starts:
             return False
-        return line.endswith(ELLIPSES) and columns.width(line) < columns.starts[-1] - 1
+        return line.endswith(ELLIPSES) and columns.width(line) < columns.starts[-1] - 2
 
     def _continues_expression(self, number: int, line: str) -> bool:
         """Return whether a line at the margin is the rest of the dependencies in the row above."""
