@@ -114,7 +114,8 @@ def write(node):
     return {"call": "RegSetValueEx", "node": node, "key": KEY, "name": "Who", "value": "new"}
 
 
-IS_ON_A1 = seen(owners={"Pay": "A1"})
+ONLY_B_WORKS = seen(states={"Agent A": "Offline", "Agent B": "Online", "Payroll": "Online"})
+CRASH = {"call": "NodeCrash", "node": "B1"}
 TIMEOUT = {"returned": 1460}
 A_IS_ONLINE = seen(states={"Agent A": "Online"})
 A_IS_OFFLINE = seen(states={"Agent A": "Offline"})
@@ -184,8 +185,27 @@ WITHOUT_OWNERS = {
         [ONLINE, move("B1"), A_IS_OFFLINE, write("B1"), move("A1") | TIMEOUT, A_IS_ONLINE],
         3,
     ),
-    "online after a failover that a later poll shows": (
-        timed(ONLINE, move("B1"), A_IS_OFFLINE, write("B1"), A_IS_ONLINE, IS_ON_A1),
+    "polled with its dependent as the move home begins": (
+        [
+            *timed(ONLINE, move("B1"), ONLY_B_WORKS),
+            move("A1") | {"at": 300, "done": 310},
+            ONLY_B_WORKS | {"at": 301, "done": 301},
+            write("A1") | {"at": 400, "done": 400},
+        ],
+        0,
+    ),
+    "the dependent was polled within its start": (
+        [
+            ONLINE | {"at": 1, "done": 9},
+            seen(states={"Payroll": "OnlinePending"}) | {"at": 5, "done": 5},
+            move("B1") | {"at": 10, "done": 20},
+            A_IS_OFFLINE | {"at": 30, "done": 30},
+            write("B1") | {"at": 40, "done": 40},
+        ],
+        3,
+    ),
+    "online after a crash": (
+        [ONLINE, move("B1"), A_IS_OFFLINE, write("B1"), CRASH, A_IS_ONLINE],
         3,
     ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
