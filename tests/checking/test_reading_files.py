@@ -81,6 +81,11 @@ def test_a_write_in_a_pending_state_must_be_captured_if_the_reading_says_so(line
         # The stop may have ended before the write, or not.
         "1 Started A N1, 2 Stopped A N1, 30 set N1 5, 102 Started A N1 1",
         "1 Started A N1, 2 Stopped A N1, 30 set N1 5, 102 Started A N2 5",
+        # A failed resource is cleaned up, and its stop saves nothing.
+        "1 Started A N1, 2 Stopped A N1, 50 poll A Failed, 51 poll A OfflinePending",
+        "1 Started A N1, 2 set N1 5, 3 FailClusterResource A, 4 Stopped A N1, 20 Started A N2 1",
+        "1 Started A N1, 3 FailClusterResource A, 4 Stopped A N1, 9 poll A OfflinePending",
+        "1 Started A N1, 3 poll A Failed, 5 Stopped A N1, 6 set N1 5, 30 Started A N2 5",
         "2-3 online A 0, 2.3 Started A N1, 1000 set N1 5, 2000 NodeCrash N1, 2010 Started A N2 5",
     ],
 )

@@ -63,11 +63,11 @@ def begins_to_stop(log: Log, resource: Resource) -> Action:
     for other in (dependent for dependent in resource.dependents if dependent.is_logging):
         action.needs("dependents", other.state.is_not(ONLINE), is_terminated)
     keeps_deadline = log.reading.captures_pending_changes
-    save = AT_ONCE if log.reading.overwrites_pending_changes else EVENTUALLY
+    save = EVENTUALLY if log.reading.may_capture_pending_changes else AT_ONCE
     for checkpoint in resource.checkpoints:
         is_due = [log.rules.saves_at_offline, checkpoint.restored.is_set, ~is_terminated]
         action.includes(without_deadlines(checkpoint), when=not keeps_deadline or is_terminated)
-        action.sets(checkpoint.due, AtMost(save) if keeps_deadline else save, when=is_due)
+        action.sets(checkpoint.due, save, when=is_due)
     return action.sets(resource.state, STOPPING).clears(resource.started_by)
 
 

@@ -8,6 +8,8 @@ N1 without a line, and a poll shows it as Online. That could still be about the 
 it neither shows the death nor confirms a new start. With the owner N2, it would do both.
 """
 
+from math import inf
+
 from clusckpt_model.logs.actions import Action, Option, Test
 from clusckpt_model.logs.cluster import (
     DELETED,
@@ -264,7 +266,11 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
         ways.append([is_logging, is_online, resource.polled.is_(None, STARTING)])
     elif label == STOPPING:
         # Under A3 `captured`, a stop that a poll shows is not over: it has yet to save a change.
-        may_be_over = not log.reading.captures_pending_changes
+        may_be_over = (
+            not log.reading.captures_pending_changes
+            or not log.is_just_after(moment, events.Stopped, resource, inf)
+            or bool(log.lines(FAILED, resource))
+        )
         ways += (
             [is_logging, is_online],
             [is_logging, may_be_over, resource.state_before_end.is_(STOPPING)],

@@ -38,6 +38,7 @@ from clusckpt_model.logs.cluster import (
     PENDING,
     RUNNING,
     STARTING,
+    STOPPING,
     TERMINATED,
     Group,
     Resource,
@@ -493,9 +494,33 @@ class RunSteps:
             return
         if position == self._rejected or seen.registry or seen.containers or seen.stored:
             self._mark(moment, observed=seen, node=node)
-        if position != self._rejected:
+        if position == self._rejected:
+            return
+        if self._would_save_wrongly(position, resource):
+            self._add(moment, event=events.Died(name), observed=None, node=node)
+        else:
             stop = events.OfflineClusterResource(name)
             self._stop(position, resource, self._add(moment, event=stop, observed=here, node=node))
+
+    def _would_save_wrongly(self, position: int, resource: Resource) -> bool:
+        """Return whether the model would save at a termination that stores no later write.
+
+        A termination saves nothing. Under most readings, the model saves as soon as a stop begins.
+        """
+        rules = self._log.rules
+        is_terminated = resource.must_stop.value(self._run[position].before) == TERMINATED
+        if not (is_terminated and rules.saves_at_offline) or rules.saves_in_between:
+            return False
+        has_write = False
+        for later in range(position + 1, len(self._run)):
+            _, action, before, _ = self._run[later]
+            if resource.state.value(before) != STOPPING:
+                break
+            has_write |= isinstance(action.event, Write)
+            is_own = self._log.resource_of(action.event) is resource
+            if has_write and is_own and isinstance(action.event, _Transfer):
+                return False
+        return True
 
     def _visible(self, position: int, seen: Observation | None) -> Observation | None:
         """Remove the polled states and owners that differ from those of the model at a position.
@@ -520,6 +545,9 @@ class RunSteps:
             # In the model, a request makes all the resources that it concerns pending at once.
             if resource.group in self._open and (resource.providers or resource.dependents):
                 return False
+            is_terminated = resource.must_stop.value(state) == TERMINATED
+            if is_terminated and label == STOPPING and resource not in self._open:
+                return False  # In the model, it has died at its `Stopped` line.
             return resource.state.value(state) == label and not (
                 resource.group in self._stepwise and label == FAILED
             )
