@@ -172,22 +172,32 @@ def remove_and_add(program: ShapedBuilder) -> None:
 
 
 def add_shared(program: ShapedBuilder) -> None:
-    """Take the first copy from the owner, wherever another instance runs or has stopped."""
+    """Remove and add a key that another instance has, wherever that runs or has stopped."""
     for other in program.sharing:
         for is_apart, is_running in (False, True), (True, True), (True, False):
-            program.call("remove_checkpoint", program.name, program.root)
             node = program.away() if is_apart and other.group != program.group else program.owner
             if is_running:
                 program.call("move", other.group, node)
             else:
                 program.call("offline", other.name)
+            program.call("remove_checkpoint", program.name, program.root)
+            if not is_apart:
+                program.end_without_save()
             program.write(node, program.root)
             program.call("wait")
             program.write(program.owner, program.root, "v")
             program.call("add_checkpoint", program.name, program.root)
+            if is_apart:  # The other instance must have kept its watch and its own copy.
+                _restart_other(program, other, node, is_running=is_running)
             program.end_without_save()
-        program.call("online", other.name)
-        program.call("online", program.name)  # It may depend on the other.
+
+
+def _restart_other(program: ShapedBuilder, other: Resource, node: str, *, is_running: bool) -> None:
+    if is_running:
+        program.call("fail", other.name)
+        program.write(node, program.root, "v")
+    program.call("online", other.name)
+    program.call("online", program.name)  # It may depend on the other.
 
 
 def _move_away(program: ShapedBuilder, others: Iterable[Resource]) -> None:
