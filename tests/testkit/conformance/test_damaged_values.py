@@ -288,6 +288,19 @@ def test_a_predicate_leaves_the_root_under_a_key_prefix_too():
     assert conform(SkipsRoot, sandbox=Sandbox.under("Software\\Test")).verdict == "violates"
 
 
+def test_a_machine_takes_a_predicate_that_matches_only_with_its_key_prefix():
+    def is_root(key, _name, _value):
+        return key.endswith("Lab\\App")
+
+    class Strict(ThreeDefects):
+        def set_value(self, node, key, name, value):
+            assert not is_root(key, name, value)
+            super().set_value(node, key, name, value)
+
+    with pytest.raises(RuleBroken):
+        run_machine(Strict, key_prefix="Software\\Lab", excluded_inputs=[is_root])
+
+
 def test_an_empty_key_gets_no_excluded_value():
     start = ResetParams(colliding_design(), {"N1": {ROOT: {"Port": 1}}})
     exclusions = ["empty-keys", lambda _key, _name, value: isinstance(value, int)]
@@ -307,13 +320,9 @@ def test_damage_that_depends_on_a_position_lists_one_value():
     assert len(conform(DropsLast, keep_going=True).damaged_values) == 1
 
 
-def run_machine(system):
-    class Machine(CheckpointMachine):
-        create_system = system
-        artifacts = None
-        max_shrinks = 0
-
-    run_state_machine_as_test(Machine, settings=FEW)
+def run_machine(system, **own):
+    fields = {"create_system": system, "artifacts": None, "max_shrinks": 0}
+    run_state_machine_as_test(type("Machine", (CheckpointMachine,), fields | own), settings=FEW)
 
 
 def test_the_machine_fails_if_a_predicate_excludes_every_value():

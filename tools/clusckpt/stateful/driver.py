@@ -42,7 +42,6 @@ from clusckpt.testkit.conformance.generators.walk import DEFAULT_ROOT, Walk
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst
 from clusckpt.testkit.conformance.programs.sandbox import Sandbox
 from clusckpt.testkit.exclusions import (
-    ORDINARY_KEY,
     calls_without,
     excluding,
     own_predicates,
@@ -140,7 +139,7 @@ class Driver(Settings, Operations):
         self._this_example.resets += 1
         self._reset_through_adapter(program.start)
         self._begin_checked_run(program)
-        if self._program_without_calls(program.start) != program:
+        if self._program_without_calls(ResetParams(cluster, registry)) != program:
             # The system's own exclusions are known only now.
             Driver.reset(self, cluster, registry)
             return
@@ -152,9 +151,12 @@ class Driver(Settings, Operations):
         """Validate a start, and remove from it what the system must not be given."""
         header = checked_header(type(self).__name__, Program(start, ()).header)
         flat = without_dependency_sets(header.cluster)
-        ordinary_key = Sandbox.under(self.key_prefix or None).key(ORDINARY_KEY)
-        allowed = start_without(self._excluded, ResetParams(flat, header.registry), ordinary_key)
-        return self._confined(Program(allowed, ()))
+        roots = [root.key for own in self._simplest.resources for root in own.registry_checkpoints]
+        main_roots = [*roots[:1], *map(Sandbox.under(self.key_prefix or None).key, roots[:1])]
+        allowed = start_without(self._excluded, ResetParams(flat, header.registry), main_roots)
+        confined = self._confined(Program(allowed, ())).start
+        # A predicate may match a key only once it has the prefix.
+        return Program(start_without(predicates_in(self._excluded), confined, main_roots), ())
 
     def _reset_through_adapter(self, start: ResetParams) -> None:
         """Reset the system, and find out which operations it has."""

@@ -183,20 +183,21 @@ def _is_malformed(data: Value, text: str) -> bool:
 
 
 def start_without(
-    kinds: Collection[Exclusion], start: ResetParams, ordinary_key: str = ORDINARY_KEY
+    kinds: Collection[Exclusion], start: ResetParams, main_roots: Container[str] = ()
 ) -> ResetParams:
     """Return an initial state without the roots, keys and values of some kinds.
 
-    The root `ordinary_key` always stays. Under a key prefix, it is another one.
+    No predicate removes one of the `main_roots`, below which the awkward data is written.
     """
     if not kinds:
         return start
+    named_kinds = [kind for kind in kinds if not callable(kind)]
     resources = []
     for resource in start.cluster.resources:
         roots = [
             root
             for root in resource.registry_checkpoints
-            if root.key == ordinary_key or not is_excluded(kinds, root.key)
+            if not is_excluded(named_kinds if root.key in main_roots else kinds, root.key)
         ]
         kept = roots[: MAX_ROOTS if "large-trees" in kinds else None]
         resources.append(replace(resource, registry_checkpoints=tuple(kept)))

@@ -31,6 +31,7 @@ from clusckpt.testkit.exclusions import (
     ORDINARY_KEY,
     Predicate,
     calls_without,
+    predicates_in,
     start_without,
 )
 from clusckpt.testkit.progress import progress_lines
@@ -108,9 +109,12 @@ def execute(  # noqa: PLR0913 - all but four are optional keywords
         may_omit=may_omit(system, capabilities) and not sparing,
     )
     excluded = (*capabilities.excluded_inputs, *predicates) if reset else ()
-    allowed = start_without(excluded, program.start, sandbox.key(ORDINARY_KEY))
-    program = replace(program, start=allowed)
+    main_roots = [sandbox.key(ORDINARY_KEY)]
+    program = replace(program, start=start_without(excluded, program.start, main_roots))
     confined = sandbox.confine(program)
+    # A predicate may match a key only once it has the prefix.
+    allowed = start_without(predicates_in(excluded), confined.start, main_roots)
+    confined = replace(confined, start=allowed)
     fault = None
     refused = list[Fault]()
     run = None
