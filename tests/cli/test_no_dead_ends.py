@@ -162,6 +162,10 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
         ("cut-owners-show-every-node.txt", 1),
         ("wrapped-in-both-tables.txt", 1),
         ("wide-name-trimmed.txt", 0),
+        ("owners-cut-shorter.txt", 1),
+        ("cut-name-without-expression.txt", 0),
+        ("node-in-cut-name.txt", 3),  # The name of the disk contains that of a node.
+        ("cut-name-in-no-other-table.txt", 3),
         ("blank-type.txt --fail-on advice", 3),
     ],
 )
@@ -170,8 +174,14 @@ def test_a_damaged_row_leaves_open_only_what_it_may_hold(command, status, tmp_pa
     assert printed(f"review {command} --stand-ins {tmp_path}/names.json")[0] == status
 
 
-def test_no_repair_narrows_a_group_that_a_lost_disk_may_limit():
-    _, text = printed("review lost-disk-limits-repair.txt --repair owners --format json")
+@pytest.mark.parametrize("is_exported", [False, True])
+def test_no_repair_narrows_a_group_that_a_lost_disk_may_limit(is_exported, tmp_path):
+    path = "lost-disk-limits-repair.txt"
+    if is_exported:
+        printed(f"export lost-disk-limits-export.txt --to cluster --output {tmp_path}/design.json")
+        path = tmp_path / "design.json"
+
+    _, text = printed(f"review {path} --repair owners --format json")
     repairs = [finding["repair"] for finding in json.loads(text)["findings"]]
 
     assert any(repair["names"] for repair in repairs)

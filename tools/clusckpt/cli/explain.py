@@ -51,10 +51,8 @@ from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 
 _HEAD_BYTES: Final = 65_536
-_LIKE_A_PATH: Final = re.compile(
-    r"(?!HK)[!-~]*[/\\*][!-~]*|\S+\.\w+|.+\.(?:cpt|reg|txt)", re.IGNORECASE
-)
-"""One word with a separator, a wildcard or an extension, or any text that ends like our inputs."""
+_LIKE_A_PATH: Final = re.compile(r"(?:\S+ ){0,2}\S*(?:[/\\*]|\.\w{2,5})")
+"""Up to three words that end in a separator, a wildcard or an extension."""
 
 
 class Answer(StrEnum):

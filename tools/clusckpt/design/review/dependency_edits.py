@@ -88,6 +88,13 @@ def widened_groups(cluster: Cluster, lines: Sequence[Unread]) -> list[set[Folded
     ]
 
 
+def with_open_owners(resource: Resource) -> Resource:
+    """Return a resource that may have more possible owners than it lists."""
+    if "possible_owners" in resource.not_known:
+        return resource
+    return replace(resource, not_known=(*resource.not_known, "possible_owners"))
+
+
 def with_open_alternatives(cluster: Cluster, groups: AbstractSet[Folded]) -> Cluster:
     """Return a cluster in which no member that may be an alternative limits one of some groups.
 
@@ -107,10 +114,7 @@ def with_open_alternatives(cluster: Cluster, groups: AbstractSet[Folded]) -> Clu
     def opened(resource: Resource) -> Resource:
         group = fold(resource.group)
         is_limit = group in groups and resource.possible_owners and len(lists[group]) > 1
-        if not is_limit or resource.name in kept:
-            return resource
-        not_known = dict.fromkeys((*resource.not_known, "possible_owners"))
-        return replace(resource, not_known=tuple(not_known))
+        return with_open_owners(resource) if is_limit and resource.name not in kept else resource
 
     return replace(cluster, resources=tuple(map(opened, cluster.resources)))
 

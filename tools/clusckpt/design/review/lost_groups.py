@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from clusckpt.design.collisions import Conflict, Undecided, find_conflicts
 from clusckpt.design.collisions.hosts import hosts_of_resources
-from clusckpt.design.review.real_cluster import with_open_owners
+from clusckpt.design.review.dependency_edits import with_open_owners
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.facts import DamagedRow
 from clusckpt.importers.pasted_text import ELLIPSIS
@@ -23,7 +23,7 @@ from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Resource
 
 NAMELESS = ""
-"""A resource whose name is lost both in its own row and in that of its possible owners."""
+"""A resource whose name is lost in its own row, and in that of its possible owners, if any."""
 
 
 def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, frozenset[str]]:
@@ -37,16 +37,21 @@ def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, f
         return frozenset(matching or groups)
 
     owner_rows = [row for row in rows if row.shows == "owners"]
-    names = sorted(map(_without_spaces, [*resources, *(row.name for row in owner_rows)]))
+    names = filter(_visible, [*resources, *(row.name for row in owner_rows)])
+    known = _CellsByName((name, "") for name in names)
     whole = defaultdict[Folded, set[str]](set)
     cut = []
+    of_new_resources = set()
     for row in (row for row in rows if row.shows == "group"):
         group = _visible(row.cells[0].partition(NEXT_COLUMN)[2])
         if fold(row.name) in resources:
             whole[fold(row.name)].add(group)
-        else:  # If its name fits none, it may be two rows, and show the group of only one.
-            cut.append((row.name, group) if _fits_a_name(row.name, names) else ("", ""))
-    group_cells = _CellsByName(cut)
+        elif known.about(row.name):
+            cut.append((row.name, group))
+        else:  # It may be two rows, and show the group of only one.
+            cut.append(("", ""))
+            of_new_resources |= {group} if _is_cut(row.name) else set()
+    group_cells = _CellsByName([*cut, *((name, cell) for name in whole for cell in whole[name])])
     of_any = {group for _, group in cut}
 
     def groups_of(name: str) -> frozenset[str]:
@@ -65,7 +70,9 @@ def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, f
 
     lost = (r for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP) and matters(r))
     possible = {resource.name: groups_of(resource.name) for resource in lost}
-    possible[NAMELESS] = frozenset[str]().union(*map(groups_of, limiting - resources))
+    possible[NAMELESS] = frozenset[str]().union(
+        *map(groups_of, limiting - resources), *map(beginning_with, of_new_resources)
+    )
     return {name: candidates for name, candidates in possible.items() if candidates}
 
 
@@ -91,16 +98,6 @@ class _CellsByName:
         return set[str]().union(*(self._cells.get(start, ()) for start in starts))
 
 
-def _fits_a_name(cell: str, names: Sequence[str]) -> bool:
-    """Return whether a cell is a cut or wrapped form of one of some sorted names."""
-    start = _visible(cell)
-    index = bisect_left(names, start)
-    following = names[index : index + 1]
-    if _is_cut(cell):
-        return any(name.startswith(start) for name in following)
-    return bool(start) and start in following
-
-
 def _without_spaces(name: str) -> str:
     """A wrapped cell may have gained a space."""
     return fold(name).replace(" ", "")
@@ -117,7 +114,8 @@ def _visible(cell: str) -> str:
 
 def _may_limit(row: DamagedRow, cluster: Cluster) -> bool:
     """Return whether a row of possible owners fails to show some node."""
-    words = set(re.findall(r"[\w-]+", fold(" ".join(row.cells))))
+    owners = (cell.rpartition(NEXT_COLUMN)[2] for cell in row.cells)
+    words = set(re.findall(r"[\w-]+", fold(" ".join(owners))))
     return any(fold(node).partition(".")[0] not in words for node in cluster.nodes)
 
 
@@ -152,14 +150,18 @@ def group_dependent_pairs(
 
 
 def without_doubted_owners(cluster: Cluster, lost: Mapping[str, frozenset[str]]) -> Cluster:
-    """Return a cluster without the possible owners of the pairs that a lost group may separate."""
-    if not lost:
+    """Return a cluster without the possible owners of the pairs that a lost group may separate.
+
+    If it has a collision to repair, it also has the incomplete lists of `with_lost_limits`.
+    """
+    conflicts = find_conflicts(cluster).conflicts if lost else ()
+    if not conflicts:
         return cluster
-    pairs = group_dependent_pairs(cluster, lost, find_conflicts(cluster).conflicts)
+    pairs = group_dependent_pairs(cluster, lost, conflicts)
     doubted = {name for pair in pairs for name in pair.resources}
     resources = (
         replace(resource, possible_owners=None) if resource.name in doubted else resource
-        for resource in cluster.resources
+        for resource in with_lost_limits(cluster, lost).resources
     )
     return replace(cluster, resources=tuple(resources))
 

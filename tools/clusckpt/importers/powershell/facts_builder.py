@@ -39,6 +39,7 @@ from clusckpt.importers.powershell.damaged_cells import (
     FRAGMENTS,
     damaged_row,
     may_hide_or,
+    shown_text,
     visible_type,
 )
 from clusckpt.importers.powershell.edits import CheckpointEdit
@@ -419,7 +420,7 @@ class _FactsBuilder:
             )
             row = row._replace(may_be_new_resource=is_resource and not name)
             self._inventory.report(obj, reason, name, row=row)
-        if kind == "dependencies":
+        if kind == "dependencies" and (obj.unclear or shown_text(obj, "dependencyexpression")):
             edit = DependencyEdit(name, may_add_or=may_hide_or(obj))
             self._inventory.extend_report(dependency_edits=(edit,))
         elif kind == "resource":
