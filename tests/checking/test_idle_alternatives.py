@@ -208,6 +208,19 @@ WITHOUT_OWNERS = {
         [ONLINE, move("B1"), A_IS_OFFLINE, write("B1"), CRASH, A_IS_ONLINE],
         3,
     ),
+    "polled in the second in which the move returns": (
+        [
+            ONLINE | {"at": 1, "done": 2},
+            move("B1") | {"at": 10, "done": 20},
+            A_IS_OFFLINE | {"at": 20, "done": 20},
+            write("B1") | {"at": 40, "done": 40},
+        ],
+        3,
+    ),
+    "idle after a refused move home": (
+        [ONLINE, write("A1"), move("B1"), move("A1") | {"returned": 5}, ONLY_B_WORKS],
+        0,
+    ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

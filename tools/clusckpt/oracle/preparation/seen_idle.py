@@ -4,18 +4,27 @@ The address of another site is idle even if every node is its possible owner. A 
 the alternative is offline, or fails to start, while a resource that depends on it is online.
 """
 
-from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Sequence
+from copy import deepcopy
+from functools import partial
 from itertools import accumulate
 from operator import attrgetter
 from typing import Final
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.trace_line import has_succeeded, status_number
 from clusckpt.oracle.common.calls import call_failed, may_be_pending, resource_of
+from clusckpt.oracle.preparation.request_errors import TRANSPORT_ERRORS
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.cluster import FAILED, OFFLINE, ONLINE, PARTLY_ONLINE
-from clusckpt_model.logs.moments import orders_by_time
+from clusckpt_model.logs.moments import (
+    Moment,
+    by_end,
+    first_not_before,
+    moments_of,
+    orders_by_time,
+    precedes,
+)
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import place_groups, reachable
 from clusckpt_spec.formats import events
@@ -26,34 +35,69 @@ _Owners = frozenset[Folded]
 
 _FAILURES: Final = events.FailClusterResource, events.NodeCrash
 
-
-class _BusyTimes:
-    """The times at which some calls are in progress."""
-
-    def __init__(self, calls: Iterable[TraceLine], skew: float) -> None:
-        spans = sorted(map(_span, calls))
-        self._begins = [begin - skew for begin, _ in spans]
-        self._latest_ends = [*accumulate((end + skew for _, end in spans), max)]
-
-    def overlaps(self, line: TraceLine) -> bool:
-        """Return whether a line may have come within one of the calls."""
-        begin, end = _span(line)
-        count = bisect_right(self._begins, end)
-        return count > 0 and self._latest_ends[count - 1] >= begin
+_MAY_HAVE_MOVED: Final = TRANSPORT_ERRORS | {1460, 5038}
+"""The errors of a move that are no refusal, with `ERROR_TIMEOUT` and `ERROR_RESOURCE_FAILED`."""
 
 
 class SeenIdle:
-    """Follows the owners and the states that the lines of a trace give."""
+    """Takes the lines of a trace in file order, and follows them in the order of their times."""
 
     def __init__(self, header: Header) -> None:
         """Take a header that still has its dependency sets."""
-        self._start = state = initial_state(header)
-        self._skew = header.skew or 0
+        self._header = header
+        self._follower = _Follower(header)
+        self._waiting: list[TraceLine] = []  # the latest lines with a time, not yet followed
+        self._is_timed = False
+
+    def read(self, line: TraceLine) -> None:
+        """Take the next line. Logs can be concatenated, and a call can be logged at its return."""
+        seen = line.observed or Observation()
+        is_first_timed = orders_by_time(line) and not self._is_timed
+        if line.at is None:
+            self._follower.follow_all(moments_of(self._header, self._waiting))
+            self._follower.follow(line, seen)
+            self._waiting = []
+            self._is_timed = False
+        elif seen.states or seen.owners or seen.groups or _is_call(line) or is_first_timed:
+            self._waiting.append(line)
+            self._is_timed |= is_first_timed
+
+    def sightings(self) -> list[tuple[Folded, _Owners]]:
+        """Return each idle alternative, with the nodes that may have owned it then."""
+        follower = deepcopy(self._follower)  # A later line may yet come before the waiting ones.
+        follower.follow_all(moments_of(self._header, self._waiting))
+        return follower.sightings()
+
+
+class _Calls:
+    """The calls for one group, which a poll may overlap."""
+
+    def __init__(self, moments: Iterable[Moment]) -> None:
+        self._moments = sorted(moments, key=by_end)
+        # For each index, the call from there on that begins first. A long one may end much later.
+        backwards = accumulate(reversed(self._moments), partial(min, key=attrgetter("early")))
+        self._earliest = [*backwards][::-1]
+
+    def overlap(self, poll: Moment) -> bool:
+        """Return whether a poll may have come within one of the calls."""
+        index = first_not_before(self._moments, poll)
+        calls = (*self._moments[index : index + 1], *self._earliest[index : index + 1])
+        return any(not (precedes(poll, call) or precedes(call, poll)) for call in calls)
+
+
+class _Follower:
+    """The owners and the states that the lines have shown so far."""
+
+    def __init__(self, header: Header) -> None:
+        state = initial_state(header)
+        self._nodes = frozenset(state.nodes)
         self._groups = {name: resource.group for name, resource in state.resources.items()}
-        self._needs: dict[Folded, set[Folded]] = {}  # the alternatives of each other resource
+        self._needs: dict[Folded, set[Folded]] = {}  # what each resource but an alternative needs
+        self._alternatives: set[Folded] = set()
         for group in place_groups(header.cluster).values():
+            self._alternatives |= group.optional
             for name in group.members.keys() - group.optional if group.optional else ():
-                self._needs[name] = reachable([name], group.providers) & group.optional
+                self._needs[name] = {name, *reachable([name], group.providers)}
         # By alternative: where it was seen stopped, and where it was certainly seen online.
         self._sightings = defaultdict[Folded, set[_Owners]](set)
         self._works_on = defaultdict[Folded, set[Folded]](set)
@@ -61,47 +105,28 @@ class SeenIdle:
         self._recent = defaultdict[Folded, set[_Owners]](set)
         self._owners = {name: frozenset({group.owner}) for name, group in state.groups.items()}
         self._online: set[Folded] = set()
-        self._waiting: list[TraceLine] = []  # the latest lines with a time, not yet followed
-        self._is_timed = False
 
-    def read(self, line: TraceLine) -> None:
-        """Take the next line of the file."""
-        self._is_timed |= orders_by_time(line)
-        seen = line.observed or Observation()
-        if line.at is None:
-            self._follow_waiting()
-            self._follow(line, seen)
-        elif seen.states or seen.owners or seen.groups or _is_call(line):
-            self._waiting.append(line)
-
-    def sightings(self) -> Iterator[tuple[Folded, _Owners]]:
-        """Yield each idle alternative, with the nodes that may have owned it then."""
-        self._follow_waiting()
-        found = {
+    def sightings(self) -> list[tuple[Folded, _Owners]]:
+        """Return the sightings. An uncertain owner is none on which the alternative has worked."""
+        return [
             (name, owners if len(owners) == 1 else owners - self._works_on[name] or owners)
-            for name in {*self._sightings, *self._recent}
+            for name in sorted({*self._sightings, *self._recent})
             for owners in self._sightings[name] | self._recent[name]
-        }
-        # A smaller set of owners first, because it makes a larger one that contains it needless.
-        yield from sorted(found, key=lambda pair: (len(pair[1]), pair[0], sorted(pair[1])))
+        ]
 
-    def _follow_waiting(self) -> None:
-        """Follow a timed log by its times: it can be concatenated, or log a call at its return."""
-        lines = self._waiting
-        self._waiting = []
-        calls = defaultdict[Folded, list[TraceLine]](list)
-        if self._is_timed:
-            lines.sort(key=attrgetter("at"))
-            for line in filter(_is_call, lines):
-                for group in self._groups_of(line.event):
-                    calls[group].append(line)
-        times = {group: _BusyTimes(own, self._skew) for group, own in calls.items()}
-        for line in lines:
-            seen = line.observed or Observation()
-            if isinstance(line.event, events.Observe):
-                busy = {group for group, own in times.items() if own.overlaps(line)}
+    def follow_all(self, moments: Sequence[Moment]) -> None:
+        """Follow some lines in a possible order."""
+        by_group = defaultdict[Folded, list[Moment]](list)
+        for moment in moments:
+            for group in self._groups_of(moment.line.event) if _is_call(moment.line) else ():
+                by_group[group].append(moment)
+        calls = {group: _Calls(own) for group, own in by_group.items()}
+        for moment in sorted(moments, key=by_end):
+            seen = moment.line.observed or Observation()
+            if isinstance(moment.line.event, events.Observe):
+                busy = {group for group, own in calls.items() if own.overlap(moment)}
                 seen = self._without_busy_groups(seen, busy)
-            self._follow(line, seen)
+            self.follow(moment.line, seen)
 
     def _without_busy_groups(self, seen: Observation, busy: set[Folded]) -> Observation:
         """Within a call, the owner is uncertain, and an alternative that works is offline too.
@@ -121,7 +146,7 @@ class SeenIdle:
             groups={name: state for name, state in seen.groups.items() if fold(name) not in busy},
         )
 
-    def _follow(self, line: TraceLine, seen: Observation) -> None:
+    def follow(self, line: TraceLine, seen: Observation) -> None:
         """Record each alternative that a line shows as stopped while a dependent is online."""
         if _is_call(line):
             self._follow_call(line)
@@ -137,6 +162,8 @@ class SeenIdle:
                 sightings[name].add(self._owners[self._groups[name]])
 
     def _dependents(self, alternative: Folded, names: Iterable[Folded]) -> set[Folded]:
+        if alternative not in self._alternatives:
+            return set()
         return {name for name in names if alternative in self._needs.get(name, ())}
 
     def _named_group(self, event: events.Event) -> Folded | None:
@@ -150,21 +177,26 @@ class SeenIdle:
         event = line.event
         node = fold(getattr(event, "node", None) or "")
         groups = self._groups_of(event)
+        is_move = isinstance(event, events.MoveClusterGroup)
         if call_failed(line):
-            if isinstance(event, events.MoveClusterGroup):  # It may have taken place nevertheless.
-                self._owners[groups[0]] = frozenset(self._start.nodes)
+            if is_move and status_number(line.returned or 0) in _MAY_HAVE_MOVED:
+                self._move(groups, self._owners[groups[0]] | {node} if node else self._nodes)
             return
         if isinstance(event, events.NodeCrash):
             groups = [group for group in groups if node in self._owners[group]]
         is_finished = not may_be_pending(line)
+        name = resource_of(event)
         if isinstance(event, events.OnlineClusterResource):
-            self._online |= {resource_of(event)} if is_finished else set()
-        elif not (isinstance(event, events.MoveClusterGroup) and is_finished):
+            self._online |= {name} if is_finished else set()
+        elif isinstance(event, events.OfflineClusterResource):
+            self._online = {own for own in self._online if name not in self._needs.get(own, ())}
+        elif not (is_move and is_finished):
             self._online = {own for own in self._online if self._groups.get(own) not in groups}
-        if self._named_group(event) and node and is_finished and has_succeeded(line):
-            self._move(groups, frozenset({node}))
+        if self._named_group(event) and node:
+            is_certain = is_finished and has_succeeded(line)
+            self._move(groups, frozenset({node, *(() if is_certain else self._owners[groups[0]])}))
         elif event.traits.can_change("owners") or isinstance(event, _FAILURES):
-            self._move(groups, frozenset(self._start.nodes))
+            self._move(groups, self._nodes)
 
     def _move(self, groups: list[Folded], owners: _Owners) -> None:
         self._owners |= dict.fromkeys(groups, owners)
@@ -193,8 +225,3 @@ def _is_call(line: TraceLine) -> bool:
 
 def _stopped(seen: Observation) -> set[Folded]:
     return {fold(name) for name, state in seen.states.items() if state in {OFFLINE, FAILED}}
-
-
-def _span(line: TraceLine) -> tuple[float, float]:
-    begin = line.at or 0
-    return begin, line.done or begin
