@@ -60,6 +60,10 @@ def stored(time, value):
 
 PENDING_WRITES = {
     "a polled stop": "1 Started A N1, 4 Stopped A N1, 6 set N1 5, 108 poll A OfflinePending",
+    "a failure later": (
+        "1 Started A N1, 4 Stopped A N1, 6 set N1 5, 108 poll A OfflinePending, "
+        "800 Started A N2, 899 FailClusterResource A, 900 poll A Failed"
+    ),
     "a polled start": "1 online A 997, 2 poll A OnlinePending, 3 set N1 5, 60 Started A N1 5",
     "a slow start": "1-10 Started A N1, 5 set N1 5, 20 read N1 5",
     "a slow request": "1-10 online A 0, 5 set N1 5, 20 read N1 5",
@@ -86,6 +90,7 @@ def test_a_write_in_a_pending_state_must_be_captured_if_the_reading_says_so(line
         "1 Started A N1, 2 set N1 5, 3 FailClusterResource A, 4 Stopped A N1, 20 Started A N2 1",
         "1 Started A N1, 3 FailClusterResource A, 4 Stopped A N1, 9 poll A OfflinePending",
         "1 Started A N1, 3 poll A Failed, 5 Stopped A N1, 6 set N1 5, 30 Started A N2 5",
+        "1 Started A N1, 2 Stopped A N1, 20 poll A OnlinePending, 21 poll A OfflinePending",
         "2-3 online A 0, 2.3 Started A N1, 1000 set N1 5, 2000 NodeCrash N1, 2010 Started A N2 5",
     ],
 )

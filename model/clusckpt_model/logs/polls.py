@@ -8,8 +8,6 @@ N1 without a line, and a poll shows it as Online. That could still be about the 
 it neither shows the death nor confirms a new start. With the owner N2, it would do both.
 """
 
-from math import inf
-
 from clusckpt_model.logs.actions import Action, Option, Test
 from clusckpt_model.logs.cluster import (
     DELETED,
@@ -228,6 +226,16 @@ def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Ac
     return action
 
 
+def _follows_stop(log: Log, moment: Moment, resource: Resource) -> bool:
+    """Return whether no line since the last `Stopped` shows the end of that stop, or a failure."""
+    stop = log.last(moment, events.Stopped, resource)
+    if stop is None:
+        return False
+    kinds = FAILED, OFFLINE, STARTING, events.Started, events.FailClusterResource, events.Died
+    later = filter(None, (log.next(stop, kind, resource) for kind in kinds))
+    return all(other is moment or precedes(moment, other) for other in later)
+
+
 def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
     """Return the conditions, any one of which lets a poll show a resource in a state.
 
@@ -266,10 +274,8 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
         ways.append([is_logging, is_online, resource.polled.is_(None, STARTING)])
     elif label == STOPPING:
         # Under A3 `captured`, a stop that a poll shows is not over: it has yet to save a change.
-        may_be_over = (
-            not log.reading.captures_pending_changes
-            or not log.is_just_after(moment, events.Stopped, resource, inf)
-            or bool(log.lines(FAILED, resource))
+        may_be_over = not (
+            log.reading.captures_pending_changes and _follows_stop(log, moment, resource)
         )
         ways += (
             [is_logging, is_online],

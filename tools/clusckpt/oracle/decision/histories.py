@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
+from itertools import product
 from typing import Any, Final
 
 from msgspec import structs
@@ -33,7 +34,7 @@ from clusckpt.oracle.ordering.inferences import inferences
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
 from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
-from clusckpt.oracle.ordering.run_steps import RunSteps, with_unknown_writes
+from clusckpt.oracle.ordering.run_steps import RunSteps, is_termination, with_unknown_writes
 from clusckpt.oracle.ordering.unaffected_reads import reduced_to_read
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
@@ -243,8 +244,11 @@ class GuardSearch:
     def _confirmed(self, create: NewFollower) -> FollowerResult:
         """Let the model check a run that has actions from outside the definition."""
         results = []
-        for is_planned in self._plans:
-            results.append(self._followed(create(), self._steps(is_planned=is_planned)))
+        # A termination is first replayed as a stop. But the model may save as soon as that begins.
+        endings = (False, True) if self._has_termination else (False,)
+        for dies_at_stop, is_planned in product(endings, self._plans):
+            steps = self._steps(is_planned=is_planned, dies_at_stop=dies_at_stop)
+            results.append(self._followed(create(), steps))
             if results[-1].kind is VerdictKind.CONFORMS:
                 return results[-1]
         best = max(results, key=_progress)
@@ -254,6 +258,11 @@ class GuardSearch:
             return best
         why = self._why_undecided(wrong)
         return replace(best, kind=VerdictKind.UNDECIDED, rejections=(), why_undecided=why)
+
+    @property
+    def _has_termination(self) -> bool:
+        """Whether the run has a step that the model lacks: a stop without a save."""
+        return any(is_termination(self._problem.log, taken) for taken in self._found.run)
 
     @cached_property
     def _plans(self) -> tuple[bool, ...]:
@@ -267,7 +276,7 @@ class GuardSearch:
             return (False,)
         return (True, False) if self._history.is_long_with_shared_keys else (False, True)
 
-    def _steps(self, *, is_planned: bool) -> list[Step]:
+    def _steps(self, *, is_planned: bool, dies_at_stop: bool = False) -> list[Step]:
         """Return the steps of the run. If it is stuck, the last one belongs to that line."""
         stuck = self._found.stuck
         history = self._history
@@ -279,6 +288,7 @@ class GuardSearch:
             run,
             is_planned=is_planned,
             is_rejected=bool(last),
+            dies_at_stop=dies_at_stop,
             has_checked_data=self._engine is not Engine.MODEL_IN_GUARDS_ORDER,
         ).steps
         # An entry of the event log can come later than its start. The guards have matched the two.
@@ -445,6 +455,7 @@ class GuardSearch:
             if self._has_own_choice and self._is_refuted_without_choices(wrong):
                 return True
             has_other_runs = self._history.has_choices or self._has_own_choice
+            has_other_runs |= self.has_run and self._checks_data and self._has_termination
             return not (has_other_runs or needs_unchecked or self._is_too_eager())
         moment = step.moment
         return all(

@@ -38,9 +38,9 @@ from clusckpt_model.logs.cluster import (
     PENDING,
     RUNNING,
     STARTING,
-    STOPPING,
     TERMINATED,
     Group,
+    Log,
     Resource,
     Write,
     down,
@@ -110,12 +110,15 @@ class RunSteps:
         is_planned: bool,
         is_rejected: bool,
         has_checked_data: bool = True,
+        dies_at_stop: bool = False,
     ) -> None:
         """If `is_rejected`, the last action is that of a line which the run cannot take.
 
         Without `has_checked_data`, the run only proposes an order, and the model checks all lines.
+        With `dies_at_stop`, a resource that is being terminated dies at its `Stopped` line.
         """
         self._has_checked_data = has_checked_data
+        self._dies_at_stop = dies_at_stop
         self._definition = definition
         self._log = definition.log
         self._history = history
@@ -496,31 +499,11 @@ class RunSteps:
             self._mark(moment, observed=seen, node=node)
         if position == self._rejected:
             return
-        if self._would_save_wrongly(position, resource):
+        if self._dies_at_stop and is_termination(self._log, self._run[position]):
             self._add(moment, event=events.Died(name), observed=None, node=node)
         else:
             stop = events.OfflineClusterResource(name)
             self._stop(position, resource, self._add(moment, event=stop, observed=here, node=node))
-
-    def _would_save_wrongly(self, position: int, resource: Resource) -> bool:
-        """Return whether the model would save at a termination that stores no later write.
-
-        A termination saves nothing. Under most readings, the model saves as soon as a stop begins.
-        """
-        rules = self._log.rules
-        is_terminated = resource.must_stop.value(self._run[position].before) == TERMINATED
-        if not (is_terminated and rules.saves_at_offline) or rules.saves_in_between:
-            return False
-        has_write = False
-        for later in range(position + 1, len(self._run)):
-            _, action, before, _ = self._run[later]
-            if resource.state.value(before) != STOPPING:
-                break
-            has_write |= isinstance(action.event, Write)
-            is_own = self._log.resource_of(action.event) is resource
-            if has_write and is_own and isinstance(action.event, _Transfer):
-                return False
-        return True
 
     def _visible(self, position: int, seen: Observation | None) -> Observation | None:
         """Remove the polled states and owners that differ from those of the model at a position.
@@ -545,9 +528,8 @@ class RunSteps:
             # In the model, a request makes all the resources that it concerns pending at once.
             if resource.group in self._open and (resource.providers or resource.dependents):
                 return False
-            is_terminated = resource.must_stop.value(state) == TERMINATED
-            if is_terminated and label == STOPPING and resource not in self._open:
-                return False  # In the model, it has died at its `Stopped` line.
+            if self._dies_at_stop and resource.must_stop.value(state) == TERMINATED:
+                return False
             return resource.state.value(state) == label and not (
                 resource.group in self._stepwise and label == FAILED
             )
@@ -571,6 +553,13 @@ class RunSteps:
             name: node for name, node in seen.owners.items() if is_current(log.groups[fold(name)])
         }
         return replace(seen, states=states, owners=owners, groups=groups)
+
+
+def is_termination(log: Log, taken: Taken) -> bool:
+    """Return whether an action is the `Stopped` line of a resource that has failed."""
+    event = taken.action.event
+    resource = log.resource_of(event) if isinstance(event, events.Stopped) else None
+    return resource is not None and resource.must_stop.value(taken.before) == TERMINATED
 
 
 def _split(seen: Observation | None) -> tuple[Observation | None, Observation | None]:
