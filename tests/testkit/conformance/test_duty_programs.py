@@ -113,6 +113,28 @@ def test_a_shared_key_gets_its_first_copy_although_another_instance_runs(is_apar
     assert duty_runs(ReliesOnTheOther, rules=[RuleID.KB_CAPTURE_AT_ADD])[0][-1].violation
 
 
+def test_a_removal_must_leave_the_watch_of_another_instance():
+    class SharesWatch(Cluster):
+        closed = frozenset()
+
+        def remove_checkpoint(self, resource, key):
+            super().remove_checkpoint(resource, key)
+            self.closed = {r for r in self.roots if self._node(r) == self._node(resource)}
+            self.closed -= {resource}
+
+        def _start(self, r):
+            self.closed -= {r}
+            super()._start(r)
+
+        def _capture(self, r, *change):
+            if r not in self.closed:
+                super()._capture(r, *change)
+
+    runs, _ = duty_runs(SharesWatch)
+
+    assert runs[-1].violation
+
+
 def test_the_programs_end_if_a_system_keeps_failing():
     class Broken(Cluster):
         def online(self, _resource):

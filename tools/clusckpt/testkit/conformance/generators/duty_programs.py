@@ -174,6 +174,8 @@ def remove_and_add(program: ShapedBuilder) -> None:
 def add_shared(program: ShapedBuilder) -> None:
     """Remove and add a key that another instance has, wherever that runs or has stopped."""
     for other in program.sharing:
+        # An earlier duty may have deleted its root, which it then need not watch (A45).
+        _restart_other(program, other, program.owner, is_running=True)
         for is_apart, is_running in (False, True), (True, True), (True, False):
             node = program.away() if is_apart and other.group != program.group else program.owner
             if is_running:
@@ -181,13 +183,16 @@ def add_shared(program: ShapedBuilder) -> None:
             else:
                 program.call("offline", other.name)
             program.call("remove_checkpoint", program.name, program.root)
-            if not is_apart:
-                program.end_without_save()
+            if is_apart and is_running:  # The other instance must have kept its copy.
+                _restart_other(program, other, node, is_running=True)
             program.write(node, program.root)
             program.call("wait")
+            if not is_apart:  # It must have kept its watch, which the two may share.
+                _restart_other(program, other, node, is_running=True)
+                program.end_without_save()
             program.write(program.owner, program.root, "v")
             program.call("add_checkpoint", program.name, program.root)
-            if is_apart:  # The other instance must have kept its watch and its own copy.
+            if is_apart:  # Its copy must still be its own.
                 _restart_other(program, other, node, is_running=is_running)
             program.end_without_save()
 
