@@ -301,6 +301,14 @@ def test_a_machine_takes_a_predicate_that_matches_only_with_its_key_prefix():
         run_machine(Strict, key_prefix="Software\\Lab", excluded_inputs=[is_root])
 
 
+def test_a_predicate_leaves_no_empty_key():
+    start = ResetParams(colliding_design(), {"N1": {ROOT: {"Port": "x"}, f"{ROOT}\\Empty": {}}})
+
+    registry = start_without([lambda _key, _name, value: value == "x"], start).registry
+
+    assert registry == {"N1": {ROOT: {"Port": 1}, f"{ROOT}\\Empty": {}}}
+
+
 def test_an_empty_key_gets_no_excluded_value():
     start = ResetParams(colliding_design(), {"N1": {ROOT: {"Port": 1}}})
     exclusions = ["empty-keys", lambda _key, _name, value: isinstance(value, int)]

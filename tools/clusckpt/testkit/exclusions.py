@@ -187,17 +187,16 @@ def start_without(
 ) -> ResetParams:
     """Return an initial state without the roots, keys and values of some kinds.
 
-    No predicate removes one of the `main_roots`, below which the awkward data is written.
+    The awkward data is written below `main_roots`. They stay unless their subkeys are excluded.
     """
     if not kinds:
         return start
-    named_kinds = [kind for kind in kinds if not callable(kind)]
     resources = []
     for resource in start.cluster.resources:
         roots = [
             root
             for root in resource.registry_checkpoints
-            if not is_excluded(named_kinds if root.key in main_roots else kinds, root.key)
+            if not is_excluded(kinds, _probed_key(root.key, main_roots))
         ]
         kept = roots[: MAX_ROOTS if "large-trees" in kinds else None]
         resources.append(replace(resource, registry_checkpoints=tuple(kept)))
@@ -208,6 +207,10 @@ def start_without(
     )
 
 
+def _probed_key(root: str, main_roots: Container[str]) -> str:
+    return f"{root}{SEPARATOR}Data" if root in main_roots and root != ORDINARY_KEY else root
+
+
 def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[str]) -> WrittenTree:
     limit = MAX_ITEMS if "large-trees" in kinds else None
     kept = WrittenTree()
@@ -215,15 +218,17 @@ def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[st
         allowed = (item for item in values.items() if not is_excluded(kinds, key, *item))
         has_room = limit is None or key in roots or len(kept.keys() - roots) < limit
         if has_room and (key in roots or not is_excluded(kinds, key)):
-            contents = dict(islice(allowed, limit)) or _filler(kinds, key)
-            if contents or "empty-keys" not in kinds:
+            # A predicate leaves no empty key: it may not be known yet that those are excluded.
+            needs_value = "empty-keys" in kinds or (values and predicates_in(kinds))
+            contents = dict(islice(allowed, limit)) or (_filler(kinds, key) if needs_value else {})
+            if contents or not needs_value:
                 kept[key] = contents
     return kept
 
 
 def _filler(kinds: Collection[Exclusion], key: str) -> dict[str, WrittenValue]:
-    """Return a value for an empty key, if those are excluded and an ordinary value is not."""
-    candidates = [("Port", 1), *_ORDINARY.items()] if "empty-keys" in kinds else []
+    """Return a value for an empty key, unless every ordinary value is excluded."""
+    candidates = [("Port", 1), *_ORDINARY.items()]
     return dict(islice((item for item in candidates if not is_excluded(kinds, key, *item)), 1))
 
 
