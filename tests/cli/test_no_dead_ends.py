@@ -151,6 +151,7 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
         ("all-groups-cut.txt", 3),  # A service and its disk have both lost their group.
         ("joined-rows.txt", 3),
         ("wrap-inside-or.txt", 3),
+        ("or-without-header.txt", 3),
         ("wrap-without-or.txt", 0),
         ("cut-name-without-or.txt", 0),
         ("cut-name-trimmed.txt", 0),  # An editor has removed the spaces after a cut name.
@@ -163,6 +164,7 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
         ("wrapped-in-both-tables.txt", 1),
         ("wide-name-trimmed.txt", 0),
         ("owners-cut-shorter.txt", 1),
+        ("cut-disk-on-one-node.txt", 1),  # Both groups are on that node now.
         ("cut-name-without-expression.txt", 0),
         ("node-in-cut-name.txt", 3),  # The name of the disk contains that of a node.
         ("cut-name-in-no-other-table.txt", 3),
@@ -186,6 +188,12 @@ def test_no_repair_narrows_a_group_that_a_lost_disk_may_limit(is_exported, tmp_p
 
     assert any(repair["names"] for repair in repairs)
     assert not any(repair.get("owners") for repair in repairs)
+
+
+def test_an_export_keeps_a_separation_beside_a_collision_and_a_cut_row(tmp_path):
+    printed(f"export apart-beside-collision.txt --to cluster --output {tmp_path}/design.json")
+
+    assert printed(f"review {tmp_path}/design.json --fail-on now")[0] == 0
 
 
 def test_explain_overwrites_no_file_that_is_given_as_the_description(tmp_path):

@@ -128,11 +128,13 @@ def group_dependent_pairs(
     hosts = hosts_of_resources(cluster)
     group_of = {resource.name: resource.group for resource in cluster.resources}
     limit_of_group = {group: hosts[fold(name)].at_least for name, group in group_of.items()}
+    owner_of = {group.name: {fold(group.owner)} for group in cluster.groups if group.owner}
     limits: dict[str, set[frozenset[Folded]]] = {}
     for name, groups in lost.items():
         for group in groups:
             limit = frozenset() if name == NAMELESS else hosts[fold(name)].at_least
-            limits.setdefault(group, set()).add(limit)
+            # No member takes away the node on which its group is now.
+            limits.setdefault(group, set()).add(limit.union(owner_of.get(group, ())))
 
     def may_be_apart(pair: Conflict) -> bool:
         nodes = frozenset(map(fold, pair.nodes))
@@ -150,24 +152,23 @@ def group_dependent_pairs(
 
 
 def without_doubted_owners(cluster: Cluster, lost: Mapping[str, frozenset[str]]) -> Cluster:
-    """Return a cluster without the possible owners of the pairs that a lost group may separate.
-
-    If it has a collision to repair, it also has the incomplete lists of `with_lost_limits`.
-    """
-    conflicts = find_conflicts(cluster).conflicts if lost else ()
-    if not conflicts:
+    """Return `with_lost_limits`, without the owners of the pairs that a lost group may separate."""
+    if not lost:
         return cluster
+    conflicts = find_conflicts(cluster).conflicts
     pairs = group_dependent_pairs(cluster, lost, conflicts)
     doubted = {name for pair in pairs for name in pair.resources}
     resources = (
         replace(resource, possible_owners=None) if resource.name in doubted else resource
-        for resource in with_lost_limits(cluster, lost).resources
+        for resource in with_lost_limits(cluster, lost, conflicts).resources
     )
     return replace(cluster, resources=tuple(resources))
 
 
-def with_lost_limits(cluster: Cluster, lost: Mapping[str, frozenset[str]]) -> Cluster:
-    """Return a cluster whose lists of owners are incomplete wherever a lost group may limit them.
+def with_lost_limits(
+    cluster: Cluster, lost: Mapping[str, frozenset[str]], conflicts: Sequence[Conflict]
+) -> Cluster:
+    """Mark the owners of each colliding resource as incomplete, if a lost group may limit them.
 
     No repair narrows such a list. It could choose the nodes on which a lost member cannot run.
     """
@@ -177,10 +178,7 @@ def with_lost_limits(cluster: Cluster, lost: Mapping[str, frozenset[str]]) -> Cl
     nodes = {*map(fold, cluster.nodes)}
     limiting = (name for name in lost if name == NAMELESS or hosts[fold(name)].at_least < nodes)
     groups = set[str]().union(*(lost[name] for name in limiting))
-    resources = (
-        with_open_owners(resource)
-        if resource.group in groups or resource.name in lost
-        else resource
-        for resource in cluster.resources
-    )
+    limited = {r.name for r in cluster.resources if r.group in groups or r.name in lost}
+    limited &= {name for pair in conflicts for name in pair.resources}
+    resources = (with_open_owners(r) if r.name in limited else r for r in cluster.resources)
     return replace(cluster, resources=tuple(resources))

@@ -223,7 +223,7 @@ def _review_collisions(given: ReviewInput, options: ReviewOptions) -> tuple[Revi
     not_proved = {name for entry in not_known for name in entry.resources}
     affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
     with_repairs = options.with_repairs and given.versions is None
-    limited = with_lost_limits(cluster, given.lost_groups)
+    limited = with_lost_limits(cluster, given.lost_groups, analysis.conflicts)
     commands = {entry.command for entry in not_known}
     commands.update(deciding_command(given, pair) for pair in undecided[:MAX_NAMES])
     about_export = [EXPORT_CAUTION] if EXPORT_DATABASE in commands else []

@@ -103,6 +103,8 @@ _TITLE_LINES = 3
 _MAX_HEADER_LINES = 20
 _DOUBLE_SPACED = 2
 _CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
+_OR = re.compile(r"[\])] ?or ?[\[(]", re.IGNORECASE)
+"""The middle of a dependency expression with alternatives."""
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
@@ -503,6 +505,8 @@ class _ConsoleParser:
             self._begin_command(number, line, prompted=False)
         elif "  " in line.strip() and names_a_key(line):
             self._report(number, line, _NO_TABLE)
+        elif _OR.search(line) and any(c.kind == "dependencies" for c in output.commands or ()):
+            self._add_headerless(number, line, "dependencies", _NO_TABLE)
         elif kind := kind_of_stray_row(line):
             self._add_headerless(number, line, kind, _NO_TABLE)
         elif names_a_key(line):
