@@ -115,6 +115,7 @@ def write(node):
 
 
 ONLY_B_WORKS = seen(states={"Agent A": "Offline", "Agent B": "Online", "Payroll": "Online"})
+IS_ON_B1 = seen(owners={"Pay": "B1"})
 CRASH = {"call": "NodeCrash", "node": "B1"}
 TIMEOUT = {"returned": 1460}
 A_IS_ONLINE = seen(states={"Agent A": "Online"})
@@ -220,6 +221,26 @@ WITHOUT_OWNERS = {
     "idle after a refused move home": (
         [ONLINE, write("A1"), move("B1"), move("A1") | {"returned": 5}, ONLY_B_WORKS],
         0,
+    ),
+    "idle after a crash of its own node": (
+        [
+            ONLINE,
+            write("A1"),
+            CRASH | {"node": "A1"},
+            ONLY_B_WORKS,
+            IS_ON_B1,
+        ],
+        0,
+    ),
+    "idle after a move that takes place despite an error": (
+        [
+            ONLINE,
+            move("B1") | {"returned": 258},
+            ONLY_B_WORKS,
+            IS_ON_B1,
+            write("B1"),
+        ],
+        3,
     ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),

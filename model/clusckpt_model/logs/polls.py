@@ -226,16 +226,6 @@ def _shows_death(log: Log, moment: Moment, resource: Resource, poll: Poll) -> Ac
     return action
 
 
-def _follows_stop(log: Log, moment: Moment, resource: Resource) -> bool:
-    """Return whether no line since the last `Stopped` shows the end of that stop, or a failure."""
-    stop = log.last(moment, events.Stopped, resource)
-    if stop is None:
-        return False
-    kinds = FAILED, OFFLINE, STARTING, events.Started, events.FailClusterResource, events.Died
-    later = filter(None, (log.next(stop, kind, resource) for kind in kinds))
-    return all(other is moment or precedes(moment, other) for other in later)
-
-
 def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
     """Return the conditions, any one of which lets a poll show a resource in a state.
 
@@ -273,14 +263,10 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
     elif label == STARTING:
         ways.append([is_logging, is_online, resource.polled.is_(None, STARTING)])
     elif label == STOPPING:
-        # Under A3 `captured`, a stop that a poll shows is not over: it has yet to save a change.
-        may_be_over = not (
-            log.reading.captures_pending_changes and _follows_stop(log, moment, resource)
-        )
         ways += (
             [is_logging, is_online],
-            [is_logging, may_be_over, resource.state_before_end.is_(STOPPING)],
-            [*may_have_failed, may_be_over or resource.state_before_end.is_not(None, STOPPING)],
+            [is_logging, resource.state_before_end.is_(STOPPING)],
+            may_have_failed,
         )
         ways.append([resource.unpolled_change.is_(*FAILURES), has_ended])
     elif label == FAILED:

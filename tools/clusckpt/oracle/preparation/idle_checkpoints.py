@@ -103,9 +103,9 @@ class IdleCheckpoints:
         """Yield each doubtful checkpoint, with the roots whose data it may affect."""
         idle = dict(self._idle_nodes)
         for name, owners in self._seen_idle.sightings() if self._seen_idle and self._listed else ():
-            # Otherwise the group may be where the alternative cannot run.
-            if self._idle_nodes.get(name, NO_NODES).isdisjoint(owners):
-                idle[name] = idle.get(name, NO_NODES) | owners
+            known = idle.get(name, NO_NODES)
+            if known.isdisjoint(owners):  # Otherwise the group may be where it is known to be idle.
+                idle[name] = known | owners
         for name, root in self._listed:
             nodes = idle.get(name)
             if not nodes:

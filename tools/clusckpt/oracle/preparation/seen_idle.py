@@ -12,9 +12,8 @@ from itertools import accumulate
 from operator import attrgetter
 from typing import Final
 
-from clusckpt.files.trace_line import has_succeeded, status_number
+from clusckpt.files.trace_line import has_succeeded
 from clusckpt.oracle.common.calls import call_failed, may_be_pending, resource_of
-from clusckpt.oracle.preparation.request_errors import TRANSPORT_ERRORS
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.cluster import FAILED, OFFLINE, ONLINE, PARTLY_ONLINE
 from clusckpt_model.logs.moments import (
@@ -35,8 +34,11 @@ _Owners = frozenset[Folded]
 
 _FAILURES: Final = events.FailClusterResource, events.NodeCrash
 
-_MAY_HAVE_MOVED: Final = TRANSPORT_ERRORS | {1460, 5038}
-"""The errors of a move that are no refusal, with `ERROR_TIMEOUT` and `ERROR_RESOURCE_FAILED`."""
+_MAX_WAITING: Final = 64
+"""Limit on the lines that are followed again for each verdict of a test that is still running."""
+
+_TIMED: Final = TraceLine(0, events.Observe(), done=0)
+"""A line that shows nothing, and makes a part of a timed log count as timed."""
 
 
 class SeenIdle:
@@ -51,22 +53,29 @@ class SeenIdle:
 
     def read(self, line: TraceLine) -> None:
         """Take the next line. Logs can be concatenated, and a call can be logged at its return."""
+        self._is_timed |= orders_by_time(line)
         seen = line.observed or Observation()
-        is_first_timed = orders_by_time(line) and not self._is_timed
         if line.at is None:
-            self._follower.follow_all(moments_of(self._header, self._waiting))
+            self._follow_waiting()
             self._follower.follow(line, seen)
-            self._waiting = []
-            self._is_timed = False
-        elif seen.states or seen.owners or seen.groups or _is_call(line) or is_first_timed:
+        elif seen.states or seen.owners or seen.groups or _is_call(line):
             self._waiting.append(line)
-            self._is_timed |= is_first_timed
 
     def sightings(self) -> list[tuple[Folded, _Owners]]:
         """Return each idle alternative, with the nodes that may have owned it then."""
+        if len(self._waiting) > _MAX_WAITING:
+            self._follow_waiting()
         follower = deepcopy(self._follower)  # A later line may yet come before the waiting ones.
-        follower.follow_all(moments_of(self._header, self._waiting))
+        follower.follow_all(self._moments())
         return follower.sightings()
+
+    def _follow_waiting(self) -> None:
+        if self._waiting:
+            self._follower.follow_all(self._moments())
+            self._waiting = []
+
+    def _moments(self) -> list[Moment]:
+        return moments_of(self._header, [_TIMED] * self._is_timed + self._waiting)
 
 
 class _Calls:
@@ -98,21 +107,34 @@ class _Follower:
             self._alternatives |= group.optional
             for name in group.members.keys() - group.optional if group.optional else ():
                 self._needs[name] = {name, *reachable([name], group.providers)}
-        # By alternative: where it was seen stopped, and where it was certainly seen online.
+        self._owners = {name: frozenset({group.owner}) for name, group in state.groups.items()}
+        self._uncertain: set[Folded] = set()  # the groups whose owner no line has shown yet
+        self._online: set[Folded] = set()
+        # By alternative, with a certain owner: where it was seen stopped, and where online.
         self._sightings = defaultdict[Folded, set[_Owners]](set)
         self._works_on = defaultdict[Folded, set[Folded]](set)
         # The sightings since the last move that a later poll can still withdraw.
         self._recent = defaultdict[Folded, set[_Owners]](set)
-        self._owners = {name: frozenset({group.owner}) for name, group in state.groups.items()}
-        self._online: set[Folded] = set()
+        # With an uncertain owner: each alternative that was seen since the last move, with whether
+        # it was online. The next poll of the owner says where that was.
+        self._unplaced: set[tuple[Folded, bool]] = set()
+        self._possible = defaultdict[Folded, set[_Owners]](set)
 
     def sightings(self) -> list[tuple[Folded, _Owners]]:
-        """Return the sightings. An uncertain owner is none on which the alternative has worked."""
-        return [
-            (name, owners if len(owners) == 1 else owners - self._works_on[name] or owners)
-            for name in sorted({*self._sightings, *self._recent})
+        """Return the sightings, those with fewer owners first. This ends the log."""
+        for group, owners in self._owners.items():
+            self._place(group, owners)
+        found = {
+            (name, owners)
+            for name in {*self._sightings, *self._recent}
             for owners in self._sightings[name] | self._recent[name]
-        ]
+        }
+        found.update(
+            (name, owners - self._works_on[name])
+            for name, possible in self._possible.items()
+            for owners in possible
+        )
+        return sorted(found, key=lambda pair: (len(pair[1]), pair[0], sorted(pair[1])))
 
     def follow_all(self, moments: Sequence[Moment]) -> None:
         """Follow some lines in a possible order."""
@@ -159,7 +181,10 @@ class _Follower:
             if dependents := self._dependents(name, self._online):
                 is_alone = isinstance(line.event, events.Observe) and dependents.isdisjoint(shown)
                 sightings = self._recent if is_alone else self._sightings
-                sightings[name].add(self._owners[self._groups[name]])
+                if self._groups[name] in self._uncertain:
+                    self._unplaced.add((name, False))
+                else:
+                    sightings[name].add(self._owners[self._groups[name]])
 
     def _dependents(self, alternative: Folded, names: Iterable[Folded]) -> set[Folded]:
         if alternative not in self._alternatives:
@@ -179,8 +204,8 @@ class _Follower:
         groups = self._groups_of(event)
         is_move = isinstance(event, events.MoveClusterGroup)
         if call_failed(line):
-            if is_move and status_number(line.returned or 0) in _MAY_HAVE_MOVED:
-                self._move(groups, self._owners[groups[0]] | {node} if node else self._nodes)
+            if is_move:  # A poll of the owner may yet show that it took place.
+                self._uncertain.update(groups)
             return
         if isinstance(event, events.NodeCrash):
             groups = [group for group in groups if node in self._owners[group]]
@@ -194,29 +219,53 @@ class _Follower:
             self._online = {own for own in self._online if self._groups.get(own) not in groups}
         if self._named_group(event) and node:
             is_certain = is_finished and has_succeeded(line)
-            self._move(groups, frozenset({node, *(() if is_certain else self._owners[groups[0]])}))
+            owners = frozenset({node, *(() if is_certain else self._owners[groups[0]])})
+            self._move(groups, owners, is_certain=is_certain)
         elif event.traits.can_change("owners") or isinstance(event, _FAILURES):
-            self._move(groups, self._nodes)
+            down = {node} if isinstance(event, events.NodeCrash) else set()
+            self._move(groups, self._nodes - down, is_certain=False)
 
-    def _move(self, groups: list[Folded], owners: _Owners) -> None:
-        self._owners |= dict.fromkeys(groups, owners)
+    def _move(self, groups: list[Folded], owners: _Owners, *, is_certain: bool) -> None:
+        for group in groups:
+            self._place(group, self._owners[group])
+            self._owners[group] = owners
+            (self._uncertain.discard if is_certain else self._uncertain.add)(group)
         for name in [name for name in self._recent if self._groups[name] in groups]:
             self._sightings[name] |= self._recent.pop(name)
+
+    def _place(self, group: Folded, owners: _Owners) -> None:
+        """Take the nodes on which a group may have been while its owner was uncertain."""
+        placed = {pair for pair in self._unplaced if self._groups[pair[0]] == group}
+        self._unplaced -= placed
+        for name, is_online in placed:
+            if not is_online:
+                self._possible[name].add(owners)
+            elif len(owners) == 1:
+                self._works_on[name] |= owners
 
     def _follow_poll(self, seen: Observation) -> None:
         for group, node in seen.owners.items():
             self._owners[fold(group)] = frozenset({fold(node)})
+            self._place(fold(group), self._owners[fold(group)])
+            self._uncertain.discard(fold(group))
         for group, state in seen.groups.items():
             if state not in {ONLINE, PARTLY_ONLINE}:
                 self._online -= {name for name in self._needs if self._groups[name] == fold(group)}
         for given, state in seen.states.items():
             name = fold(given)
             (self._online.add if state == ONLINE else self._online.discard)(name)
-            if state == ONLINE and name in self._groups:
-                owners = self._owners[self._groups[name]]
-                self._works_on[name] |= owners if len(owners) == 1 else set()
-                # It came online by itself, so it was on its way there when it was seen offline.
-                self._recent[name] -= {old for old in self._recent[name] if owners <= old}
+            if state == ONLINE and name in self._alternatives:
+                self._follow_online(name)
+
+    def _follow_online(self, alternative: Folded) -> None:
+        """One that comes online by itself was on its way there when it was seen offline."""
+        group = self._groups[alternative]
+        if group in self._uncertain:
+            self._unplaced.discard((alternative, False))
+            self._unplaced.add((alternative, True))
+        else:
+            self._works_on[alternative] |= self._owners[group]
+            self._recent[alternative].discard(self._owners[group])
 
 
 def _is_call(line: TraceLine) -> bool:
