@@ -59,11 +59,6 @@ def stored(time, value):
 
 
 PENDING_WRITES = {
-    "a polled stop": "1 Started A N1, 4 Stopped A N1, 6 set N1 5, 108 poll A OfflinePending",
-    "a failure later": (
-        "1 Started A N1, 4 Stopped A N1, 6 set N1 5, 108 poll A OfflinePending, "
-        "800 Started A N2, 899 FailClusterResource A, 900 poll A Failed"
-    ),
     "a polled start": "1 online A 997, 2 poll A OnlinePending, 3 set N1 5, 60 Started A N1 5",
     "a slow start": "1-10 Started A N1, 5 set N1 5, 20 read N1 5",
     "a slow request": "1-10 online A 0, 5 set N1 5, 20 read N1 5",
@@ -77,6 +72,25 @@ def test_a_write_in_a_pending_state_must_be_captured_if_the_reading_says_so(line
 
     assert checked(log, "A3 captured", strict=True)[0] == status
     assert checked(log, "A3 either", strict=True)[0] == 0
+
+
+@pytest.mark.parametrize(
+    "polls",
+    [
+        "108 poll A OfflinePending",
+        "7 poll B Offline, 108 poll A OfflinePending",
+        "7 poll G Pending N1",
+        "8 poll A OfflinePending, 899 FailClusterResource A, 900 poll A Failed",
+    ],
+)
+def test_a_write_in_a_stop_that_a_poll_shows_is_not_lost_in_a_pass(polls):
+    lines = f"1 Started A N1, 4 Stopped A N1, 6 set N1 5, {polls}".split(", ")
+
+    status, text = checked(tiny_log(*lines, "200 Started A N2 1"), "A3 captured", strict=True)
+
+    assert status == 3
+    assert "A3 captured" in text
+    assert checked(tiny_log(*lines, "200 Started A N2 5"), "A3 captured", strict=True)[0] == 0
 
 
 @pytest.mark.parametrize(

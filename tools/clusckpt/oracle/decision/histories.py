@@ -29,7 +29,11 @@ from clusckpt.oracle.ordering.broken_guards import (
     overlap_in,
     with_broken_guard,
 )
-from clusckpt.oracle.ordering.covered_choices import loose_choices, uncovered_choices
+from clusckpt.oracle.ordering.covered_choices import (
+    loose_choices,
+    may_end_stop_too_early,
+    uncovered_choices,
+)
 from clusckpt.oracle.ordering.inferences import inferences
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
 from clusckpt.oracle.ordering.problem import Problem
@@ -249,8 +253,12 @@ class GuardSearch:
         for dies_at_stop, is_planned in product(endings, self._plans):
             steps = self._steps(is_planned=is_planned, dies_at_stop=dies_at_stop)
             results.append(self._followed(create(), steps))
-            if results[-1].kind is VerdictKind.CONFORMS:
-                return results[-1]
+            if results[-1].kind is not VerdictKind.CONFORMS:
+                continue
+            if may_end_stop_too_early(self._problem.log, self._found.run):
+                why = self._why_undecided()
+                return replace(results[-1], kind=VerdictKind.UNDECIDED, why_undecided=why)
+            return results[-1]
         best = max(results, key=_progress)
         if (wrong := best.rejection) is None:
             return replace(best, why_undecided=self._with_choices(best.why_undecided))

@@ -7,16 +7,17 @@ They do not cover A32 `registry-removed`, but that matters only to a log that de
 `decision.situations` answers another question: which choice could excuse a given violation.
 """
 
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Final, NamedTuple
 
 from clusckpt.files.hive_prefixes import HIVE
 from clusckpt.oracle.common.calls import call_failed
+from clusckpt.oracle.ordering.linearizability import Taken
 from clusckpt_model.key_filters import effective_excludes, fold_paths
-from clusckpt_model.logs.cluster import FAILED, PARTLY_ONLINE, Log
+from clusckpt_model.logs.cluster import FAILED, OFFLINE, PARTLY_ONLINE, STOPPING, Log, Resource
 from clusckpt_model.logs.definition import shows_copy
-from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under
+from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.ambiguities import AmbiguityID as A
@@ -240,3 +241,35 @@ def uncovered_choices(log: Log) -> list[str]:
 def loose_choices(log: Log) -> list[str]:
     """Return the choices that the guards allow but do not require, as a file names them."""
     return [name for name, choice, row in _rows(log) if choice in row.loose]
+
+
+def may_end_stop_too_early(log: Log, run: Sequence[Taken]) -> bool:
+    """Return whether a run takes a write as offline, although a later poll may show its stop.
+
+    The guards let a poll lag, or show the clean-up after a failure. If the poll did show that stop,
+    A3 `captured` requires the write to be saved, so the run proves no pass.
+    """
+    resources = log.resources.values() if log.reading.captures_pending_changes else ()
+    return any(_has_write_before_polled_stop(log, run, resource) for resource in resources)
+
+
+def _has_write_before_polled_stop(log: Log, run: Sequence[Taken], resource: Resource) -> bool:
+    may_show_stop = {id(poll.line) for poll in log.lines(STOPPING, resource)}
+    shows_end = {id(poll.line) for poll in log.lines(OFFLINE, resource)} - may_show_stop
+    stopped_on = None
+    has_write = False
+    for moment, _, before, _ in run:
+        if moment is None:
+            continue
+        event = moment.line.event
+        is_own = isinstance(event, events.RunEvent) and log.resource_of(event) is resource
+        if is_own or id(moment.line) in shows_end:
+            stopped_on = moment.node if is_own and isinstance(event, events.Stopped) else None
+            has_write = False
+        elif has_write and id(moment.line) in may_show_stop:
+            return True
+        elif isinstance(event, events.RegistryWrite) and moment.node == stopped_on:
+            key = key_path(event.key, event.view, log.start.platform)
+            is_covered = any(overlap(own.path, key) for own in resource.checkpoints)
+            has_write |= is_covered and resource.state.value(before) != STOPPING
+    return False
