@@ -174,8 +174,14 @@ def remove_and_add(program: ShapedBuilder) -> None:
 def add_shared(program: ShapedBuilder) -> None:
     """Remove and add a key that another instance has, wherever that runs or has stopped."""
     for other in program.sharing:
-        # An earlier duty may have deleted its root, which it then need not watch (A45).
-        _restart_other(program, other, program.owner, is_running=True)
+        # The other keeps its copy at a removal, and its watch at an addition. A restart renews the
+        # watch, and a capture the copy, so the rounds below check the reverse.
+        program.call("remove_checkpoint", program.name, program.root)
+        _restart_other(program, other, program.owner)
+        program.call("add_checkpoint", program.name, program.root)
+        program.write(program.owner, program.root)
+        program.call("wait")
+        _restart_other(program, other, program.owner)
         for is_apart, is_running in (False, True), (True, True), (True, False):
             node = program.away() if is_apart and other.group != program.group else program.owner
             if is_running:
@@ -183,21 +189,22 @@ def add_shared(program: ShapedBuilder) -> None:
             else:
                 program.call("offline", other.name)
             program.call("remove_checkpoint", program.name, program.root)
-            if is_apart and is_running:  # The other instance must have kept its copy.
-                _restart_other(program, other, node, is_running=True)
             program.write(node, program.root)
             program.call("wait")
-            if not is_apart:  # It must have kept its watch, which the two may share.
-                _restart_other(program, other, node, is_running=True)
+            if not is_apart:
+                _restart_other(program, other, node)
                 program.end_without_save()
             program.write(program.owner, program.root, "v")
             program.call("add_checkpoint", program.name, program.root)
-            if is_apart:  # Its copy must still be its own.
+            if is_apart:
                 _restart_other(program, other, node, is_running=is_running)
             program.end_without_save()
 
 
-def _restart_other(program: ShapedBuilder, other: Resource, node: str, *, is_running: bool) -> None:
+def _restart_other(
+    program: ShapedBuilder, other: Resource, node: str, *, is_running: bool = True
+) -> None:
+    """Start another instance over new data on a node, so that its stored copy shows."""
     if is_running:
         program.call("fail", other.name)
         program.write(node, program.root, "v")
