@@ -16,6 +16,7 @@ from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit import conformance
 from clusckpt.testkit.conformance import Budget, Plan, run
 from clusckpt.testkit.conformance.generators.awkward_data import ORDINARY, catalogue
+from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt.testkit.conformance.programs.sandbox import Sandbox
 from clusckpt.testkit.conformance.reports.report import dump_report
 from clusckpt.testkit.exclusions import start_without
@@ -299,6 +300,23 @@ def test_a_machine_takes_a_predicate_that_matches_only_with_its_key_prefix():
 
     with pytest.raises(RuleBroken):
         run_machine(Strict, key_prefix="Software\\Lab", excluded_inputs=[is_root])
+
+
+@pytest.mark.parametrize(
+    ("predicate", "stays"),
+    [
+        (lambda key, _name, _value: key == "Software\\Acme", True),
+        (lambda key, _name, _value: key.startswith("Software\\Acme\\"), True),
+        (lambda key, _name, _value: key.startswith("Software\\Acme"), False),
+    ],
+)
+def test_the_main_root_goes_only_if_a_predicate_excludes_its_whole_tree(predicate, stays):
+    root = "Software\\Acme"
+    start = ResetParams(walk_cluster([("R1", "G1", [root])], ("N1", "N2"), "N1", "x64"), {})
+
+    (resource,) = start_without([predicate], start, [root]).cluster.resources
+
+    assert bool(resource.registry_checkpoints) == stays
 
 
 def test_a_predicate_leaves_no_empty_key():

@@ -187,7 +187,8 @@ def start_without(
 ) -> ResetParams:
     """Return an initial state without the roots, keys and values of some kinds.
 
-    The awkward data is written below `main_roots`. They stay unless their subkeys are excluded.
+    The awkward data is written below `main_roots`. A predicate removes one of those only if it
+    excludes the subkeys too.
     """
     if not kinds:
         return start
@@ -196,7 +197,8 @@ def start_without(
         roots = [
             root
             for root in resource.registry_checkpoints
-            if not is_excluded(kinds, _probed_key(root.key, main_roots))
+            if not is_excluded(kinds, root.key)
+            or (root.key in main_roots and _has_allowed_subkeys(kinds, root.key))
         ]
         kept = roots[: MAX_ROOTS if "large-trees" in kinds else None]
         resources.append(replace(resource, registry_checkpoints=tuple(kept)))
@@ -207,8 +209,10 @@ def start_without(
     )
 
 
-def _probed_key(root: str, main_roots: Container[str]) -> str:
-    return f"{root}{SEPARATOR}Data" if root in main_roots and root != ORDINARY_KEY else root
+def _has_allowed_subkeys(kinds: Collection[Exclusion], root: str) -> bool:
+    """Return whether at most a predicate excludes a root, and none excludes the keys below it."""
+    is_of_a_kind = not kinds_of(root).isdisjoint(kinds)
+    return not (is_of_a_kind or is_excluded(predicates_in(kinds), f"{root}{SEPARATOR}Data"))
 
 
 def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[str]) -> WrittenTree:
@@ -228,7 +232,7 @@ def _tree_without(kinds: Collection[Exclusion], tree: WrittenTree, roots: set[st
 
 def _filler(kinds: Collection[Exclusion], key: str) -> dict[str, WrittenValue]:
     """Return a value for an empty key, unless every ordinary value is excluded."""
-    candidates = [("Port", 1), *_ORDINARY.items()]
+    candidates = [("Port", 1), *((name or "Port", data) for name, data in _ORDINARY.items())]
     return dict(islice((item for item in candidates if not is_excluded(kinds, key, *item)), 1))
 
 
