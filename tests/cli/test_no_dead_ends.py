@@ -152,6 +152,7 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
         ("joined-rows.txt", 3),
         ("wrap-inside-or.txt", 3),
         ("or-without-header.txt", 3),
+        ("cut-without-header.txt", 3),
         ("wrap-without-or.txt", 0),
         ("cut-name-without-or.txt", 0),
         ("cut-name-trimmed.txt", 0),  # An editor has removed the spaces after a cut name.
@@ -176,11 +177,17 @@ def test_a_damaged_row_leaves_open_only_what_it_may_hold(command, status, tmp_pa
     assert printed(f"review {command} --stand-ins {tmp_path}/names.json")[0] == status
 
 
-@pytest.mark.parametrize("is_exported", [False, True])
-def test_no_repair_narrows_a_group_that_a_lost_disk_may_limit(is_exported, tmp_path):
-    path = "lost-disk-limits-repair.txt"
+@pytest.mark.parametrize(
+    ("path", "is_exported"),
+    [
+        ("lost-disk-limits-repair.txt", False),
+        ("lost-disk-beside-address.txt", False),
+        ("lost-disk-limits-export.txt", True),
+    ],
+)
+def test_no_repair_narrows_a_group_that_a_lost_disk_may_limit(path, is_exported, tmp_path):
     if is_exported:
-        printed(f"export lost-disk-limits-export.txt --to cluster --output {tmp_path}/design.json")
+        printed(f"export {path} --to cluster --output {tmp_path}/design.json")
         path = tmp_path / "design.json"
 
     _, text = printed(f"review {path} --repair owners --format json")

@@ -168,7 +168,7 @@ def without_doubted_owners(cluster: Cluster, lost: Mapping[str, frozenset[str]])
 def with_lost_limits(
     cluster: Cluster, lost: Mapping[str, frozenset[str]], conflicts: Sequence[Conflict]
 ) -> Cluster:
-    """Mark the owners of each colliding resource as incomplete, if a lost group may limit them.
+    """Mark the owners in each colliding group as incomplete, if a lost member may limit them.
 
     No repair narrows such a list. It could choose the nodes on which a lost member cannot run.
     """
@@ -178,7 +178,7 @@ def with_lost_limits(
     nodes = {*map(fold, cluster.nodes)}
     limiting = (name for name in lost if name == NAMELESS or hosts[fold(name)].at_least < nodes)
     groups = set[str]().union(*(lost[name] for name in limiting))
-    limited = {r.name for r in cluster.resources if r.group in groups or r.name in lost}
-    limited &= {name for pair in conflicts for name in pair.resources}
-    resources = (with_open_owners(r) if r.name in limited else r for r in cluster.resources)
+    groups.update(resource.group for resource in cluster.resources if resource.name in lost)
+    groups &= {entry.group for pair in conflicts for entry in (pair.first, pair.second)}
+    resources = (with_open_owners(r) if r.group in groups else r for r in cluster.resources)
     return replace(cluster, resources=tuple(resources))

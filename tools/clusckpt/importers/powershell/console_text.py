@@ -103,8 +103,8 @@ _TITLE_LINES = 3
 _MAX_HEADER_LINES = 20
 _DOUBLE_SPACED = 2
 _CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
-_OR = re.compile(r"[\])] ?or ?[\[(]", re.IGNORECASE)
-"""The middle of a dependency expression with alternatives."""
+_MAY_HAVE_OR = re.compile(r"[\])] ?or\b|\bor ?\(?\[|\[[^\[\]]*(?:\.{3}|…) *$", re.IGNORECASE)
+"""A part of a dependency expression that has alternatives, or that is cut."""
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
@@ -497,6 +497,7 @@ class _ConsoleParser:
             return
         self.skipped.add(number)
         self._prose = number, line
+        lists_dependencies = any(parsed.kind == "dependencies" for parsed in output.commands or ())
         if INCOMPLETE.fullmatch(line):
             output.failed = True
         elif command := command_in_prose(line):
@@ -505,7 +506,7 @@ class _ConsoleParser:
             self._begin_command(number, line, prompted=False)
         elif "  " in line.strip() and names_a_key(line):
             self._report(number, line, _NO_TABLE)
-        elif _OR.search(line) and any(c.kind == "dependencies" for c in output.commands or ()):
+        elif lists_dependencies and _MAY_HAVE_OR.search(line):
             self._add_headerless(number, line, "dependencies", _NO_TABLE)
         elif kind := kind_of_stray_row(line):
             self._add_headerless(number, line, kind, _NO_TABLE)
