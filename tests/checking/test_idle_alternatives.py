@@ -242,6 +242,17 @@ WITHOUT_OWNERS = {
         ],
         3,
     ),
+    "online on the old node while a move is pending": (
+        [ONLINE, move("B1") | {"returned": 997}, A_IS_ONLINE, ONLY_B_WORKS, IS_ON_B1, write("B1")],
+        3,
+    ),
+    "the old owner is polled while a move is pending": (
+        [
+            *(ONLINE, A_IS_ONLINE, write("A1"), move("B1") | {"returned": 997}),
+            *(seen(owners={"Pay": "A1"}), ONLY_B_WORKS, IS_ON_B1),
+        ],
+        0,
+    ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

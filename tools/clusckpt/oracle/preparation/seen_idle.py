@@ -109,6 +109,7 @@ class _Follower:
                 self._needs[name] = {name, *reachable([name], group.providers)}
         self._owners = {name: frozenset({group.owner}) for name, group in state.groups.items()}
         self._uncertain: set[Folded] = set()  # the groups whose owner no line has shown yet
+        self._leaving: dict[Folded, _Owners] = {}  # what a poll may still show during a move
         self._online: set[Folded] = set()
         # By alternative, with a certain owner: where it was seen stopped, and where online.
         self._sightings = defaultdict[Folded, set[_Owners]](set)
@@ -182,6 +183,7 @@ class _Follower:
                 is_alone = isinstance(line.event, events.Observe) and dependents.isdisjoint(shown)
                 sightings = self._recent if is_alone else self._sightings
                 if self._groups[name] in self._uncertain:
+                    self._unplaced.discard((name, True))  # That was on the earlier owner.
                     self._unplaced.add((name, False))
                 else:
                     sightings[name].add(self._owners[self._groups[name]])
@@ -228,6 +230,7 @@ class _Follower:
     def _move(self, groups: list[Folded], owners: _Owners, *, is_certain: bool) -> None:
         for group in groups:
             self._place(group, self._owners[group])
+            self._leaving[group] = frozenset() if is_certain else self._owners[group]
             self._owners[group] = owners
             (self._uncertain.discard if is_certain else self._uncertain.add)(group)
         for name in [name for name in self._recent if self._groups[name] in groups]:
@@ -245,9 +248,7 @@ class _Follower:
 
     def _follow_poll(self, seen: Observation) -> None:
         for group, node in seen.owners.items():
-            self._owners[fold(group)] = frozenset({fold(node)})
-            self._place(fold(group), self._owners[fold(group)])
-            self._uncertain.discard(fold(group))
+            self._follow_owner(fold(group), frozenset({fold(node)}))
         for group, state in seen.groups.items():
             if state not in {ONLINE, PARTLY_ONLINE}:
                 self._online -= {name for name in self._needs if self._groups[name] == fold(group)}
@@ -256,6 +257,15 @@ class _Follower:
             (self._online.add if state == ONLINE else self._online.discard)(name)
             if state == ONLINE and name in self._alternatives:
                 self._follow_online(name)
+
+    def _follow_owner(self, group: Folded, owner: _Owners) -> None:
+        """A poll of the earlier owner does not show where an unfinished move will end."""
+        if owner == self._leaving.get(group):
+            return
+        self._leaving.pop(group, None)
+        self._owners[group] = owner
+        self._place(group, owner)
+        self._uncertain.discard(group)
 
     def _follow_online(self, alternative: Folded) -> None:
         """One that comes online by itself was on its way there when it was seen offline."""
