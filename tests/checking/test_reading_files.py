@@ -105,6 +105,8 @@ def test_a_write_in_a_stop_that_a_poll_shows_is_not_lost_in_a_pass(polls):
         "1 Started A N1, 3 FailClusterResource A, 4 Stopped A N1, 9 poll A OfflinePending",
         "1 Started A N1, 3 poll A Failed, 5 Stopped A N1, 6 set N1 5, 30 Started A N2 5",
         "1 Started A N1, 2 Stopped A N1, 20 poll A OnlinePending, 21 poll A OfflinePending",
+        # The start has ended the stop, so the poll cannot show that.
+        "1 Started A N1, 2 Stopped A N1, 500 set N1 6, 900 online A 997, 901 poll G Pending N1",
         "2-3 online A 0, 2.3 Started A N1, 1000 set N1 5, 2000 NodeCrash N1, 2010 Started A N2 5",
     ],
 )

@@ -15,9 +15,20 @@ from clusckpt.files.hive_prefixes import HIVE
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.ordering.linearizability import Taken
 from clusckpt_model.key_filters import effective_excludes, fold_paths
-from clusckpt_model.logs.cluster import FAILED, OFFLINE, PARTLY_ONLINE, STOPPING, Log, Resource
+from clusckpt_model.logs.cluster import (
+    FAILED,
+    OFFLINE,
+    ONLINE,
+    PARTLY_ONLINE,
+    STARTING,
+    STOPPING,
+    Log,
+    Resource,
+    status_of,
+)
 from clusckpt_model.logs.definition import shows_copy
-from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.logs.moments import LinePart, Moment
+from clusckpt_model.names import SEPARATOR, Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.ambiguities import AmbiguityID as A
@@ -255,21 +266,43 @@ def may_end_stop_too_early(log: Log, run: Sequence[Taken]) -> bool:
 
 def _has_write_before_polled_stop(log: Log, run: Sequence[Taken], resource: Resource) -> bool:
     may_show_stop = {id(poll.line) for poll in log.lines(STOPPING, resource)}
-    shows_end = {id(poll.line) for poll in log.lines(OFFLINE, resource)} - may_show_stop
-    stopped_on = None
+    polls = (poll for state in (OFFLINE, STARTING, ONLINE) for poll in log.lines(state, resource))
+    shows_other_state = {id(poll.line) for poll in polls} - may_show_stop
+    stopped_on = None  # the node of a stop that the run has ended, but no line has
     has_write = False
-    for moment, _, before, _ in run:
-        if moment is None:
+    for moment, _, before, after in run:
+        if resource.state.value(before) == STOPPING != resource.state.value(after):
+            stopped_on = resource.group.owner.value(before)
+        if moment is None or stopped_on is None:
             continue
-        event = moment.line.event
-        is_own = isinstance(event, events.RunEvent) and log.resource_of(event) is resource
-        if is_own or id(moment.line) in shows_end:
-            stopped_on = moment.node if is_own and isinstance(event, events.Stopped) else None
+        if id(moment.line) in shows_other_state or _ends_stop(log, moment, resource, stopped_on):
+            stopped_on = None
             has_write = False
         elif has_write and id(moment.line) in may_show_stop:
             return True
-        elif isinstance(event, events.RegistryWrite) and moment.node == stopped_on:
-            key = key_path(event.key, event.view, log.start.platform)
-            is_covered = any(overlap(own.path, key) for own in resource.checkpoints)
-            has_write |= is_covered and resource.state.value(before) != STOPPING
+        elif moment.node == stopped_on:
+            has_write |= _changes_checkpoint(log, moment.line.event, resource)
     return False
+
+
+def _ends_stop(log: Log, moment: Moment, resource: Resource, node: Folded) -> bool:
+    """Return whether a line shows another owner, a new start or the return of the request."""
+    line = moment.line
+    owners = line.observed.owners if line.observed else {}
+    own = (fold(owners[name]) for name in owners if fold(name) == fold(resource.group.name))
+    if any(owner != node for owner in own):
+        return True
+    is_own = log.resource_of(line.event) is resource
+    if isinstance(line.event, events.Started | events.OnlineClusterResource):
+        return is_own
+    is_move = isinstance(line.event, events.MoveClusterGroup)
+    is_about_it = is_own or (is_move and log.group_of(line.event) is resource.group)
+    return is_about_it and moment.part is LinePart.RETURN and status_of(line) == 0
+
+
+def _changes_checkpoint(log: Log, event: events.Event, resource: Resource) -> bool:
+    if isinstance(event, events.RegistryWrite):
+        key = key_path(event.key, event.view, log.start.platform)
+        return any(overlap(own.path, key) for own in resource.checkpoints)
+    has_container = any(own.is_container for own in resource.checkpoints)
+    return has_container and isinstance(event, events.CryptGenKey)
