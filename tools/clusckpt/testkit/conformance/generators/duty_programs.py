@@ -177,11 +177,13 @@ def add_shared(program: ShapedBuilder) -> None:
         # The other keeps its copy at a removal, and its watch at an addition. A restart renews the
         # watch, and a capture the copy, so the rounds below check the reverse.
         program.call("remove_checkpoint", program.name, program.root)
-        _restart_other(program, other, program.owner)
+        nodes = other.possible_owners or program.start.cluster.nodes
+        _restart_other(program, other, nodes)
         program.call("add_checkpoint", program.name, program.root)
-        program.write(program.owner, program.root)
+        for node in nodes:
+            program.write(node, program.root)
         program.call("wait")
-        _restart_other(program, other, program.owner)
+        _restart_other(program, other, nodes)
         for is_apart, is_running in (False, True), (True, True), (True, False):
             node = program.away() if is_apart and other.group != program.group else program.owner
             if is_running:
@@ -192,22 +194,23 @@ def add_shared(program: ShapedBuilder) -> None:
             program.write(node, program.root)
             program.call("wait")
             if not is_apart:
-                _restart_other(program, other, node)
+                _restart_other(program, other, [node])
                 program.end_without_save()
             program.write(program.owner, program.root, "v")
             program.call("add_checkpoint", program.name, program.root)
             if is_apart:
-                _restart_other(program, other, node, is_running=is_running)
+                _restart_other(program, other, [node], is_running=is_running)
             program.end_without_save()
 
 
 def _restart_other(
-    program: ShapedBuilder, other: Resource, node: str, *, is_running: bool = True
+    program: ShapedBuilder, other: Resource, nodes: Iterable[str], *, is_running: bool = True
 ) -> None:
-    """Start another instance over new data on a node, so that its stored copy shows."""
+    """Start another instance over new data, so that its copy shows. It is on one of `nodes`."""
     if is_running:
         program.call("fail", other.name)
-        program.write(node, program.root, "v")
+        for node in nodes:
+            program.write(node, program.root, "v")
     program.call("online", other.name)
     program.call("online", program.name)  # It may depend on the other.
 
