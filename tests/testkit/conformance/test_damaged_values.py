@@ -351,6 +351,14 @@ def run_machine(system, **own):
     run_state_machine_as_test(type("Machine", (CheckpointMachine,), fields | own), settings=FEW)
 
 
+def test_the_machine_fails_if_a_predicate_excludes_its_only_root():
+    cluster = walk_cluster([("R1", "G1", ["Software\\Acme"])], ("N1", "N2"), "N1", "x64")
+    excluded = [lambda key, _name, _value: "acme" in key.lower()]
+
+    with pytest.raises(ValueError, match="a predicate excludes them all"):
+        run_machine(Correct, cluster=cluster, excluded_inputs=excluded, left_out=["add_checkpoint"])
+
+
 def test_the_machine_fails_if_a_predicate_excludes_every_value():
     with pytest.raises(ValueError, match="a predicate excludes them all"):
         run_machine(LosesEverything)

@@ -109,7 +109,8 @@ class Coverage:
     def add_program(self, run: CheckedRun) -> None:
         """Record the rules and the operations of a program that passed, fixed or random."""
         self.rules |= run.tested
-        if run.predicates:
+        # A predicate may have removed every root. A write then tests nothing.
+        if run.predicates and _has_root(run):
             self.excluded_values.add_lines(run.lines)
         self.reached.update(method_of(line.event) for line in run.lines)
 
@@ -349,3 +350,9 @@ def add_statistics(tested: Iterable[RuleID], left_out: Sequence[str]) -> None:
         hypothesis.event(f"could have refuted {rule_id}")
     if left_out:
         hypothesis.event(f"skipped operations: {', '.join(left_out)}")
+
+
+def _has_root(run: CheckedRun) -> bool:
+    is_listed = any(r.registry_checkpoints for r in run.program.start.cluster.resources)
+    calls = (line.event for line in run.lines)
+    return is_listed or any(isinstance(call, events.ClusterResourceControl) for call in calls)
