@@ -153,6 +153,8 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
         ("wrap-inside-or.txt", 3),
         ("or-without-header.txt", 3),
         ("cut-without-header.txt", 3),
+        ("cut-in-or-without-header.txt", 3),
+        ("prose-after-dependencies.txt", 0),
         ("wrap-without-or.txt", 0),
         ("cut-name-without-or.txt", 0),
         ("cut-name-trimmed.txt", 0),  # An editor has removed the spaces after a cut name.

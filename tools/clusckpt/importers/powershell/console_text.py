@@ -103,8 +103,10 @@ _TITLE_LINES = 3
 _MAX_HEADER_LINES = 20
 _DOUBLE_SPACED = 2
 _CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
-_MAY_HAVE_OR = re.compile(r"[\])] ?or\b|\bor ?\(?\[|\[[^\[\]]*(?:\.{3}|…) *$", re.IGNORECASE)
-"""A part of a dependency expression that has alternatives, or that is cut."""
+_MAY_HAVE_OR = re.compile(
+    r"\]\)? or \(?\[|\(\[(?:[^)]*+|.{0,999}(?:\.{3}|…|\]\)? or?)) *$", re.IGNORECASE
+)
+"""Two alternatives, or a dependency expression that is cut or continues on the next line."""
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
