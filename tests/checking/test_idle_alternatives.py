@@ -253,6 +253,14 @@ WITHOUT_OWNERS = {
         ],
         0,
     ),
+    "polled in full before a pending move home has begun": (
+        [
+            *(ONLINE, move("B1"), write("B1"), move("A1") | {"returned": 997}),
+            seen(**ONLY_B_WORKS["observed"], owners={"Pay": "B1"}),
+            seen(states={"Agent A": "Online"}, owners={"Pay": "A1"}),
+        ],
+        3,
+    ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

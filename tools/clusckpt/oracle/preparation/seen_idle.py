@@ -182,11 +182,17 @@ class _Follower:
             if dependents := self._dependents(name, self._online):
                 is_alone = isinstance(line.event, events.Observe) and dependents.isdisjoint(shown)
                 sightings = self._recent if is_alone else self._sightings
-                if self._groups[name] in self._uncertain:
+                if owner := self._certain_owner(name, seen):
+                    sightings[name].add(owner)
+                else:
                     self._unplaced.discard((name, True))  # That was on the earlier owner.
                     self._unplaced.add((name, False))
-                else:
-                    sightings[name].add(self._owners[self._groups[name]])
+
+    def _certain_owner(self, name: Folded, seen: Observation) -> _Owners | None:
+        """Return where a line shows a resource, if the line itself or the earlier ones say so."""
+        group = self._groups[name]
+        polled = frozenset(fold(node) for own, node in seen.owners.items() if fold(own) == group)
+        return polled or (None if group in self._uncertain else self._owners[group])
 
     def _dependents(self, alternative: Folded, names: Iterable[Folded]) -> set[Folded]:
         if alternative not in self._alternatives:
@@ -226,6 +232,8 @@ class _Follower:
         elif event.traits.can_change("owners") or isinstance(event, _FAILURES):
             down = {node} if isinstance(event, events.NodeCrash) else set()
             self._move(groups, self._nodes - down, is_certain=False)
+            if isinstance(event, events.FailClusterResource):  # It often restarts in place.
+                self._leaving.pop(groups[0])
 
     def _move(self, groups: list[Folded], owners: _Owners, *, is_certain: bool) -> None:
         for group in groups:
@@ -256,7 +264,7 @@ class _Follower:
             name = fold(given)
             (self._online.add if state == ONLINE else self._online.discard)(name)
             if state == ONLINE and name in self._alternatives:
-                self._follow_online(name)
+                self._follow_online(name, self._certain_owner(name, seen))
 
     def _follow_owner(self, group: Folded, owner: _Owners) -> None:
         """A poll of the earlier owner does not show where an unfinished move will end."""
@@ -267,15 +275,14 @@ class _Follower:
         self._place(group, owner)
         self._uncertain.discard(group)
 
-    def _follow_online(self, alternative: Folded) -> None:
+    def _follow_online(self, alternative: Folded, owner: _Owners | None) -> None:
         """One that comes online by itself was on its way there when it was seen offline."""
-        group = self._groups[alternative]
-        if group in self._uncertain:
+        if owner:
+            self._works_on[alternative] |= owner
+            self._recent[alternative].discard(owner)
+        else:
             self._unplaced.discard((alternative, False))
             self._unplaced.add((alternative, True))
-        else:
-            self._works_on[alternative] |= self._owners[group]
-            self._recent[alternative].discard(self._owners[group])
 
 
 def _is_call(line: TraceLine) -> bool:
