@@ -354,5 +354,4 @@ def add_statistics(tested: Iterable[RuleID], left_out: Sequence[str]) -> None:
 
 def _has_root(run: CheckedRun) -> bool:
     is_listed = any(r.registry_checkpoints for r in run.program.start.cluster.resources)
-    calls = (line.event for line in run.lines)
-    return is_listed or any(isinstance(call, events.ClusterResourceControl) for call in calls)
+    return is_listed or any(method_of(line.event) == "add_checkpoint" for line in run.lines)

@@ -180,7 +180,8 @@ def add_shared(program: ShapedBuilder) -> None:
         nodes = other.possible_owners or program.start.cluster.nodes
         _restart_other(program, other, nodes)
         program.call("add_checkpoint", program.name, program.root)
-        for node in nodes:
+        # The subject's node is last, so that no correct capture replaces a wrong one from there.
+        for node in sorted(nodes, key=lambda node: node == program.owner):
             program.write(node, program.root)
         program.call("wait")
         _restart_other(program, other, nodes)
