@@ -104,9 +104,9 @@ _MAX_HEADER_LINES = 20
 _DOUBLE_SPACED = 2
 _CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
 _MAY_HAVE_OR = re.compile(
-    r"\]\)? or \(?\[|\(\[(?:[^)]*+|.{0,999}(?:\.{3}|…|\]\)? or?)) *$", re.IGNORECASE
+    r"(?:^ *|\]\)? )or \(?\[|\(\[(?:[^)]*+|.{0,999}(?:\.{3}|…|\]\)? or?)) *$", re.IGNORECASE
 )
-"""Two alternatives, or a dependency expression that is cut or continues on the next line."""
+"""A further alternative, or the usual ends of a dependency expression that is cut or wrapped."""
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
