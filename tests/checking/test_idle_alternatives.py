@@ -261,6 +261,15 @@ WITHOUT_OWNERS = {
         ],
         3,
     ),
+    "stopped for a pending move, after a poll of its dependent": (
+        [
+            *(ONLINE, A_IS_ONLINE, write("A1"), move("B1") | {"returned": 997}),
+            seen(states={"Payroll": "Online"}, owners={"Pay": "A1"}),
+            seen(states={"Agent A": "Offline"}, owners={"Pay": "A1"}),
+            IS_ON_B1,
+        ],
+        0,
+    ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

@@ -182,7 +182,8 @@ class _Follower:
             if dependents := self._dependents(name, self._online):
                 is_alone = isinstance(line.event, events.Observe) and dependents.isdisjoint(shown)
                 sightings = self._recent if is_alone else self._sightings
-                if owner := self._certain_owner(name, seen):
+                # During a move, a dependent that an earlier line has shown may have stopped since.
+                if owner := self._certain_owner(name, Observation() if is_alone else seen):
                     sightings[name].add(owner)
                 else:
                     self._unplaced.discard((name, True))  # That was on the earlier owner.
@@ -232,8 +233,6 @@ class _Follower:
         elif event.traits.can_change("owners") or isinstance(event, _FAILURES):
             down = {node} if isinstance(event, events.NodeCrash) else set()
             self._move(groups, self._nodes - down, is_certain=False)
-            if isinstance(event, events.FailClusterResource):  # It often restarts in place.
-                self._leaving.pop(groups[0])
 
     def _move(self, groups: list[Folded], owners: _Owners, *, is_certain: bool) -> None:
         for group in groups:
