@@ -180,8 +180,9 @@ def add_shared(program: ShapedBuilder) -> None:
         nodes = other.possible_owners or program.start.cluster.nodes
         _restart_other(program, other, nodes)
         program.call("add_checkpoint", program.name, program.root)
-        # The subject's node is last, so that no correct capture replaces a wrong one from there.
-        for node in sorted(nodes, key=lambda node: node == program.owner):
+        # Its own node is first, so that the correct capture replaces no wrong one from elsewhere.
+        home = next(g.owner for g in program.start.cluster.groups if g.name == other.group)
+        for node in sorted(nodes, key=lambda node: (node != home, node == program.owner)):
             program.write(node, program.root)
         program.call("wait")
         _restart_other(program, other, nodes)
