@@ -5,6 +5,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum
+from functools import partial
 from itertools import accumulate, groupby, islice, pairwise
 from math import inf
 from operator import attrgetter
@@ -91,6 +92,14 @@ def first_not_before(moments: Sequence[Moment], moment: Moment, start: int = 0) 
     while index < len(moments) and (moments[index] is moment or precedes(moments[index], moment)):
         index += 1
     return index
+
+
+def earliest_from(moments: Sequence[Moment]) -> list[Moment]:
+    """Return for each moment the one that begins first, among it and those after it.
+
+    In a list that is sorted `by_end`, a long call comes much later than the lines that it overlaps.
+    """
+    return [*accumulate(reversed(moments), partial(min, key=attrgetter("early")))][::-1]
 
 
 def orders_by_time(line: TraceLine) -> bool:

@@ -2,14 +2,15 @@
 
 The address of another site is idle even if every node is its possible owner. A line shows that if
 the alternative is offline, or fails to start, while a resource that depends on it is online.
+
+A line that has the alternative, the dependent and the owner is certain. For other lines, `_Group`
+has to infer the rest. A wrong inference can only make a verdict undecided, or leave it as it is.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from copy import deepcopy
-from functools import partial
-from itertools import accumulate
-from operator import attrgetter
+from dataclasses import dataclass, field
 from typing import Final
 
 from clusckpt.files.trace_line import has_succeeded
@@ -19,6 +20,7 @@ from clusckpt_model.logs.cluster import FAILED, OFFLINE, ONLINE, PARTLY_ONLINE
 from clusckpt_model.logs.moments import (
     Moment,
     by_end,
+    earliest_from,
     first_not_before,
     moments_of,
     orders_by_time,
@@ -32,7 +34,8 @@ from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 _Owners = frozenset[Folded]
 """The nodes that may own a group."""
 
-_FAILURES: Final = events.FailClusterResource, events.NodeCrash
+_Sighting = tuple[Folded, _Owners]
+"""An idle alternative, and the nodes that may have owned it then."""
 
 _MAX_WAITING: Final = 64
 """Limit on the lines that are followed again for each verdict of a test that is still running."""
@@ -41,13 +44,162 @@ _TIMED: Final = TraceLine(0, events.Observe(), done=0)
 """A line that shows nothing, and makes a part of a timed log count as timed."""
 
 
+@dataclass
+class _Poll:
+    """What one line shows of one group."""
+
+    states: dict[Folded, str] = field(default_factory=dict)
+    owner: Folded | None = None
+    is_group_stopped: bool = False
+
+
+@dataclass
+class _Group:
+    """Follows the calls and the polls of one group that has alternatives.
+
+    Attributes:
+        needs: for each member but an alternative, that member and all that it depends on.
+        owners: where the group is, or is going.
+        leaving: the owners at a call that may be unfinished. A poll can still show the time before.
+        online: the members that were last seen online, or started.
+        unplaced: the alternatives that were seen idle since the last call or poll of the owner,
+            each with whether that is certain if the owner has not changed.
+        inferred: the sightings that count only for nodes outside `works_on`.
+        works_on: each alternative with a node on which it was seen online.
+    """
+
+    nodes: _Owners
+    alternatives: Collection[Folded]
+    needs: dict[Folded, set[Folded]]
+    owners: _Owners
+    leaving: _Owners = frozenset()
+    online: set[Folded] = field(default_factory=set)
+    unplaced: dict[Folded, bool] = field(default_factory=dict)
+    certain: set[_Sighting] = field(default_factory=set)
+    inferred: set[_Sighting] = field(default_factory=set)
+    works_on: set[tuple[Folded, Folded]] = field(default_factory=set)
+
+    def sightings(self) -> Iterator[_Sighting]:
+        """End the log, and yield what it has shown."""
+        self._place(self.owners)
+        yield from self.certain
+        for name, owners in self.inferred:
+            yield name, frozenset(node for node in owners if (name, node) not in self.works_on)
+
+    def follow_call(self, line: TraceLine) -> None:
+        """Follow a call that can change the states or the owner of the group."""
+        event = line.event
+        if isinstance(event, events.NodeCrash) and fold(event.node) not in self.owners:
+            return
+        self._place(self.owners)
+        if call_failed(line):
+            if isinstance(event, events.MoveClusterGroup):  # It may have taken place all the same.
+                self.leaving = self.owners
+            return
+        is_failure = isinstance(event, events.FailClusterResource | events.NodeCrash)
+        has_target = event.traits.can_change("owners") and getattr(event, "node", None)
+        may_go_anywhere = is_failure or (event.traits.can_change("owners") and not has_target)
+        is_finished = not may_be_pending(line)
+        self._follow_states(event, is_finished=is_finished)
+        if is_finished and not may_go_anywhere:
+            self.leaving = frozenset()
+        elif not isinstance(event, events.OnlineClusterResource):
+            self.leaving = self.owners
+        named = frozenset({fold(getattr(event, "node", None) or "")})
+        if has_target:
+            self.owners = named if has_succeeded(line) else named | self.owners
+        elif may_go_anywhere:
+            self.owners = self.nodes - named  # Only a crash names a node here.
+
+    def _follow_states(self, event: events.Event, *, is_finished: bool) -> None:
+        name = resource_of(event)
+        if isinstance(event, events.OnlineClusterResource):
+            if is_finished:
+                self.online.add(name)
+        elif isinstance(event, events.OfflineClusterResource):
+            self.online = {own for own in self.online if name not in self.needs.get(own, ())}
+        elif not (is_finished and isinstance(event, events.MoveClusterGroup)):
+            self.online.clear()
+
+    def follow_poll(self, poll: _Poll, *, is_within_call: bool) -> None:
+        """Follow a poll. Within a call, only one that is certain by itself counts."""
+        online = {name for name, state in poll.states.items() if state == ONLINE}
+        stopped = {name for name, state in poll.states.items() if state in {OFFLINE, FAILED}}
+        idle = stopped & self._needed_by(online)
+        if poll.owner:
+            self.certain.update((name, frozenset({poll.owner})) for name in idle)
+        if is_within_call:
+            return
+        if poll.owner:
+            self._follow_owner(poll.owner)
+        self.online -= self.needs.keys() if poll.is_group_stopped else poll.states.keys()
+        if not self.leaving:
+            self.online |= online
+        is_owner_known = len(self.owners) == 1 and not self.leaving
+        for name in idle | (stopped & self._needed_by(self.online)):
+            is_certain = is_owner_known and name in idle
+            self.unplaced[name] = self.unplaced.get(name) or is_certain
+        for name in online.intersection(self.alternatives):
+            if not self.unplaced.get(name):  # It was on its way online, or on the earlier owner.
+                self.unplaced.pop(name, None)
+            if poll.owner or is_owner_known:
+                self.works_on.add((name, poll.owner or min(self.owners)))
+        if poll.owner:
+            self._place(frozenset({poll.owner}))
+
+    def _needed_by(self, names: set[Folded]) -> set[Folded]:
+        needed = (self.needs.get(name, ()) for name in names)
+        return set[Folded]().union(*needed).intersection(self.alternatives)
+
+    def _follow_owner(self, owner: Folded) -> None:
+        polled = frozenset({owner})
+        self._place(polled)
+        if owner in self.leaving:  # The group may still leave.
+            self.owners |= polled
+            return
+        if owner not in self.owners:
+            self.online.clear()
+        self.owners = polled
+        self.leaving = frozenset()
+
+    def _place(self, owners: _Owners) -> None:
+        """Take the nodes on which the alternatives in `unplaced` were seen."""
+        for name, is_certain in self.unplaced.items():
+            sightings = self.certain if is_certain and owners == self.owners else self.inferred
+            sightings.add((name, owners))
+        self.unplaced.clear()
+
+
+class _Calls:
+    """The calls for one group, which a poll may overlap."""
+
+    def __init__(self, moments: Sequence[Moment]) -> None:
+        """Take moments that are sorted `by_end`."""
+        self._moments = moments
+        self._earliest = earliest_from(moments)
+
+    def overlap(self, poll: Moment) -> bool:
+        """Return whether a poll may have come within one of the calls."""
+        index = first_not_before(self._moments, poll)
+        calls = (*self._moments[index : index + 1], *self._earliest[index : index + 1])
+        return any(not (precedes(poll, call) or precedes(call, poll)) for call in calls)
+
+
 class SeenIdle:
     """Takes the lines of a trace in file order, and follows them in the order of their times."""
 
     def __init__(self, header: Header) -> None:
         """Take a header that still has its dependency sets."""
         self._header = header
-        self._follower = _Follower(header)
+        state = initial_state(header)
+        self._group_of = {name: resource.group for name, resource in state.resources.items()}
+        self._groups: dict[Folded, _Group] = {}
+        for name, group in place_groups(header.cluster).items():
+            if group.optional:
+                members = group.members.keys() - group.optional
+                needs = {own: {own, *reachable([own], group.providers)} for own in members}
+                owners = frozenset({state.groups[name].owner})
+                self._groups[name] = _Group(frozenset(state.nodes), group.optional, needs, owners)
         self._waiting: list[TraceLine] = []  # the latest lines with a time, not yet followed
         self._is_timed = False
 
@@ -57,236 +209,65 @@ class SeenIdle:
         seen = line.observed or Observation()
         if line.at is None:
             self._follow_waiting()
-            self._follower.follow(line, seen)
-        elif seen.states or seen.owners or seen.groups or _is_call(line):
+            self._follow(self._groups, line, busy=())
+        elif seen.states or seen.owners or seen.groups or self._called_groups(line):
             self._waiting.append(line)
 
-    def sightings(self) -> list[tuple[Folded, _Owners]]:
-        """Return each idle alternative, with the nodes that may have owned it then."""
+    def sightings(self) -> list[_Sighting]:
+        """Return what the lines so far have shown, the sightings with fewer owners first."""
         if len(self._waiting) > _MAX_WAITING:
             self._follow_waiting()
-        follower = deepcopy(self._follower)  # A later line may yet come before the waiting ones.
-        follower.follow_all(self._moments())
-        return follower.sightings()
+        groups = deepcopy(self._groups)  # A later line may yet come before the waiting ones.
+        self._follow_by_time(groups)
+        found = {sighting for group in groups.values() for sighting in group.sightings()}
+        return sorted(found, key=lambda pair: (len(pair[1]), pair[0], sorted(pair[1])))
 
     def _follow_waiting(self) -> None:
         if self._waiting:
-            self._follower.follow_all(self._moments())
+            self._follow_by_time(self._groups)
             self._waiting = []
 
-    def _moments(self) -> list[Moment]:
-        return moments_of(self._header, [_TIMED] * self._is_timed + self._waiting)
-
-
-class _Calls:
-    """The calls for one group, which a poll may overlap."""
-
-    def __init__(self, moments: Iterable[Moment]) -> None:
-        self._moments = sorted(moments, key=by_end)
-        # For each index, the call from there on that begins first. A long one may end much later.
-        backwards = accumulate(reversed(self._moments), partial(min, key=attrgetter("early")))
-        self._earliest = [*backwards][::-1]
-
-    def overlap(self, poll: Moment) -> bool:
-        """Return whether a poll may have come within one of the calls."""
-        index = first_not_before(self._moments, poll)
-        calls = (*self._moments[index : index + 1], *self._earliest[index : index + 1])
-        return any(not (precedes(poll, call) or precedes(call, poll)) for call in calls)
-
-
-class _Follower:
-    """The owners and the states that the lines have shown so far."""
-
-    def __init__(self, header: Header) -> None:
-        state = initial_state(header)
-        self._nodes = frozenset(state.nodes)
-        self._groups = {name: resource.group for name, resource in state.resources.items()}
-        self._needs: dict[Folded, set[Folded]] = {}  # what each resource but an alternative needs
-        self._alternatives: set[Folded] = set()
-        for group in place_groups(header.cluster).values():
-            self._alternatives |= group.optional
-            for name in group.members.keys() - group.optional if group.optional else ():
-                self._needs[name] = {name, *reachable([name], group.providers)}
-        self._owners = {name: frozenset({group.owner}) for name, group in state.groups.items()}
-        self._uncertain: set[Folded] = set()  # the groups whose owner no line has shown yet
-        self._leaving: dict[Folded, _Owners] = {}  # what a poll may still show during a move
-        self._online: set[Folded] = set()
-        # By alternative, with a certain owner: where it was seen stopped, and where online.
-        self._sightings = defaultdict[Folded, set[_Owners]](set)
-        self._works_on = defaultdict[Folded, set[Folded]](set)
-        # The sightings since the last move that a later poll can still withdraw.
-        self._recent = defaultdict[Folded, set[_Owners]](set)
-        # With an uncertain owner: each alternative that was seen since the last move, with whether
-        # it was online. The next poll of the owner says where that was.
-        self._unplaced: set[tuple[Folded, bool]] = set()
-        self._possible = defaultdict[Folded, set[_Owners]](set)
-
-    def sightings(self) -> list[tuple[Folded, _Owners]]:
-        """Return the sightings, those with fewer owners first. This ends the log."""
-        for group, owners in self._owners.items():
-            self._place(group, owners)
-        found = {
-            (name, owners)
-            for name in {*self._sightings, *self._recent}
-            for owners in self._sightings[name] | self._recent[name]
-        }
-        found.update(
-            (name, owners - self._works_on[name])
-            for name, possible in self._possible.items()
-            for owners in possible
-        )
-        return sorted(found, key=lambda pair: (len(pair[1]), pair[0], sorted(pair[1])))
-
-    def follow_all(self, moments: Sequence[Moment]) -> None:
-        """Follow some lines in a possible order."""
+    def _follow_by_time(self, groups: dict[Folded, _Group]) -> None:
+        moments = moments_of(self._header, [_TIMED] * self._is_timed + self._waiting)
+        moments.sort(key=by_end)
         by_group = defaultdict[Folded, list[Moment]](list)
         for moment in moments:
-            for group in self._groups_of(moment.line.event) if _is_call(moment.line) else ():
-                by_group[group].append(moment)
-        calls = {group: _Calls(own) for group, own in by_group.items()}
-        for moment in sorted(moments, key=by_end):
-            seen = moment.line.observed or Observation()
-            if isinstance(moment.line.event, events.Observe):
-                busy = {group for group, own in calls.items() if own.overlap(moment)}
-                seen = self._without_busy_groups(seen, busy)
-            self.follow(moment.line, seen)
+            for name in self._called_groups(moment.line):
+                by_group[name].append(moment)
+        calls = {name: _Calls(own) for name, own in by_group.items()}
+        for moment in moments:
+            is_poll = isinstance(moment.line.event, events.Observe)
+            busy = {name for name, own in calls.items() if is_poll and own.overlap(moment)}
+            self._follow(groups, moment.line, busy)
 
-    def _without_busy_groups(self, seen: Observation, busy: set[Folded]) -> Observation:
-        """Within a call, the owner is uncertain, and an alternative that works is offline too.
+    def _follow(
+        self, groups: dict[Folded, _Group], line: TraceLine, busy: Collection[Folded]
+    ) -> None:
+        for name in self._called_groups(line):
+            groups[name].follow_call(line)
+        for name, poll in self._polls(line).items():
+            if name in groups:
+                groups[name].follow_poll(poll, is_within_call=name in busy)
 
-        Such a poll counts only if it shows the owner, the alternative and its dependent at once.
-        """
-        states = {fold(name): state for name, state in seen.states.items()}
-        online = {name for name, state in states.items() if state == ONLINE}
-        for group, node in seen.owners.items():
-            if fold(group) in busy:
-                for name in _stopped(seen):
-                    if self._groups.get(name) == fold(group) and self._dependents(name, online):
-                        self._sightings[name].add(frozenset({fold(node)}))
-        return Observation(
-            {name: state for name, state in states.items() if self._groups.get(name) not in busy},
-            {group: node for group, node in seen.owners.items() if fold(group) not in busy},
-            groups={name: state for name, state in seen.groups.items() if fold(name) not in busy},
-        )
-
-    def follow(self, line: TraceLine, seen: Observation) -> None:
-        """Record each alternative that a line shows as stopped while a dependent is online."""
-        if _is_call(line):
-            self._follow_call(line)
-        self._follow_poll(seen)
-        stopped = _stopped(seen)
-        if isinstance(line.event, events.OnlineClusterResource) and call_failed(line):
-            stopped.add(resource_of(line.event))
-        shown = {*map(fold, seen.states)}
-        for name in stopped:
-            if dependents := self._dependents(name, self._online):
-                is_alone = isinstance(line.event, events.Observe) and dependents.isdisjoint(shown)
-                sightings = self._recent if is_alone else self._sightings
-                # During a move, a dependent that an earlier line has shown may have stopped since.
-                if owner := self._certain_owner(name, Observation() if is_alone else seen):
-                    sightings[name].add(owner)
-                else:
-                    self._unplaced.discard((name, True))  # That was on the earlier owner.
-                    self._unplaced.add((name, False))
-
-    def _certain_owner(self, name: Folded, seen: Observation) -> _Owners | None:
-        """Return where a line shows a resource, if the line itself or the earlier ones say so."""
-        group = self._groups[name]
-        polled = frozenset(fold(node) for own, node in seen.owners.items() if fold(own) == group)
-        return polled or (None if group in self._uncertain else self._owners[group])
-
-    def _dependents(self, alternative: Folded, names: Iterable[Folded]) -> set[Folded]:
-        if alternative not in self._alternatives:
-            return set()
-        return {name for name in names if alternative in self._needs.get(name, ())}
-
-    def _named_group(self, event: events.Event) -> Folded | None:
-        return fold(getattr(event, "group", "")) or self._groups.get(resource_of(event))
-
-    def _groups_of(self, event: events.Event) -> list[Folded]:
-        named = self._named_group(event)
-        return [named] if named else [*self._owners]
-
-    def _follow_call(self, line: TraceLine) -> None:
+    def _called_groups(self, line: TraceLine) -> list[Folded]:
+        """Return the groups with alternatives whose states or owner a line's call can change."""
         event = line.event
-        node = fold(getattr(event, "node", None) or "")
-        groups = self._groups_of(event)
-        is_move = isinstance(event, events.MoveClusterGroup)
-        if call_failed(line):
-            if is_move:  # A poll of the owner may yet show that it took place.
-                self._uncertain.update(groups)
-            return
-        if isinstance(event, events.NodeCrash):
-            groups = [group for group in groups if node in self._owners[group]]
-        is_finished = not may_be_pending(line)
-        name = resource_of(event)
-        if isinstance(event, events.OnlineClusterResource):
-            self._online |= {name} if is_finished else set()
-        elif isinstance(event, events.OfflineClusterResource):
-            self._online = {own for own in self._online if name not in self._needs.get(own, ())}
-        elif not (is_move and is_finished):
-            self._online = {own for own in self._online if self._groups.get(own) not in groups}
-        if self._named_group(event) and node:
-            is_certain = is_finished and has_succeeded(line)
-            owners = frozenset({node, *(() if is_certain else self._owners[groups[0]])})
-            self._move(groups, owners, is_certain=is_certain)
-        elif event.traits.can_change("owners") or isinstance(event, _FAILURES):
-            down = {node} if isinstance(event, events.NodeCrash) else set()
-            self._move(groups, self._nodes - down, is_certain=False)
+        if not event.traits.can_change("states", "owners"):
+            return []
+        named = fold(getattr(event, "group", "")) or self._group_of.get(resource_of(event))
+        return [name for name in ([named] if named else self._groups) if name in self._groups]
 
-    def _move(self, groups: list[Folded], owners: _Owners, *, is_certain: bool) -> None:
-        for group in groups:
-            self._place(group, self._owners[group])
-            self._leaving[group] = frozenset() if is_certain else self._owners[group]
-            self._owners[group] = owners
-            (self._uncertain.discard if is_certain else self._uncertain.add)(group)
-        for name in [name for name in self._recent if self._groups[name] in groups]:
-            self._sightings[name] |= self._recent.pop(name)
-
-    def _place(self, group: Folded, owners: _Owners) -> None:
-        """Take the nodes on which a group may have been while its owner was uncertain."""
-        placed = {pair for pair in self._unplaced if self._groups[pair[0]] == group}
-        self._unplaced -= placed
-        for name, is_online in placed:
-            if not is_online:
-                self._possible[name].add(owners)
-            elif len(owners) == 1:
-                self._works_on[name] |= owners
-
-    def _follow_poll(self, seen: Observation) -> None:
+    def _polls(self, line: TraceLine) -> dict[Folded | None, _Poll]:
+        """Return what a line shows, by group. A failed start counts as a poll of its resource."""
+        seen = line.observed or Observation()
+        states = {fold(name): state for name, state in seen.states.items()}
+        if isinstance(line.event, events.OnlineClusterResource) and call_failed(line):
+            states.setdefault(resource_of(line.event), FAILED)
+        polls = defaultdict[Folded | None, _Poll](_Poll)
+        for name, state in states.items():
+            polls[self._group_of.get(name)].states[name] = state
         for group, node in seen.owners.items():
-            self._follow_owner(fold(group), frozenset({fold(node)}))
+            polls[fold(group)].owner = fold(node)
         for group, state in seen.groups.items():
-            if state not in {ONLINE, PARTLY_ONLINE}:
-                self._online -= {name for name in self._needs if self._groups[name] == fold(group)}
-        for given, state in seen.states.items():
-            name = fold(given)
-            (self._online.add if state == ONLINE else self._online.discard)(name)
-            if state == ONLINE and name in self._alternatives:
-                self._follow_online(name, self._certain_owner(name, seen))
-
-    def _follow_owner(self, group: Folded, owner: _Owners) -> None:
-        """A poll of the earlier owner does not show where an unfinished move will end."""
-        if owner == self._leaving.get(group):
-            return
-        self._leaving.pop(group, None)
-        self._owners[group] = owner
-        self._place(group, owner)
-        self._uncertain.discard(group)
-
-    def _follow_online(self, alternative: Folded, owner: _Owners | None) -> None:
-        """One that comes online by itself was on its way there when it was seen offline."""
-        if owner:
-            self._works_on[alternative] |= owner
-            self._recent[alternative].discard(owner)
-        else:
-            self._unplaced.discard((alternative, False))
-            self._unplaced.add((alternative, True))
-
-
-def _is_call(line: TraceLine) -> bool:
-    return line.event.traits.can_change("states", "owners")
-
-
-def _stopped(seen: Observation) -> set[Folded]:
-    return {fold(name) for name, state in seen.states.items() if state in {OFFLINE, FAILED}}
+            polls[fold(group)].is_group_stopped = state not in {ONLINE, PARTLY_ONLINE}
+        return polls
