@@ -1,4 +1,5 @@
 """The nodes on which a log shows an alternative idle, compared with a simulation that knows."""
+# ruff: noqa: D102, D107, S311
 
 import json
 from random import Random

@@ -179,6 +179,29 @@ def test_a_damaged_row_leaves_open_only_what_it_may_hold(command, status, tmp_pa
     assert printed(f"review {command} --stand-ins {tmp_path}/names.json")[0] == status
 
 
+LIST = "Get-ClusterResource | Get-ClusterResourceDependency"
+ONE = "(Get-ClusterResourceDependency Ord).DependencyExpression"
+
+
+@pytest.mark.parametrize(
+    ("command", "line", "status"),
+    [
+        (f"{LIST} | findstr Ord", "Ord   ([Orders Disk Site A] or [Orders Disk Site B])", 3),
+        (ONE, "([Orders Disk Site A] or [Orders Disk Site B])", 3),
+        (ONE, "([Orders Disk Site A])", 0),
+        (LIST, "Ord   [Orders Disk Site A] o…", 3),
+        (LIST, "Ord   [Orders Disk Si...", 3),
+        (LIST, "See [1] or [2] for the rest.", 0),
+    ],
+)
+def test_an_expression_outside_a_table_is_unknown(command, line, status, tmp_path):
+    tables, _ = (DATA / "cut-in-or-without-header.txt").read_text("utf-8").split(LIST)
+    path = tmp_path / "output.txt"
+    path.write_text(f"{tables}{command}\n{line}\n\nPS C:\\>\n", "utf-8")
+
+    assert printed(f"review {path.as_posix()}")[0] == status
+
+
 @pytest.mark.parametrize(
     ("path", "is_exported"),
     [

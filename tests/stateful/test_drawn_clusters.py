@@ -7,12 +7,14 @@ from collections import Counter
 import pytest
 from hypothesis import Phase, Verbosity, settings
 from hypothesis.stateful import run_state_machine_as_test
+from hypothesis.strategies import just
 from msgspec.structs import replace
 
 from clusckpt.stateful import RuleBroken, clusters
 from clusckpt.stateful.coverage import UNREPORTED, Coverage
+from clusckpt.stateful.starts import DEFAULT_CLUSTER
 from clusckpt.testkit.conformance.generators.clusters import WALK_LAYOUTS
-from clusckpt_spec.formats.cluster import Resource
+from clusckpt_spec.formats.cluster import Group, Resource
 from tests.support.machines import bounded
 from tests.support.selection import sizes
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing
@@ -145,3 +147,16 @@ def fail_three_times():
     for changes in ({}, {"phases": [Phase.generate]}, {"verbosity": Verbosity.quiet}):
         with pytest.raises(RuleBroken):
             run_state_machine_as_test(machine, settings=settings(bounded(100, 4), **changes))
+
+
+@pytest.mark.parametrize("is_drawn", [False, True])
+def test_a_cluster_may_spell_its_names_in_any_case(is_drawn):
+    resource = replace(DEFAULT_CLUSTER.resources[0], group="g1", possible_owners=("n1", "n2"))
+    given = replace(DEFAULT_CLUSTER, groups=(Group("G1", "n1"),), resources=(resource,))
+
+    class Machine(machine_for(Replicator)):
+        cluster = just(given) if is_drawn else given
+
+    run_state_machine_as_test(Machine, settings=bounded(4, 5))
+
+    assert Machine().cluster.resources[0].group == "G1"

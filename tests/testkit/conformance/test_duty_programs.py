@@ -22,7 +22,7 @@ from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.duty_faults import PAIRS, Correct
 from tests.support.shapes import bugs
-from tests.support.shapes.cluster import Cluster
+from tests.support.shapes.cluster import Cluster, under
 
 TEN = Budget(programs=10)
 CAPTURE = frozenset({RuleID.CAPTURE_ONLINE})
@@ -133,6 +133,39 @@ def test_a_removal_must_leave_the_watch_of_another_instance():
     runs, _ = duty_runs(SharesWatch)
 
     assert runs[-1].violation
+
+
+@pytest.mark.parametrize("fault", ["closed", "moved", "doubled"])
+def test_an_addition_must_leave_the_watch_of_another_instance(fault):
+    class ChangesWatch(Cluster):
+        def __init__(self, cluster, registry):
+            self.watched = {}  # the nodes, for each instance whose watch was changed
+            super().__init__(cluster, registry)
+
+        def add_checkpoint(self, resource, key):
+            super().add_checkpoint(resource, key)
+            here = self._node(resource)
+            for r in self.roots.keys() - {resource}:
+                own = {self._node(r)}
+                nodes = {"closed": own - {here}, "moved": {here}, "doubled": own | {here}}
+                self.watched[r] = nodes[fault]
+
+        def _start(self, r):
+            self.watched.pop(r, None)
+            super()._start(r)
+
+        def _changed(self, node, key, _how):
+            for r, roots in self.roots.items():
+                if self.status[r] == "Online" and node in self.watched.get(r, [self._node(r)]):
+                    changed = [root for root in roots if under(root, key) or under(key, root)]
+                    for root in changed:
+                        if tree := self._tree(node, root):
+                            self.copies[r][root] = tree
+
+    runs, _ = duty_runs(ChangesWatch, rules=[RuleID.KB_CAPTURE_AT_ADD])
+
+    assert runs[-1].violation
+    assert len(runs[-1].program.start.cluster.resources) == 2
 
 
 def test_the_programs_end_if_a_system_keeps_failing():

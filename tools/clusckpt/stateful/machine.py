@@ -21,6 +21,7 @@ from clusckpt.stateful.fixed_runner import FixedRunner
 from clusckpt.stateful.large_trees import CALLS_ON_A_LARGE_TREE, TREE_BYTES, drawn_tree
 from clusckpt.stateful.printing import event_text
 from clusckpt.stateful.reduction import Case
+from clusckpt.stateful.starts import with_declared_names
 from clusckpt.stateful.strategies import registry_values
 from clusckpt.stateful.unused_settings import unused_settings
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
@@ -213,8 +214,7 @@ class CheckpointMachine(Ending, FixedRunner, PrintingMachine):
 
     def _drawn_case(self, cluster: Cluster | None, tree: bytes) -> Case:
         """Return the start of the walk. A machine with one fixed cluster draws None for it."""
-        if cluster is None:
-            cluster = self._simplest
+        cluster = self._simplest if cluster is None else with_declared_names(cluster)
         if not self._may_have_large_tree():
             return Case(cluster, {}, ())
         arguments = drawn_tree(cluster, tree)

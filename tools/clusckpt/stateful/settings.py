@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from clusckpt.oracle.api import named_reading, require_iterable
 from clusckpt.stateful.failures import Artifacts
-from clusckpt.stateful.starts import DEFAULT_CLUSTER, NO_CLUSTERS, simplest
+from clusckpt.stateful.starts import DEFAULT_CLUSTER, NO_CLUSTERS, simplest, with_declared_names
 from clusckpt.stateful.strategies import registry_values
 from clusckpt.testkit.conformance.execution.tolerances import tolerant_rulebook
 from clusckpt.testkit.conformance.programs.program import Program
@@ -66,6 +66,8 @@ class Settings:
             self.cluster = simplest(self.cluster)
         if isinstance(self.cluster, Mapping):
             self.cluster = msgspec.convert(self.cluster, Cluster)
+        if isinstance(self.cluster, Cluster):
+            self.cluster = with_declared_names(self.cluster)
         # Hypothesis draws only after `__init__`, so a new machine has this cluster.
         self._simplest: Cluster = self.cluster
         require_iterable(

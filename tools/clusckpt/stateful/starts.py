@@ -1,6 +1,6 @@
 """The cluster and the registries with which an example starts, if it draws no others."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from functools import lru_cache
 from random import Random
@@ -9,8 +9,10 @@ from typing import Any, Final
 import hypothesis
 from hypothesis import strategies as st
 from hypothesis.errors import NoSuchExample
+from msgspec.structs import replace
 
 from clusckpt.stateful.strategies import roots_of
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -72,3 +74,36 @@ def simplest(strategy: st.SearchStrategy[Any], fits: Callable[[Any], bool] | Non
             if fits is None:  # The user's strategy can draw nothing at all.
                 raise
             return None
+
+
+def with_declared_names(cluster: Cluster) -> Cluster:
+    """Spell each reference as its node, group or resource is declared.
+
+    Names ignore letter case, but the generators and most classes use them as dictionary keys.
+    """
+
+    def speller(declared: Iterable[str]) -> Callable[[str], str]:
+        spellings = {fold(name): name for name in declared}
+        return lambda name: spellings.get(fold(name), name)
+
+    node = speller(cluster.nodes)
+    group = speller(entry.name for entry in cluster.groups)
+    provider = speller(entry.name for entry in cluster.resources)
+    groups = (
+        replace(
+            entry,
+            owner=entry.owner and node(entry.owner),
+            preferred_owners=tuple(map(node, entry.preferred_owners)),
+        )
+        for entry in cluster.groups
+    )
+    resources = (
+        replace(
+            entry,
+            group=group(entry.group),
+            possible_owners=entry.possible_owners and tuple(map(node, entry.possible_owners)),
+            dependencies=tuple(map(provider, entry.dependencies)),
+        )
+        for entry in cluster.resources
+    )
+    return replace(cluster, groups=tuple(groups), resources=tuple(resources))

@@ -104,7 +104,10 @@ _MAX_HEADER_LINES = 20
 _DOUBLE_SPACED = 2
 _CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
 _MAY_HAVE_OR = re.compile(
-    r"(?:^ *|\]\)? )or \(?\[|\(\[(?:[^)]*+|.{0,999}(?:\.{3}|…|\]\)? or?)) *$", re.IGNORECASE
+    r"(?:^ *|\]\)? )or \(?\[(?!\d+\])"  # A number in brackets is a footnote.
+    r"|\(\[[^)]*+$"
+    r"|\[.{0,999}(?:\.{3}|…|\]\)? or?) *$",
+    re.IGNORECASE,
 )
 """A further alternative, or the usual ends of a dependency expression that is cut or wrapped."""
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
@@ -499,7 +502,7 @@ class _ConsoleParser:
             return
         self.skipped.add(number)
         self._prose = number, line
-        lists_dependencies = any(parsed.kind == "dependencies" for parsed in output.commands or ())
+        lists_dependencies = "get-clusterresourcedependency" in output.command.lower()
         if INCOMPLETE.fullmatch(line):
             output.failed = True
         elif command := command_in_prose(line):

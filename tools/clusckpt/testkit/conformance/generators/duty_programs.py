@@ -172,47 +172,69 @@ def remove_and_add(program: ShapedBuilder) -> None:
 
 
 def add_shared(program: ShapedBuilder) -> None:
-    """Remove and add a key that another instance has, wherever that runs or has stopped."""
+    """Remove and add a key that another instance has, and leave that instance as it was.
+
+    A restart of the other would repair its watch of the key, and a capture would repair its copy.
+    So each removal and each addition checks only one of the two.
+    """
     for other in program.sharing:
-        # The other keeps its copy at a removal, and its watch at an addition. A restart renews the
-        # watch, and a capture the copy, so the rounds below check the reverse.
-        program.call("remove_checkpoint", program.name, program.root)
-        nodes = other.possible_owners or program.start.cluster.nodes
-        _restart_other(program, other, nodes)
-        program.call("add_checkpoint", program.name, program.root)
-        # Its own node is first, so that the correct capture replaces no wrong one from elsewhere.
-        home = next(g.owner for g in program.start.cluster.groups if g.name == other.group)
-        for node in sorted(nodes, key=lambda node: (node != home, node == program.owner)):
-            program.write(node, program.root)
+        apart = program.owner if other.group == program.group else program.away()
+        for node in dict.fromkeys((program.owner, apart)):
+            _keep_copy_then_watch(program, other, node)
+        _keep_watch_at_removal(program, other)
+        _keep_copy_at_addition(program, other, apart, is_running=True)
+        _keep_copy_at_addition(program, other, apart, is_running=False)
+
+
+def _keep_copy_then_watch(program: ShapedBuilder, other: Resource, node: str) -> None:
+    """The other keeps its copy at a removal. After an addition, it still watches only `node`."""
+    program.call("move", other.group, node)
+    program.call("remove_checkpoint", program.name, program.root)
+    _restart_other(program, other, node)
+    program.call("add_checkpoint", program.name, program.root)
+    for written in dict.fromkeys((node, program.owner)):
+        program.write(written, program.root)
         program.call("wait")
-        _restart_other(program, other, nodes)
-        for is_apart, is_running in (False, True), (True, True), (True, False):
-            node = program.away() if is_apart and other.group != program.group else program.owner
-            if is_running:
-                program.call("move", other.group, node)
-            else:
-                program.call("offline", other.name)
-            program.call("remove_checkpoint", program.name, program.root)
-            program.write(node, program.root)
-            program.call("wait")
-            if not is_apart:
-                _restart_other(program, other, [node])
-                program.end_without_save()
-            program.write(program.owner, program.root, "v")
-            program.call("add_checkpoint", program.name, program.root)
-            if is_apart:
-                _restart_other(program, other, [node], is_running=is_running)
-            program.end_without_save()
+    _restart_other(program, other, node)
+
+
+def _keep_watch_at_removal(program: ShapedBuilder, other: Resource) -> None:
+    """On the same node, the other still captures a change after a removal, and the subject not."""
+    program.call("move", other.group, program.owner)
+    program.call("remove_checkpoint", program.name, program.root)
+    program.write(program.owner, program.root)
+    program.call("wait")
+    _restart_other(program, other, program.owner)
+    program.end_without_save()
+    program.write(program.owner, program.root, "v")
+    program.call("add_checkpoint", program.name, program.root)
+    program.end_without_save()
+
+
+def _keep_copy_at_addition(
+    program: ShapedBuilder, other: Resource, node: str, *, is_running: bool
+) -> None:
+    """With the other on `node`, an addition copies the subject's data, and only for the subject."""
+    if is_running:
+        program.call("move", other.group, node)
+    else:
+        program.call("offline", other.name)
+    program.call("remove_checkpoint", program.name, program.root)
+    program.write(node, program.root)
+    program.call("wait")
+    program.write(program.owner, program.root, "v")
+    program.call("add_checkpoint", program.name, program.root)
+    _restart_other(program, other, node, is_running=is_running)
+    program.end_without_save()
 
 
 def _restart_other(
-    program: ShapedBuilder, other: Resource, nodes: Iterable[str], *, is_running: bool = True
+    program: ShapedBuilder, other: Resource, node: str, *, is_running: bool = True
 ) -> None:
-    """Start another instance over new data, so that its copy shows. It is on one of `nodes`."""
+    """Start another instance over new data, so that its copy shows. It is on `node`."""
     if is_running:
         program.call("fail", other.name)
-        for node in nodes:
-            program.write(node, program.root, "v")
+        program.write(node, program.root, "v")
     program.call("online", other.name)
     program.call("online", program.name)  # It may depend on the other.
 
