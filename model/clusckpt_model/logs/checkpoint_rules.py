@@ -9,7 +9,7 @@ Every other guard of this package is a convention of ours about how to read a lo
 
 from collections.abc import Hashable, Iterator, Mapping
 from functools import lru_cache
-from typing import Final
+from typing import Final, NamedTuple
 
 from clusckpt_model.logs.actions import Action, AtMost, Effect, NoneOf, Option, Test, Var
 from clusckpt_model.logs.cluster import (
@@ -212,19 +212,24 @@ def written_back(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
     return Action().includes(action, when=checkpoint.has_copy.is_set)
 
 
-def watched(log: Log, checkpoint: Checkpoint, node: Folded) -> list[Test | bool]:
-    """Return the condition under which a change on a node must be captured.
+class Watch(NamedTuple):
+    """The conditions under which a change on a node must be captured."""
 
-    A key container is not monitored unless the reading says so.
-    """
+    is_monitored: bool
+    is_restored: Test
+    is_on_owner: Test
+    is_online: Test
+
+
+def watched(log: Log, checkpoint: Checkpoint, node: Folded) -> Watch:
+    """Return those conditions. A key container is not monitored unless the reading says so."""
     resource = checkpoint.resource
-    is_monitored = log.reading.monitors_containers or not checkpoint.is_container
-    return [
-        is_monitored,
+    return Watch(
+        log.reading.monitors_containers or not checkpoint.is_container,
         checkpoint.restored.is_set,
         resource.group.owner.is_(node),
         resource.state.is_(ONLINE),
-    ]
+    )
 
 
 def touched(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
@@ -236,7 +241,8 @@ def touched(log: Log, checkpoint: Checkpoint, node: Folded) -> Action:
     is_allowed = (
         bool(checkpoint.resource.confirming_resources) or not log.reading.overwrites_pending_changes
     )
-    is_restored = [is_allowed, *watched(log, checkpoint, node)[:-1]]
+    watch = watched(log, checkpoint, node)
+    is_restored = [is_allowed, watch.is_monitored, watch.is_restored, watch.is_on_owner]
     return Action().sets(checkpoint.due, AtMost(OPTIONAL), when=is_restored)
 
 

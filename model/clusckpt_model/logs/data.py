@@ -152,34 +152,36 @@ class Accesses:
         deadlines = Action()
         for checkpoint in checkpoints:
             resource = checkpoint.resource
-            is_watched = watched(log, checkpoint, node)
+            watch = watched(log, checkpoint, node)
+            is_in_use = [watch.is_restored, watch.is_on_owner]
             is_real_run = _is_past_start(resource) if resource in excuses.without_run else []
             action.includes(touched(log, checkpoint, node), when=is_real_run)
             if is_real_run:
                 # A start without a run explains no write, but may capture that of another instance.
                 for is_other_running in self._others(checkpoint, node, path):
                     action.includes(touched(log, checkpoint, node), when=is_other_running)
-            is_due = [*is_watched[:-1], owes_captures(log, resource), *is_real_run]
+            is_due = [*is_in_use, owes_captures(log, resource), *is_real_run]
             is_due.append(resource.must_stop.is_not(TERMINATED))
-            deadlines.sets(checkpoint.due, when=[resource not in excuses.before_crash, *is_due])
+            has_deadline = watch.is_monitored and resource not in excuses.before_crash
+            deadlines.sets(checkpoint.due, when=[has_deadline, *is_due])
             is_severed = (
                 is_tree and lies_under(path, checkpoint.path) and log.rules.severs_deleted_roots
             )
             action.sets(
                 checkpoint.severed,
-                when=[is_severed, *is_watched, log.item(node, checkpoint.path).is_set],
+                when=[is_severed, *watch, log.item(node, checkpoint.path).is_set],
             )
             # The sources let a change undo a restore, but `Started` is taken at its word.
             is_early = [
                 not (resource.confirming_resources or log.reading.captures_pending_changes),
                 resource.state.is_(STARTING),
-                *is_watched[1:-1],
+                *is_in_use,
             ]
             undone = None if log.reading.overwrites_pending_changes else MAY_RESTORE_AGAIN
             on_change.sets(checkpoint.restored, undone, when=is_early)
             # The save at the end of a stop includes even a change that needs no capture.
             is_saved = [log.rules.saves_at_offline, log.reading.captures_pending_changes]
-            is_late = [*is_saved, resource.state.is_(STOPPING), *is_due[1:]]
+            is_late = [*is_saved, resource.state.is_(STOPPING), *is_due]
             action.sets(checkpoint.due, AtMost(EVENTUALLY), when=is_late)
         return _Change(checkpoints, action.effects, on_change.effects, deadlines.effects)
 

@@ -29,13 +29,10 @@ from clusckpt.oracle.ordering.broken_guards import (
     overlap_in,
     with_broken_guard,
 )
-from clusckpt.oracle.ordering.covered_choices import (
-    loose_choices,
-    may_end_stop_too_early,
-    uncovered_choices,
-)
+from clusckpt.oracle.ordering.covered_choices import loose_choices, uncovered_choices
 from clusckpt.oracle.ordering.inferences import inferences
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize
+from clusckpt.oracle.ordering.polled_stops import may_end_stop_too_early
 from clusckpt.oracle.ordering.problem import Problem
 from clusckpt.oracle.ordering.relaxations import has_snapshot, search_for_run
 from clusckpt.oracle.ordering.run_steps import RunSteps, is_termination, with_unknown_writes
@@ -53,7 +50,7 @@ from clusckpt_spec.formats.trace import LoggedEvent, TraceLine
 from clusckpt_spec.readings import READINGS
 
 _NOT_COVERED: Final = (
-    "the verdict depends on the times, and the search of the guards does not cover {}"
+    "the verdict depends on timing, and the search of the guards does not cover {}"
 )
 
 _CHECKED_PARTS: Final = frozenset({*DATA_PARTS, Part.STATE, Part.OWNER})

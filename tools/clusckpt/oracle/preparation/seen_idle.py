@@ -245,9 +245,9 @@ class SeenIdle:
     ) -> None:
         for name in self._called_groups(line):
             groups[name].follow_call(line)
-        for name, poll in self._polls(line).items():
-            if name in groups:
-                groups[name].follow_poll(poll, is_within_call=name in busy)
+        for polled, poll in self._polls(line).items():
+            if polled in groups:
+                groups[polled].follow_poll(poll, is_within_call=polled in busy)
 
     def _called_groups(self, line: TraceLine) -> list[Folded]:
         """Return the groups with alternatives whose states or owner a line's call can change."""
