@@ -181,17 +181,31 @@ def test_a_damaged_row_leaves_open_only_what_it_may_hold(command, status, tmp_pa
 
 LIST = "Get-ClusterResource | Get-ClusterResourceDependency"
 ONE = "(Get-ClusterResourceDependency Ord).DependencyExpression"
+EITHER = "([Orders Disk Site A] or [Orders Disk Site B])"
 
 
 @pytest.mark.parametrize(
     ("command", "line", "status"),
     [
-        (f"{LIST} | findstr Ord", "Ord   ([Orders Disk Site A] or [Orders Disk Site B])", 3),
-        (ONE, "([Orders Disk Site A] or [Orders Disk Site B])", 3),
+        (f"{LIST} | findstr Ord", f"Ord   {EITHER}", 3),
+        (ONE, EITHER, 3),
         (ONE, "([Orders Disk Site A])", 0),
         (LIST, "Ord   [Orders Disk Site A] o…", 3),
         (LIST, "Ord   [Orders Disk Si...", 3),
+        (f"{LIST} | fl DependencyExpression", f"\nDependencyExpression : {EITHER}", 3),
+        (f"$d = {LIST}", f"PS C:\\> $d.DependencyExpression\n{EITHER}", 3),
+        (
+            f"Get-ClusterResource | select Name, @{{n='Deps';e={{{ONE}}}}}",
+            f"\nName Deps\n---- ----\nOrd  {EITHER}",
+            3,
+        ),
+        (f"{LIST} | ft -HideTableHeaders", f"\nOrd {EITHER}", 3),
+        (f"{LIST} | ft -HideTableHeaders", "\nOrd ([Orders Disk Site A])\nShp", 0),
+        (f"{LIST} | ConvertTo-Csv", f'"Ord","{EITHER}"', 3),
+        (LIST, "Ord   (…", 3),
         (LIST, "See [1] or [2] for the rest.", 0),
+        (LIST, "Click [OK] or [Cancel].", 0),
+        (LIST, "[INFO] Please wait...", 0),
     ],
 )
 def test_an_expression_outside_a_table_is_unknown(command, line, status, tmp_path):

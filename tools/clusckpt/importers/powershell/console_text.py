@@ -39,7 +39,13 @@ from clusckpt.importers.powershell.console_lines import (
     command_in_prose,
     ends_output,
 )
-from clusckpt.importers.powershell.damaged_cells import FRAGMENTS, kind_of_stray_row
+from clusckpt.importers.powershell.damaged_cells import (
+    FRAGMENTS,
+    NO_HEADER,
+    kind_of_stray_row,
+    looks_like_expression,
+    shown_text,
+)
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.list_format import ListEntry, is_property
 from clusckpt.importers.powershell.objects import (
@@ -69,7 +75,6 @@ _EQUIVALENT_CMDLET = {
 }
 _ONLY_PUNCTUATION = re.compile(r"^(?! *+-{2,3}+ ++-(?!-))[-:| ]++(?=\r*+$)", re.MULTILINE)
 """A line for `is_dashed` to decide. One such as "-- -" is too short to show a table by itself."""
-_NO_HEADER = f"the table has no header; print it with {PRINT_IN_FULL}"
 _NO_TABLE = "the line is not part of a table or list"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
 _TABBED = re.compile(r"^ *+-{2,}+(?:\t-{2,}+)++[ \t\r]*+$", re.MULTILINE)
@@ -103,13 +108,8 @@ _TITLE_LINES = 3
 _MAX_HEADER_LINES = 20
 _DOUBLE_SPACED = 2
 _CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
-_MAY_HAVE_OR = re.compile(
-    r"(?:^ *|\]\)? )or \(?\[(?!\d+\])"  # A number in brackets is a footnote.
-    r"|\(\[[^)]*+$"
-    r"|\[.{0,999}(?:\.{3}|…|\]\)? or?) *$",
-    re.IGNORECASE,
-)
-"""A further alternative, or the usual ends of a dependency expression that is cut or wrapped."""
+_LISTS_DEPENDENCIES = re.compile("get-clusterresourcedep|resource dependency expr", re.IGNORECASE)
+"""The cmdlet, or the heading that cluster.exe prints."""
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
@@ -198,6 +198,7 @@ class _ConsoleParser:
         unread: the lines to report as unreadable, each with the reason.
         skipped: the numbers of the lines that were not understood, for the backstop.
         _lines: all lines, in which a new table looks ahead to choose its padding.
+        _dependencies_from: the first line that asks for dependencies, or else the last line.
         _prose: the number and text of the latest line of prose. It is (0, "") if there is none, or
             if that line only named a command that was understood.
         _command_lines: the line numbers of the command that is being read, until it ends.
@@ -225,6 +226,8 @@ class _ConsoleParser:
 
     def __init__(self, lines: Sequence[str]) -> None:
         self._lines = lines
+        naming = (n for n, line in enumerate(lines, 1) if _LISTS_DEPENDENCIES.search(line))
+        self._dependencies_from = next(naming, len(lines))
         self.outputs = [CommandOutput()]
         self.unread: list[Unread] = []
         self.skipped: set[int] = set()
@@ -379,7 +382,7 @@ class _ConsoleParser:
         """Consume a row whose table has no header."""
         output = self.outputs[-1]
         kinds = [command.kind for command in output.commands or () if command.kind]
-        reason = FRAGMENTS if output.formats_with("wrap") else _NO_HEADER
+        reason = FRAGMENTS if output.formats_with("wrap") else NO_HEADER
         if ERROR.match(line) or is_property(line):
             self._headerless = None
         elif (
@@ -398,7 +401,7 @@ class _ConsoleParser:
         """Add a damaged row. Only a registry key shows by itself where its column starts."""
         rows = self.outputs[-1].objects
         cells = checkpoint_row(line)
-        if (kind, reason) == ("checkpoint", _NO_HEADER) and cells and "key" not in cells:
+        if (kind, reason) == ("checkpoint", NO_HEADER) and cells and "key" not in cells:
             rows.append(CmdletObject(cells, number, line))
             # Whoever removed the header may have removed rows too.
             self.outputs[-1].failed |= not self.outputs[-1].formats_with("hidetableheaders")
@@ -480,6 +483,17 @@ class _ConsoleParser:
         groups = {obj.properties.get("ownergroup") for obj in every}
         for table in self._tables:
             table.finish(groups)
+        for output in self.outputs:
+            output.objects += [*filter(None, map(self._stray_expression, output.objects))]
+
+    def _stray_expression(self, obj: CmdletObject) -> CmdletObject | None:
+        """Return a damaged row of dependencies if another kind of object has an expression."""
+        columns = DEFAULT_COLUMNS["dependencies"]
+        if (obj.line or 0) <= self._dependencies_from or obj.properties.keys() >= {*columns}:
+            return None
+        if not any(looks_like_expression(shown_text(obj, name)) for name in obj.properties):
+            return None
+        return CmdletObject(dict.fromkeys(columns), obj.line, obj.text, _NO_TABLE)
 
     def _read_row(self, columns: Columns, number: int, line: str) -> None:
         if columns.pushes:
@@ -502,7 +516,6 @@ class _ConsoleParser:
             return
         self.skipped.add(number)
         self._prose = number, line
-        lists_dependencies = "get-clusterresourcedependency" in output.command.lower()
         if INCOMPLETE.fullmatch(line):
             output.failed = True
         elif command := command_in_prose(line):
@@ -511,7 +524,7 @@ class _ConsoleParser:
             self._begin_command(number, line, prompted=False)
         elif "  " in line.strip() and names_a_key(line):
             self._report(number, line, _NO_TABLE)
-        elif lists_dependencies and _MAY_HAVE_OR.search(line):
+        elif number > self._dependencies_from and looks_like_expression(line):
             self._add_headerless(number, line, "dependencies", _NO_TABLE)
         elif kind := kind_of_stray_row(line):
             self._add_headerless(number, line, kind, _NO_TABLE)

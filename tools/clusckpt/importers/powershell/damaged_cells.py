@@ -6,11 +6,13 @@ from typing import Final
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.facts import DamagedRow, Shown
 from clusckpt.importers.pasted_text import ELLIPSIS
-from clusckpt.importers.powershell.columns import cell_value
+from clusckpt.importers.powershell.columns import PRINT_IN_FULL, cell_value
 from clusckpt.importers.powershell.objects import CONTINUED, CmdletObject, LostValue, ObjectKind
 
 FRAGMENTS: Final = "the row is wrapped or cut, and its table has no whole header"
 """The reason for a line of which each word may be any part of a cell."""
+
+NO_HEADER: Final = f"the table has no header; print it with {PRINT_IN_FULL}"
 
 NO_ROOM_FOR_ELLIPSIS: Final = 3
 """Windows PowerShell cuts a column of this width or less without a mark."""
@@ -24,6 +26,18 @@ _CELL_END = re.compile(
 """A review does not keep the states, so they only end a cell."""
 
 _ONLY_AND = re.compile(r"(?:(?i:and)?\(*+\[[^\]]*+\]\)*+)*+")
+
+_FROM_FIRST_NAME = re.compile(rf"\(*\[.*|{ELLIPSIS}$")
+_FURTHER_ALTERNATIVE = re.compile(r"(?:^|\]\)* )or \(*\[", re.IGNORECASE)
+_WHOLE_END = re.compile(r"\]\)*$")
+_BROKEN_END = re.compile(
+    r"\(\[[^)]*+$"  # wrapped within parentheses
+    r"|\]\)* or?$"  # wrapped at an "or"
+    r"|(?:^|\]\)* )or \(*\[[^\]]*+$"  # wrapped after one
+    rf"|(?:\[[^\]]*|  \(+){ELLIPSIS}$"  # cut within or before a name
+    rf"|\]\)*(?: (?:a|an|and|o|or)? ?\(*)?{ELLIPSIS}$",  # cut after one
+    re.IGNORECASE,
+)
 
 _MORE_ITEMS = re.compile(rf"{ELLIPSIS}\}}")
 
@@ -61,6 +75,17 @@ def kind_of_stray_row(line: str) -> ObjectKind | None:
     """
     text = line.strip()[:_MAX_ROW]
     return next((kind for kind, row in _STRAY_ROWS.items() if row.search(text)), None)
+
+
+def looks_like_expression(text: str) -> bool:
+    """Return whether a text ends like a dependency expression that is cut, wrapped or has "or".
+
+    >>> looks_like_expression("App  [Disk A] o..."), looks_like_expression("[INFO] Wait...")
+    (True, False)
+    """
+    text = text.strip(' ",')[-_MAX_ROW:]  # CSV and JSON have quotes.
+    is_whole = _FURTHER_ALTERNATIVE.search(text) and _WHOLE_END.search(text)
+    return bool(is_whole or _BROKEN_END.search(text))
 
 
 def damaged_row(obj: CmdletObject, kind: ObjectKind) -> DamagedRow:
@@ -109,10 +134,12 @@ def _is_wrapped(obj: CmdletObject, column: str) -> bool:
 
 def may_hide_or(obj: CmdletObject) -> bool:
     """Return whether a damaged row of dependencies may have alternatives."""
-    if obj.unclear:
+    text = shown_text(obj, "dependencyexpression")
+    if obj.unclear == NO_HEADER and not looks_like_expression(obj.text):
+        text = "".join(_FROM_FIRST_NAME.findall(obj.text.strip()))
+    elif obj.unclear:
         return True
-    # A line can break inside a word.
-    text = "".join(shown_text(obj, "dependencyexpression").split())
+    text = "".join(text.split())  # A line can break inside a word.
     return text.count("(") != text.count(")") or not _ONLY_AND.fullmatch(text)
 
 

@@ -12,7 +12,7 @@ from clusckpt_model.logs.cluster import (
     Resource,
     status_of,
 )
-from clusckpt_model.logs.moments import LinePart, Moment
+from clusckpt_model.logs.moments import LinePart, Moment, precedes
 from clusckpt_model.names import Folded, fold, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
@@ -29,24 +29,32 @@ def may_end_stop_too_early(log: Log, run: Sequence[Taken]) -> bool:
 
 
 def _has_write_before_polled_stop(log: Log, run: Sequence[Taken], resource: Resource) -> bool:
-    may_show_stop = {id(poll.line) for poll in log.lines(STOPPING, resource)}
+    stop_polls = log.lines(STOPPING, resource)
+    may_show_stop = {id(poll.line) for poll in stop_polls}
     polls = (poll for state in (OFFLINE, STARTING, ONLINE) for poll in log.lines(state, resource))
     shows_other_state = {id(poll.line) for poll in polls} - may_show_stop
     stopped_on = None  # the node of a stop that the run has ended, but no line has
-    has_write = False
+    write = None  # the first one there since then
     for moment, _, before, after in run:
         if resource.state.value(before) == STOPPING != resource.state.value(after):
             stopped_on = resource.group.owner.value(before)
         if moment is None or stopped_on is None:
             continue
         if id(moment.line) in shows_other_state or _ends_stop(log, moment, resource, stopped_on):
+            # The run may have put a poll after this line, although it could come before.
+            if write and any(_may_lie_between(write, poll, moment) for poll in stop_polls):
+                return True
             stopped_on = None
-            has_write = False
-        elif has_write and id(moment.line) in may_show_stop:
+            write = None
+        elif write and id(moment.line) in may_show_stop:
             return True
-        elif moment.node == stopped_on:
-            has_write |= _changes_checkpoint(log, moment.line.event, resource)
+        elif moment.node == stopped_on and _changes_checkpoint(log, moment.line.event, resource):
+            write = write or moment
     return False
+
+
+def _may_lie_between(write: Moment, poll: Moment, end: Moment) -> bool:
+    return precedes(write, poll) and not precedes(end, poll)
 
 
 def _ends_stop(log: Log, moment: Moment, resource: Resource, node: Folded) -> bool:
