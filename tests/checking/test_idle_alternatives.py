@@ -270,6 +270,10 @@ WITHOUT_OWNERS = {
         ],
         0,
     ),
+    "idle after a move to any other node": (
+        [ONLINE, write("A1"), move(None), ONLY_B_WORKS, move("A1"), read("A1", "new")],
+        0,
+    ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

@@ -31,6 +31,7 @@ class Simulation:
         self.lines = []
         self.time = 0
         self.shown_idle = set()
+        self.is_shown_at_home = False
         self.is_in_call = False
         self.call(self.start, call="OnlineClusterResource", resource="App")
         for _ in range(6):
@@ -43,6 +44,7 @@ class Simulation:
             observed["owners"] = {"G": self.owner}
         self.time += 1
         self.lines.append({"call": "Observe", "observed": observed, "at": self.time})
+        self.is_shown_at_home |= observed["states"].get("A") == "Online" and not self.is_in_call
         is_idle = observed["states"] == {"A": "Offline", "App": "Online"}
         if is_idle and ("owner" in parts or not self.is_in_call):
             self.shown_idle.add(self.owner)
@@ -131,10 +133,21 @@ def test_exactly_the_nodes_that_the_polls_show_are_found(choose_parts, waits):
     assert {len(run.shown_idle) for run in runs} == {0, 1, 2}
 
 
-def test_polls_of_one_resource_and_its_owner_doubt_only_idle_nodes():
+def test_polls_of_one_resource_doubt_no_node_on_which_it_is_seen_online():
     def choose_parts(random):
         return [random.choice(PARTS), "owner"]
 
-    found = [Simulation(seed, choose_parts, waits=sometimes).found() for seed in range(300)]
+    runs = [Simulation(seed, choose_parts, waits=sometimes) for seed in range(300)]
+    found = [run.found() for run in runs if run.is_shown_at_home]
 
     assert set().union(*found) == {"N2", "N3"}
+
+
+def test_a_round_of_such_polls_shows_an_idle_node_after_any_calls():
+    for seed in range(200):
+        run = Simulation(seed, lambda _: ["owner"], waits=sometimes)
+        for name in ("A", "App", "A"):
+            run.choose_parts = lambda _, name=name: [name, "owner"]
+            run.poll()
+
+        assert run.found() == {run.owner} - {HOME}

@@ -58,7 +58,7 @@ class _Group:
     """Follows the calls and the polls of one group that has alternatives.
 
     Attributes:
-        needs: for each member but an alternative, that member and all that it depends on.
+        needs: for each member, that member and all that it depends on.
         owners: where the group is, or is going.
         leaving: the owners at a call that may be unfinished. A poll can still show the time before.
         online: the members that were last seen online, or started.
@@ -97,19 +97,21 @@ class _Group:
                 self.leaving = self.owners
             return
         is_failure = isinstance(event, events.FailClusterResource | events.NodeCrash)
-        has_target = event.traits.can_change("owners") and getattr(event, "node", None)
-        may_go_anywhere = is_failure or (event.traits.can_change("owners") and not has_target)
         is_finished = not may_be_pending(line)
         self._follow_states(event, is_finished=is_finished)
-        if is_finished and not may_go_anywhere:
+        if is_finished and not is_failure:
             self.leaving = frozenset()
         elif not isinstance(event, events.OnlineClusterResource):
             self.leaving = self.owners
-        named = frozenset({fold(getattr(event, "node", None) or "")})
-        if has_target:
-            self.owners = named if has_succeeded(line) else named | self.owners
-        elif may_go_anywhere:
-            self.owners = self.nodes - named  # Only a crash names a node here.
+        node = fold(getattr(event, "node", None) or "")
+        if is_failure:
+            self.owners = self.nodes - {node}
+        elif event.traits.can_change("owners"):
+            targets = frozenset({node}) if node else self._other_nodes()
+            self.owners = targets if has_succeeded(line) else targets | self.owners
+
+    def _other_nodes(self) -> _Owners:
+        return self.nodes - self.owners if len(self.owners) == 1 else self.nodes
 
     def _follow_states(self, event: events.Event, *, is_finished: bool) -> None:
         name = resource_of(event)
@@ -133,8 +135,7 @@ class _Group:
         if poll.owner:
             self._follow_owner(poll.owner)
         self.online -= self.needs.keys() if poll.is_group_stopped else poll.states.keys()
-        if not self.leaving:
-            self.online |= online
+        self.online |= online
         is_owner_known = len(self.owners) == 1 and not self.leaving
         for name in idle | (stopped & self._needed_by(self.online)):
             is_certain = is_owner_known and name in idle
@@ -196,8 +197,7 @@ class SeenIdle:
         self._groups: dict[Folded, _Group] = {}
         for name, group in place_groups(header.cluster).items():
             if group.optional:
-                members = group.members.keys() - group.optional
-                needs = {own: {own, *reachable([own], group.providers)} for own in members}
+                needs = {own: {own, *reachable([own], group.providers)} for own in group.members}
                 owners = frozenset({state.groups[name].owner})
                 self._groups[name] = _Group(frozenset(state.nodes), group.optional, needs, owners)
         self._waiting: list[TraceLine] = []  # the latest lines with a time, not yet followed
