@@ -25,6 +25,7 @@ from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (
     AnyEvent,
     BringOnline,
+    DllOnline,
     DllTerminate,
     FailbackClusterGroup,
     FailoverClusterGroup,
@@ -93,6 +94,7 @@ def settle(
     """Run internal steps until none is pending, and return the final state and the log entries.
 
     Each step runs at most once between changes of owner, so a failing step is not retried forever.
+    The exception is a restore that succeeded: the start of a dependency with its key can undo it.
 
     Args:
         outcome: the outcome of the event.
@@ -115,6 +117,7 @@ def settle(
     state = outcome.state
     logged = outcome.logged
     done: set[InternalEvent] = set()
+    restored: set[InternalEvent] = set()
     # A request for one resource or group does its own starts. Other events leave them to recovery.
     traits = event.traits
     is_direct = traits.origin == "service" or (
@@ -126,12 +129,13 @@ def settle(
             done = {step_taken for step_taken in done if isinstance(step_taken, _OWNER_CHANGES)}
         done.add(internal)
         if (further := choose(state, internal)) is not None:
-            if (
-                0
-                < _restores_left(further.state, internal, rules)
-                < _restores_left(state, internal, rules)
-            ):
-                done.remove(internal)
+            left = _restores_left(further.state, internal, rules)
+            if left < _restores_left(state, internal, rules):
+                restored.add(internal)
+                if left:
+                    done.remove(internal)
+            if isinstance(internal, DllOnline):
+                done -= restored
             state = further.state
             logged = logged | further.logged
     return state, logged

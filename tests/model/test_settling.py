@@ -205,3 +205,20 @@ def test_a_request_for_one_resource_starts_no_failover() -> None:
     settle(crashed, OnlineClusterResource("A"), MSCS_PAGE_RULES, record)
 
     assert len(asked) == after_a_crash > 0
+
+
+def test_a_restore_that_a_dependency_undoes_is_repeated_after_a_crash():
+    roots = (RegistryCheckpoint("Software\\App"),)
+    resources = (
+        Resource("R1", "G", dependencies=("R2",), registry_checkpoints=roots),
+        Resource("R2", "G", registry_checkpoints=roots),
+    )
+    cluster = ReferenceCluster(
+        Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G", "N1"),), resources), {}
+    )
+    cluster.online("R1")
+    cluster.set_value("N1", "Software\\App", "Port", 2)
+    cluster.wait()
+    cluster.crash("N1")
+
+    assert (cluster.state("R1"), cluster.state("R2")) == ("Online", "Online")

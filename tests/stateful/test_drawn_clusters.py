@@ -151,12 +151,13 @@ def fail_three_times():
 
 @pytest.mark.parametrize("is_drawn", [False, True])
 def test_a_cluster_may_spell_its_names_in_any_case(is_drawn):
-    resource = replace(DEFAULT_CLUSTER.resources[0], group="g1", possible_owners=("n1", "n2"))
-    given = replace(DEFAULT_CLUSTER, groups=(Group("G1", "n1"),), resources=(resource,))
+    resource = replace(DEFAULT_CLUSTER.resources[0], group="g1", possible_owners=("n1", "n2", "n3"))
+    nodes, groups = ("N1", "N2", "N3"), (Group("G1", "n1"),)
+    given = replace(DEFAULT_CLUSTER, nodes=nodes, groups=groups, resources=(resource,))
 
     class Machine(machine_for(Replicator)):
         cluster = just(given) if is_drawn else given
 
-    run_state_machine_as_test(Machine, settings=bounded(4, 5))
+    run_state_machine_as_test(Machine, settings=bounded(7, 3))
 
     assert Machine().cluster.resources[0].group == "G1"

@@ -168,6 +168,26 @@ def test_an_addition_must_leave_the_watch_of_another_instance(fault):
     assert len(runs[-1].program.start.cluster.resources) == 2
 
 
+def test_an_added_key_must_be_watched_although_another_instance_watches_it():
+    class OneWatch(Cluster):
+        unwatched = frozenset()
+
+        def add_checkpoint(self, resource, key):
+            super().add_checkpoint(resource, key)
+            if len(self._running(self._node(resource))) > 1:
+                self.unwatched |= {resource}
+
+        def _start(self, r):
+            self.unwatched -= {r}
+            super()._start(r)
+
+        def _capture(self, r, *change):
+            if r not in self.unwatched:
+                super()._capture(r, *change)
+
+    assert duty_runs(OneWatch, rules=[RuleID.KB_CAPTURE_AT_ADD])[0][-1].violation
+
+
 def test_the_programs_end_if_a_system_keeps_failing():
     class Broken(Cluster):
         def online(self, _resource):

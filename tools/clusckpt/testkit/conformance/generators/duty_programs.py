@@ -11,6 +11,7 @@ itself. For example, a save shows only without a wait, and a capture only withou
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
+from clusckpt.testkit.conformance.generators.histories import hosts_of
 from clusckpt.testkit.conformance.generators.shapes import Shape, ShapedBuilder, Shapes
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.sandbox import PLAIN_CONTAINERS
@@ -178,10 +179,14 @@ def add_shared(program: ShapedBuilder) -> None:
     So each removal and each addition checks only one of the two.
     """
     for other in program.sharing:
-        apart = program.owner if other.group == program.group else program.away()
-        for node in dict.fromkeys((program.owner, apart)):
+        is_tied = other.group == program.group
+        hosts = [program.owner] if is_tied else hosts_of(program.start, other.group)
+        apart = next((node for node in hosts if node != program.owner), program.owner)
+        together = program.owner if program.owner in hosts else apart
+        for node in dict.fromkeys((together, apart)):
             _keep_copy_then_watch(program, other, node)
-        _keep_watch_at_removal(program, other)
+            _watch_beside_other(program)
+        _keep_watch_at_removal(program, other, together)
         _keep_copy_at_addition(program, other, apart, is_running=True)
         _keep_copy_at_addition(program, other, apart, is_running=False)
 
@@ -198,13 +203,20 @@ def _keep_copy_then_watch(program: ShapedBuilder, other: Resource, node: str) ->
     _restart_other(program, other, node)
 
 
-def _keep_watch_at_removal(program: ShapedBuilder, other: Resource) -> None:
-    """On the same node, the other still captures a change after a removal, and the subject not."""
-    program.call("move", other.group, program.owner)
-    program.call("remove_checkpoint", program.name, program.root)
+def _watch_beside_other(program: ShapedBuilder) -> None:
+    """The subject watches the key that it has added, although the other has started since."""
     program.write(program.owner, program.root)
     program.call("wait")
-    _restart_other(program, other, program.owner)
+    program.end_without_save()
+
+
+def _keep_watch_at_removal(program: ShapedBuilder, other: Resource, node: str) -> None:
+    """The other still captures a change on `node` after a removal, and the subject does not."""
+    program.call("move", other.group, node)
+    program.call("remove_checkpoint", program.name, program.root)
+    program.write(node, program.root)
+    program.call("wait")
+    _restart_other(program, other, node)
     program.end_without_save()
     program.write(program.owner, program.root, "v")
     program.call("add_checkpoint", program.name, program.root)
