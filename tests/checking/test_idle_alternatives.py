@@ -274,6 +274,16 @@ WITHOUT_OWNERS = {
         [ONLINE, write("A1"), move(None), ONLY_B_WORKS, move("A1"), read("A1", "new")],
         0,
     ),
+    "polled within the time that a crash is given": (
+        [
+            *timed(ONLINE),
+            seen(states={"Payroll": "Online"}, owners={"Pay": "B1"}) | {"at": 90, "done": 90},
+            seen(states={"Agent A": "Offline"}, owners={"Pay": "B1"}) | {"at": 91, "done": 91},
+            CRASH | {"node": "A1", "at": 31, "done": 92},
+            write("B1") | {"at": 200, "done": 200},
+        ],
+        3,
+    ),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

@@ -95,6 +95,14 @@ def test_a_write_in_a_stop_that_a_poll_shows_is_not_lost_in_a_pass(polls):
     assert checked(tiny_log(*lines, "200 Started A N2 5"), "A3 captured", strict=True)[0] == 0
 
 
+def test_a_write_that_shows_the_stop_itself_is_not_lost_in_a_pass():
+    write = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "name": "X", "value": 5}
+    write |= {"at": 6, "done": 6.5, "observed": {"states": {"A": "OfflinePending"}}}
+    lines = "1 Started A N1", "4 Stopped A N1", write, "6.3 poll A Offline", "200 Started A N2 1"
+
+    assert checked(tiny_log(*lines), "A3 captured", strict=True)[0] == 3
+
+
 @pytest.mark.parametrize(
     "lines",
     [

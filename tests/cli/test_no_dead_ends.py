@@ -203,6 +203,7 @@ EITHER = "([Orders Disk Site A] or [Orders Disk Site B])"
         (f"{LIST} | ft -HideTableHeaders", "\nOrd ([Orders Disk Site A])\nShp", 0),
         (f"{LIST} | ConvertTo-Csv", f'"Ord","{EITHER}"', 3),
         (LIST, "Ord   (…", 3),
+        (LIST, f"Ord   {EITHER} and", 3),
         (LIST, "See [1] or [2] for the rest.", 0),
         (LIST, "Click [OK] or [Cancel].", 0),
         (LIST, "[INFO] Please wait...", 0),

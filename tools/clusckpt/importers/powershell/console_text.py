@@ -17,7 +17,12 @@ from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_che
 from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import ELLIPSES, PROMPT, is_structured, strip_colours
-from clusckpt.importers.powershell.columns import PRINT_IN_FULL, Columns, is_dashed
+from clusckpt.importers.powershell.columns import (
+    LIST_DEPENDENCIES,
+    PRINT_IN_FULL,
+    Columns,
+    is_dashed,
+)
 from clusckpt.importers.powershell.commands import (
     ParsedCommand,
     is_understood,
@@ -76,6 +81,7 @@ _EQUIVALENT_CMDLET = {
 _ONLY_PUNCTUATION = re.compile(r"^(?! *+-{2,3}+ ++-(?!-))[-:| ]++(?=\r*+$)", re.MULTILINE)
 """A line for `is_dashed` to decide. One such as "-- -" is too short to show a table by itself."""
 _NO_TABLE = "the line is not part of a table or list"
+_STRAY_EXPRESSION = f"the line may hold a dependency expression; run {LIST_DEPENDENCIES}"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
 _TABBED = re.compile(r"^ *+-{2,}+(?:\t-{2,}+)++[ \t\r]*+$", re.MULTILINE)
 """The dashed line of a table that was copied through a spreadsheet or word processor."""
@@ -493,7 +499,7 @@ class _ConsoleParser:
             return None
         if not any(looks_like_expression(shown_text(obj, name)) for name in obj.properties):
             return None
-        return CmdletObject(dict.fromkeys(columns), obj.line, obj.text, _NO_TABLE)
+        return CmdletObject(dict.fromkeys(columns), obj.line, obj.text, _STRAY_EXPRESSION)
 
     def _read_row(self, columns: Columns, number: int, line: str) -> None:
         if columns.pushes:
@@ -525,7 +531,7 @@ class _ConsoleParser:
         elif "  " in line.strip() and names_a_key(line):
             self._report(number, line, _NO_TABLE)
         elif number > self._dependencies_from and looks_like_expression(line):
-            self._add_headerless(number, line, "dependencies", _NO_TABLE)
+            self._add_headerless(number, line, "dependencies", _STRAY_EXPRESSION)
         elif kind := kind_of_stray_row(line):
             self._add_headerless(number, line, kind, _NO_TABLE)
         elif names_a_key(line):

@@ -28,7 +28,7 @@ _CELL_END = re.compile(
 _ONLY_AND = re.compile(r"(?:(?i:and)?\(*+\[[^\]]*+\]\)*+)*+")
 
 _FROM_FIRST_NAME = re.compile(rf"\(*\[.*|{ELLIPSIS}$")
-_FURTHER_ALTERNATIVE = re.compile(r"(?:^|\]\)* )or \(*\[", re.IGNORECASE)
+_FURTHER_ALTERNATIVE = re.compile(r"(?:^|\]\)*)or\(*\[", re.IGNORECASE)
 _WHOLE_END = re.compile(r"\]\)*$")
 _BROKEN_END = re.compile(
     r"\(\[[^)]*+$"  # wrapped within parentheses
@@ -78,14 +78,15 @@ def kind_of_stray_row(line: str) -> ObjectKind | None:
 
 
 def looks_like_expression(text: str) -> bool:
-    """Return whether a text ends like a dependency expression that is cut, wrapped or has "or".
+    """Return whether a text looks like a dependency expression that is cut, wrapped or has "or".
 
     >>> looks_like_expression("App  [Disk A] o..."), looks_like_expression("[INFO] Wait...")
     (True, False)
     """
     text = text.strip(' ",')[-_MAX_ROW:]  # CSV and JSON have quotes.
-    is_whole = _FURTHER_ALTERNATIVE.search(text) and _WHOLE_END.search(text)
-    return bool(is_whole or _BROKEN_END.search(text))
+    squeezed = "".join(text.split())  # A line can break anywhere.
+    is_no_prose = "([" in squeezed or _WHOLE_END.search(squeezed)
+    return bool((is_no_prose and _FURTHER_ALTERNATIVE.search(squeezed)) or _BROKEN_END.search(text))
 
 
 def damaged_row(obj: CmdletObject, kind: ObjectKind) -> DamagedRow:

@@ -1,6 +1,7 @@
 """Doubt a run of the guards that ends a stop before a poll shows it, under A3 `captured`."""
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from clusckpt.oracle.ordering.linearizability import Taken
 from clusckpt_model.logs.cluster import (
@@ -25,36 +26,53 @@ def may_end_stop_too_early(log: Log, run: Sequence[Taken]) -> bool:
     A3 `captured` requires the write to be saved, so the run proves no pass.
     """
     resources = log.resources.values() if log.reading.captures_pending_changes else ()
-    return any(_has_write_before_polled_stop(log, run, resource) for resource in resources)
+    stops = (stop for resource in resources for stop in _ended_stops(log, run, resource))
+    return any(stop.has_write_before_poll() for stop in stops)
 
 
-def _has_write_before_polled_stop(log: Log, run: Sequence[Taken], resource: Resource) -> bool:
-    stop_polls = log.lines(STOPPING, resource)
-    may_show_stop = {id(poll.line) for poll in stop_polls}
+class _Stop(NamedTuple):
+    """The lines that a run takes after it has ended a stop, and until it has ended the next.
+
+    Attributes:
+        node: where the resource stopped.
+        writes: the changes of its checkpoints there.
+        polls: the lines that may show it stopping.
+        ends: the lines that show that the stop is over.
+    """
+
+    node: Folded
+    writes: list[Moment]
+    polls: list[Moment]
+    ends: list[Moment]
+
+    def has_write_before_poll(self) -> bool:
+        """Go by the times, because the run has only one of the orders that they allow."""
+
+        def any_before(moments: list[Moment], poll: Moment) -> bool:
+            return any(own.line is poll.line or precedes(own, poll) for own in moments)
+
+        open_polls = (poll for poll in self.polls if not any_before(self.ends, poll))
+        return any(any_before(self.writes, poll) for poll in open_polls)
+
+
+def _ended_stops(log: Log, run: Sequence[Taken], resource: Resource) -> list[_Stop]:
+    may_show_stop = {id(poll.line) for poll in log.lines(STOPPING, resource)}
     polls = (poll for state in (OFFLINE, STARTING, ONLINE) for poll in log.lines(state, resource))
     shows_other_state = {id(poll.line) for poll in polls} - may_show_stop
-    stopped_on = None  # the node of a stop that the run has ended, but no line has
-    write = None  # the first one there since then
+    stops: list[_Stop] = []
     for moment, _, before, after in run:
         if resource.state.value(before) == STOPPING != resource.state.value(after):
-            stopped_on = resource.group.owner.value(before)
-        if moment is None or stopped_on is None:
+            stops.append(_Stop(resource.group.owner.value(before), [], [], []))
+        if moment is None or not stops:
             continue
-        if id(moment.line) in shows_other_state or _ends_stop(log, moment, resource, stopped_on):
-            # The run may have put a poll after this line, although it could come before.
-            if write and any(_may_lie_between(write, poll, moment) for poll in stop_polls):
-                return True
-            stopped_on = None
-            write = None
-        elif write and id(moment.line) in may_show_stop:
-            return True
-        elif moment.node == stopped_on and _changes_checkpoint(log, moment.line.event, resource):
-            write = write or moment
-    return False
-
-
-def _may_lie_between(write: Moment, poll: Moment, end: Moment) -> bool:
-    return precedes(write, poll) and not precedes(end, poll)
+        stop = stops[-1]
+        if id(moment.line) in shows_other_state or _ends_stop(log, moment, resource, stop.node):
+            stop.ends.append(moment)
+        if id(moment.line) in may_show_stop:
+            stop.polls.append(moment)
+        if moment.node == stop.node and _changes_checkpoint(log, moment.line.event, resource):
+            stop.writes.append(moment)
+    return stops
 
 
 def _ends_stop(log: Log, moment: Moment, resource: Resource, node: Folded) -> bool:

@@ -230,15 +230,23 @@ class SeenIdle:
     def _follow_by_time(self, groups: dict[Folded, _Group]) -> None:
         moments = moments_of(self._header, [_TIMED] * self._is_timed + self._waiting)
         moments.sort(key=by_end)
-        by_group = defaultdict[Folded, list[Moment]](list)
+        by_group = defaultdict[tuple[Folded, bool], list[Moment]](list)
         for moment in moments:
             for name in self._called_groups(moment.line):
-                by_group[name].append(moment)
-        calls = {name: _Calls(own) for name, own in by_group.items()}
+                by_group[name, isinstance(moment.line.event, events.NodeCrash)].append(moment)
+        calls = {key: _Calls(own) for key, own in by_group.items()}
         for moment in moments:
-            is_poll = isinstance(moment.line.event, events.Observe)
-            busy = {name for name, own in calls.items() if is_poll and own.overlap(moment)}
-            self._follow(groups, moment.line, busy)
+            line = moment.line
+            busy = set[Folded]()
+            if isinstance(line.event, events.Observe) and line.observed:
+                # A crash stops nothing in order, so it leaves only the owner in doubt.
+                with_owner = {*map(fold, line.observed.owners)}
+                busy.update(
+                    name
+                    for (name, is_crash), own in calls.items()
+                    if not (is_crash and name in with_owner) and own.overlap(moment)
+                )
+            self._follow(groups, line, busy)
 
     def _follow(
         self, groups: dict[Folded, _Group], line: TraceLine, busy: Collection[Folded]
