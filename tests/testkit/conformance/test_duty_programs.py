@@ -188,6 +188,19 @@ def test_an_added_key_must_be_watched_although_another_instance_watches_it():
     assert duty_runs(OneWatch, rules=[RuleID.KB_CAPTURE_AT_ADD])[0][-1].violation
 
 
+@pytest.mark.repeated
+def test_no_open_choice_excuses_a_first_copy_from_another_instance():
+    class TakesOtherCopy(Cluster):
+        def _first_copy(self, r, root):
+            super()._first_copy(r, root)
+            for other, copies in self.copies.items():
+                is_apart = self._node(other) != self._node(r) and self.status[other] == "Online"
+                if is_apart and root in copies:
+                    self.copies[r][root] = copies[root]
+
+    assert clusckpt.conform(TakesOtherCopy, budget=10, shrink=False).verdict == "violates"
+
+
 def test_the_programs_end_if_a_system_keeps_failing():
     class Broken(Cluster):
         def online(self, _resource):

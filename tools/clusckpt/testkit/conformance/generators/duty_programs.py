@@ -185,7 +185,7 @@ def add_shared(program: ShapedBuilder) -> None:
         together = program.owner if program.owner in hosts else apart
         for node in dict.fromkeys((together, apart)):
             _keep_copy_then_watch(program, other, node)
-            _watch_beside_other(program)
+            _watch_beside_other(program, other, node)
         _keep_watch_at_removal(program, other, together)
         _keep_copy_at_addition(program, other, apart, is_running=True)
         _keep_copy_at_addition(program, other, apart, is_running=False)
@@ -203,11 +203,22 @@ def _keep_copy_then_watch(program: ShapedBuilder, other: Resource, node: str) ->
     _restart_other(program, other, node)
 
 
-def _watch_beside_other(program: ShapedBuilder) -> None:
-    """The subject watches the key that it has added, although the other has started since."""
-    program.write(program.owner, program.root)
-    program.call("wait")
+def _watch_beside_other(program: ShapedBuilder, other: Resource, node: str) -> None:
+    """The subject watches the key that it has added, and only on its own node."""
+    for written in dict.fromkeys((program.owner, node)):
+        program.write(written, program.root)
+        program.call("wait")
+    _show_own_copy(program, other, node)
+
+
+def _show_own_copy(program: ShapedBuilder, other: Resource, node: str) -> None:
+    """Restart the subject. If the other on `node` kept its copy, A31 could explain that data."""
+    if node == program.owner:
+        program.end_without_save()
+        return
+    program.call("remove_checkpoint", other.name, program.root)
     program.end_without_save()
+    program.call("add_checkpoint", other.name, program.root)
 
 
 def _keep_watch_at_removal(program: ShapedBuilder, other: Resource, node: str) -> None:
@@ -237,7 +248,7 @@ def _keep_copy_at_addition(
     program.write(program.owner, program.root, "v")
     program.call("add_checkpoint", program.name, program.root)
     _restart_other(program, other, node, is_running=is_running)
-    program.end_without_save()
+    _show_own_copy(program, other, node)
 
 
 def _restart_other(
