@@ -284,6 +284,7 @@ WITHOUT_OWNERS = {
         ],
         3,
     ),
+    "slower than its dependent": ([ONLINE, ONLY_B_WORKS, A_IS_ONLINE, *AT_HOME], 0),
     "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
     "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
     "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),

@@ -49,6 +49,7 @@ def named_by(log):
         f"{ONLINE}, 5 offline A, 10 set N1 5, 20 poll A Offline, 50-51 online A 0, 99 read N1 1",
         "1 Started A N1 1, 5 Stopped A N1, 10 set N1 5, 99 Started A N2 1",
         "10 set N1 5, 99 Started A N1 1",
+        "1 Started A N1 1, 5 Stopped A N1, 10 set N1 5, 90-100 online A 0, 99 Started A N1 1",
         f"{ONLINE}, 5 move G N2, 6 poll A Online, 10 set N1 5, 30 poll G N2, 99 read N2 1",
         f"{ONLINE}, 5 move G N2, 6 poll A Online N1, 10 set N1 5, 30 poll G N2, 99 read N2 1",
         f"{ONLINE}, 5 move G N2, 6 poll A OfflinePending N1, 10 set N2 5, 99 read N2 1",

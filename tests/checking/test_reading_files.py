@@ -80,6 +80,7 @@ def test_a_write_in_a_pending_state_must_be_captured_if_the_reading_says_so(line
         "108 poll A OfflinePending",
         "7 poll B Offline, 108 poll A OfflinePending",
         "7 poll G Pending N1",
+        "3 move G N2 997, 7-8 poll A OfflinePending N2",
         "8-8.5 poll A OfflinePending, 8.3 poll A Offline",
         "3-10 offline A 0, 9.9-10.1 poll A OfflinePending",
         "8 poll A OfflinePending, 899 FailClusterResource A, 900 poll A Failed",

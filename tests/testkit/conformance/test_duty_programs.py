@@ -168,13 +168,15 @@ def test_an_addition_must_leave_the_watch_of_another_instance(fault):
     assert len(runs[-1].program.start.cluster.resources) == 2
 
 
-def test_an_added_key_must_be_watched_although_another_instance_watches_it():
+@pytest.mark.parametrize("is_apart", [False, True])
+def test_an_added_key_must_be_watched_although_another_instance_watches_it(is_apart):
     class OneWatch(Cluster):
         unwatched = frozenset()
 
         def add_checkpoint(self, resource, key):
             super().add_checkpoint(resource, key)
-            if len(self._running(self._node(resource))) > 1:
+            others = [r for r in self.roots if r != resource and self.status[r] == "Online"]
+            if any((self._node(r) != self._node(resource)) == is_apart for r in others):
                 self.unwatched |= {resource}
 
         def _start(self, r):

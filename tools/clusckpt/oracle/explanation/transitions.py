@@ -33,7 +33,7 @@ from clusckpt_model.logs.cluster import (
     STOPPING,
     Write,
 )
-from clusckpt_model.logs.moments import Moment, by_end, first_not_before, precedes
+from clusckpt_model.logs.moments import Moment, by_end, earliest_from, first_not_before, precedes
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.steps.dependencies import transitive_dependencies
 from clusckpt_spec.formats import events
@@ -87,6 +87,7 @@ def writes_in_transitions(trace: PreparedTrace) -> PendingWrites:
         signs.read(moment)
     windows = signs.finish()
     ends = {name: [window.last for window in own] for name, own in windows.items()}
+    begins = {name: earliest_from([w.first for w in own]) for name, own in windows.items()}
     trees = SeenTrees(initial_state(trace.header))
     found: PendingWrites = {}
     resources: dict[object, set[Folded]] = {}
@@ -98,19 +99,24 @@ def writes_in_transitions(trace: PreparedTrace) -> PendingWrites:
                 (key, _), _ = written_slot(trace.header, line.event)
                 resources[place] = windows.keys() & {own.resource for own in trees.covering(key)}
             for name in resources[place]:
-                if states := {*_states_at(write, windows[name], ends[name])}:
+                if states := {*_states_at(write, windows[name], begins[name], ends[name])}:
                     found[line.number, name] = STARTING if STARTING in states else STOPPING
     return found
 
 
-def _states_at(write: Moment, windows: list[_Window], ends: list[Moment]) -> Iterator[str]:
-    """Yield the pending states that a resource may have on the node of a write."""
+def _states_at(
+    write: Moment, windows: list[_Window], begins: list[Moment], ends: list[Moment]
+) -> Iterator[str]:
+    """Yield the pending states that a resource may have on the node of a write.
+
+    The windows are sorted by their `ends`. `begins` has the earliest beginning from each one on.
+    """
     for index in range(first_not_before(ends, write), len(windows)):
         window = windows[index]
-        if precedes(write, window.first):
+        if precedes(write, begins[index]):
             return
         is_in_time = window.earliest <= write.end and write.begin <= window.latest
-        if is_in_time and not precedes(window.last, write):
+        if is_in_time and not (precedes(write, window.first) or precedes(window.last, write)):
             if write.node in window.starting:
                 yield STARTING
             if write.node in window.stopping:

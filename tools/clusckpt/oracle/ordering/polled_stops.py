@@ -47,12 +47,11 @@ class _Stop(NamedTuple):
 
     def has_write_before_poll(self) -> bool:
         """Go by the times, because the run has only one of the orders that they allow."""
-
-        def any_before(moments: list[Moment], poll: Moment) -> bool:
-            return any(own.line is poll.line or precedes(own, poll) for own in moments)
-
-        open_polls = (poll for poll in self.polls if not any_before(self.ends, poll))
-        return any(any_before(self.writes, poll) for poll in open_polls)
+        return any(
+            any(write.line is poll.line or precedes(write, poll) for write in self.writes)
+            for poll in self.polls
+            if not any(end.line is not poll.line and precedes(end, poll) for end in self.ends)
+        )
 
 
 def _ended_stops(log: Log, run: Sequence[Taken], resource: Resource) -> list[_Stop]:

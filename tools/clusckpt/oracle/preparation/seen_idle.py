@@ -4,13 +4,15 @@ The address of another site is idle even if every node is its possible owner. A 
 the alternative is offline, or fails to start, while a resource that depends on it is online.
 
 A line that has the alternative, the dependent and the owner is certain. For other lines, `_Group`
-has to infer the rest. A wrong inference can only make a verdict undecided, or leave it as it is.
+infers the rest. One node too many can make a verdict undecided. One too few leaves the model's
+verdict, which may be wrong.
 """
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, field
+from itertools import product
 from typing import Final
 
 from clusckpt.files.trace_line import has_succeeded
@@ -62,8 +64,8 @@ class _Group:
         owners: where the group is, or is going.
         leaving: the owners at a call that may be unfinished. A poll can still show the time before.
         online: the members that were last seen online, or started.
-        unplaced: the alternatives that were seen idle since the last call or poll of the owner,
-            each with whether that is certain if the owner has not changed.
+        unplaced: the alternatives that were seen idle since the last call or poll of the owner.
+        certain: the sightings that one line has shown in full.
         inferred: the sightings that count only for nodes outside `works_on`.
         works_on: each alternative with a node on which it was seen online.
     """
@@ -74,7 +76,7 @@ class _Group:
     owners: _Owners
     leaving: _Owners = frozenset()
     online: set[Folded] = field(default_factory=set)
-    unplaced: dict[Folded, bool] = field(default_factory=dict)
+    unplaced: set[Folded] = field(default_factory=set)
     certain: set[_Sighting] = field(default_factory=set)
     inferred: set[_Sighting] = field(default_factory=set)
     works_on: set[tuple[Folded, Folded]] = field(default_factory=set)
@@ -106,7 +108,7 @@ class _Group:
         node = fold(getattr(event, "node", None) or "")
         if is_failure:
             self.owners = self.nodes - {node}
-        elif event.traits.can_change("owners"):
+        elif event.traits.can_change("owners") or isinstance(event, events.RestoreClusterDatabase):
             targets = frozenset({node}) if node else self._other_nodes()
             self.owners = targets if has_succeeded(line) else targets | self.owners
 
@@ -124,29 +126,26 @@ class _Group:
             self.online.clear()
 
     def follow_poll(self, poll: _Poll, *, is_within_call: bool) -> None:
-        """Follow a poll. Within a call, only one that is certain by itself counts."""
+        """Follow a poll. Within a call, only what it shows by itself counts."""
         online = {name for name, state in poll.states.items() if state == ONLINE}
         stopped = {name for name, state in poll.states.items() if state in {OFFLINE, FAILED}}
-        idle = stopped & self._needed_by(online)
+        working = online.intersection(self.alternatives)
         if poll.owner:
+            idle = stopped & self._needed_by(online)
             self.certain.update((name, frozenset({poll.owner})) for name in idle)
+            self.works_on.update((name, poll.owner) for name in working)
         if is_within_call:
             return
         if poll.owner:
             self._follow_owner(poll.owner)
         self.online -= self.needs.keys() if poll.is_group_stopped else poll.states.keys()
         self.online |= online
-        is_owner_known = len(self.owners) == 1 and not self.leaving
-        for name in idle | (stopped & self._needed_by(self.online)):
-            is_certain = is_owner_known and name in idle
-            self.unplaced[name] = self.unplaced.get(name) or is_certain
-        for name in online.intersection(self.alternatives):
-            if not self.unplaced.get(name):  # It was on its way online, or on the earlier owner.
-                self.unplaced.pop(name, None)
-            if poll.owner or is_owner_known:
-                self.works_on.add((name, poll.owner or min(self.owners)))
+        self.unplaced |= stopped & self._needed_by(self.online)
+        self.unplaced -= working  # It was on its way online, or on the earlier owner.
         if poll.owner:
             self._place(frozenset({poll.owner}))
+        elif len(self.owners) == 1 and not self.leaving:
+            self.works_on.update(product(working, self.owners))
 
     def _needed_by(self, names: set[Folded]) -> set[Folded]:
         needed = (self.needs.get(name, ()) for name in names)
@@ -165,9 +164,7 @@ class _Group:
 
     def _place(self, owners: _Owners) -> None:
         """Take the nodes on which the alternatives in `unplaced` were seen."""
-        for name, is_certain in self.unplaced.items():
-            sightings = self.certain if is_certain and owners == self.owners else self.inferred
-            sightings.add((name, owners))
+        self.inferred.update((name, owners) for name in self.unplaced)
         self.unplaced.clear()
 
 
@@ -239,7 +236,7 @@ class SeenIdle:
             line = moment.line
             busy = set[Folded]()
             if isinstance(line.event, events.Observe) and line.observed:
-                # A crash stops nothing in order, so it leaves only the owner in doubt.
+                # A crash is logged with a long time span, which often includes the polls after it.
                 with_owner = {*map(fold, line.observed.owners)}
                 busy.update(
                     name

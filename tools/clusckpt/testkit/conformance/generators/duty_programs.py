@@ -185,7 +185,9 @@ def add_shared(program: ShapedBuilder) -> None:
         together = program.owner if program.owner in hosts else apart
         for node in dict.fromkeys((together, apart)):
             _keep_copy_then_watch(program, other, node)
-            _watch_beside_other(program, other, node)
+            _watch_beside_other(program)
+        if apart != program.owner:
+            _ignore_other_node(program, other, apart)
         _keep_watch_at_removal(program, other, together)
         _keep_copy_at_addition(program, other, apart, is_running=True)
         _keep_copy_at_addition(program, other, apart, is_running=False)
@@ -203,11 +205,19 @@ def _keep_copy_then_watch(program: ShapedBuilder, other: Resource, node: str) ->
     _restart_other(program, other, node)
 
 
-def _watch_beside_other(program: ShapedBuilder, other: Resource, node: str) -> None:
-    """The subject watches the key that it has added, and only on its own node."""
-    for written in dict.fromkeys((program.owner, node)):
-        program.write(written, program.root)
-        program.call("wait")
+def _watch_beside_other(program: ShapedBuilder) -> None:
+    """The subject watches the key that it has added, although the other has started since."""
+    program.write(program.owner, program.root)
+    program.call("wait")
+    program.end_without_save()
+
+
+def _ignore_other_node(program: ShapedBuilder, other: Resource, node: str) -> None:
+    """The subject does not watch the other's node. A start would repair that, so add it again."""
+    program.call("remove_checkpoint", program.name, program.root)
+    program.call("add_checkpoint", program.name, program.root)
+    program.write(node, program.root)
+    program.call("wait")
     _show_own_copy(program, other, node)
 
 
