@@ -96,6 +96,15 @@ def test_a_write_in_a_stop_that_a_poll_shows_is_not_lost_in_a_pass(polls):
     assert checked(tiny_log(*lines, "200 Started A N2 5"), "A3 captured", strict=True)[0] == 0
 
 
+@pytest.mark.parametrize("setting", ["A3 captured", "A32 registry-removed"])
+def test_a_request_may_show_the_start_that_it_has_begun(setting):
+    start = {"call": "OnlineClusterResource", "resource": "A", "at": 1, "done": 2, "returned": 997}
+    start["observed"] = {"states": {"A": "OnlinePending"}}
+
+    assert checked(tiny_log(start, "5 Started A N1 1"), setting, strict=True)[0] == 0
+    assert checked(tiny_log(start, "5 Started A N1 7"), setting, strict=True)[0] == 1
+
+
 def test_a_write_that_shows_the_stop_itself_is_not_lost_in_a_pass():
     write = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "name": "X", "value": 5}
     write |= {"at": 6, "done": 6.5, "observed": {"states": {"A": "OfflinePending"}}}
@@ -116,6 +125,7 @@ def test_a_write_that_shows_the_stop_itself_is_not_lost_in_a_pass():
         "1 Started A N1, 3 FailClusterResource A, 4 Stopped A N1, 9 poll A OfflinePending",
         "1 Started A N1, 3 poll A Failed, 5 Stopped A N1, 6 set N1 5, 30 Started A N2 5",
         "1 Started A N1, 2 Stopped A N1, 20 poll A OnlinePending, 21 poll A OfflinePending",
+        "1 Started A N1, 4 Stopped A N1, 500 set N1 5, 900 poll G Pending N2, 905 Started A N2 1",
         # The start has ended the stop, so the poll cannot show that.
         "1 Started A N1, 2 Stopped A N1, 500 set N1 6, 900 online A 997, 901 poll G Pending N1",
         "2-3 online A 0, 2.3 Started A N1, 1000 set N1 5, 2000 NodeCrash N1, 2010 Started A N2 5",

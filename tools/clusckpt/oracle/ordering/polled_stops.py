@@ -57,7 +57,8 @@ class _Stop(NamedTuple):
 def _ended_stops(log: Log, run: Sequence[Taken], resource: Resource) -> list[_Stop]:
     may_show_stop = {id(poll.line) for poll in log.lines(STOPPING, resource)}
     polls = (poll for state in (OFFLINE, STARTING, ONLINE) for poll in log.lines(state, resource))
-    shows_other_state = {id(poll.line) for poll in polls} - may_show_stop
+    may_show_other = {id(poll.line) for poll in polls}
+    shows_other_state = may_show_other - may_show_stop
     stops: list[_Stop] = []
     for moment, _, before, after in run:
         if resource.state.value(before) == STOPPING != resource.state.value(after):
@@ -65,11 +66,15 @@ def _ended_stops(log: Log, run: Sequence[Taken], resource: Resource) -> list[_St
         if moment is None or not stops:
             continue
         stop = stops[-1]
-        if id(moment.line) in shows_other_state or _ends_stop(log, moment, resource, stop.node):
+        line = id(moment.line)
+        is_end = line in shows_other_state or _ends_stop(log, moment, resource, stop.node)
+        if is_end:
             stop.ends.append(moment)
-        if id(moment.line) in may_show_stop:
+        # `Pending` beside a new owner is the start there, but `OfflinePending` is still this stop.
+        if line in may_show_stop and not (is_end and line in may_show_other):
             stop.polls.append(moment)
-        if moment.node == stop.node and _changes_checkpoint(log, moment.line.event, resource):
+        is_effect = moment.part is LinePart.EFFECT and moment.node == stop.node
+        if is_effect and _changes_checkpoint(log, moment.line.event, resource):
             stop.writes.append(moment)
     return stops
 

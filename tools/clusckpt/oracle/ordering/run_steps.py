@@ -320,7 +320,10 @@ class RunSteps:
             return False
         elif log.group_of(event) in {None, group} and not isinstance(event, events.Observe):
             is_accepted = type(event) in REQUESTS and status_of(moment.line) in ACCEPTED
-            return not (is_accepted and (group in self._stepwise or moment.part is LinePart.RETURN))
+            if not (is_accepted and (group in self._stepwise or moment.part is LinePart.RETURN)):
+                return True
+            if moment.part is not LinePart.OBSERVATION:  # That part is a poll like any other.
+                return False
         is_poll = seen and any(
             (seen.states, seen.owners, seen.groups, seen.stored, seen.containers)
         )

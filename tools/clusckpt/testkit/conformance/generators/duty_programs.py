@@ -213,9 +213,10 @@ def _watch_beside_other(program: ShapedBuilder) -> None:
 
 
 def _ignore_other_node(program: ShapedBuilder, other: Resource, node: str) -> None:
-    """The subject does not watch the other's node. A start would repair that, so add it again."""
+    """Neither an addition nor the other's start makes the subject watch the other's node."""
     program.call("remove_checkpoint", program.name, program.root)
     program.call("add_checkpoint", program.name, program.root)
+    _restart_other(program, other, node)
     program.write(node, program.root)
     program.call("wait")
     _show_own_copy(program, other, node)
