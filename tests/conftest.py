@@ -10,7 +10,6 @@ import pytest
 from hypothesis import HealthCheck, given, settings, strategies
 
 from clusckpt.files.secondary_output import RAISE_VARIABLE
-from tests.support.programs import perl
 
 pytest_plugins = ["tests.support.selection", "tests.support.costs", "tests.support.missing_tools"]
 
@@ -42,7 +41,6 @@ with suppress(ImportError, AttributeError):
 
 collect_ignore = [
     "data/queries",  # they are query files, and some import their neighbours
-    "data/released/0.5.0",  # a query file and an adapter, which reads its input when imported
     "data/other_project",  # tests/project/releases/test_other_project.py runs its tests
     "support/hives/hivex_program.py",  # it runs under Debian's own Python, which has hivex
 ]
@@ -52,12 +50,6 @@ collect_ignore = [
 def pytest_runtest_logreport(report):
     """Keep our plugin's summary out of the output. It would describe the gaps of test doubles."""
     report.user_properties.clear()
-
-
-def pytest_runtest_setup(item):
-    """Require Perl for the released command line that runs the Perl adapter."""
-    if hasattr(item, "callspec") and " -- perl " in str(item.callspec.params.get("line")):
-        perl()
 
 
 def pytest_collection_finish() -> None:

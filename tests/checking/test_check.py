@@ -147,6 +147,7 @@ def test_suggested_observation_decides_the_verdict():
     [
         ((), {}, 0),
         (("--reading", "windows-observed"), {"reading": "windows-observed"}, 0),
+        (("--evidence",), {"evidence": True}, 0),
         (("--no-assume-failures",), {"assume_failures": False}, 1),
         (("--reading", "mscs-page"), {"reading": "mscs-page"}, 1),
         (("--reading", "all", "--assume-failures"), {"reading": "all", "assume_failures": True}, 0),

@@ -41,7 +41,7 @@ EXCEPTIONS = {
     "tests/data/polls/keep/untimed-owner-jumps.bad.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/polls/without-done/polled-failure.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/realistic/unlogged-failure.jsonl": ("conforms", SHOWN_FAILURE),
-    "tests/data/released/0.4.0/trace-failed.jsonl": ("conforms", SHOWN_FAILURE),
+    "tests/data/stored/0.4.0/trace-failed.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/tested-values/rule7-poll-on-next-line.faulty.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/histories/write-during-move.jsonl": (
         "conforms",
@@ -88,7 +88,7 @@ LONGEST = {
     "tests/data/realistic/nested-3.jsonl",
     "tests/data/realistic/one-root-many-crashes.jsonl",
     "tests/data/realistic/ten-fci.jsonl",
-    "tests/data/released/trace-page.jsonl",
+    "tests/data/stored/trace-page.jsonl",
     "tests/data/verdicts/file_server-200.jsonl",
 }
 """These take longer than all others together. Other tests check their verdicts without times."""

@@ -11,7 +11,8 @@ import clusckpt
 from clusckpt.files.trace_file import parse_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.releases.released import Replicator, run
+from tests.support.commands import run
+from tests.support.stateful.replicators import Replicator
 
 DATA = Path(__file__).parents[1] / "data" / "concurrent"
 KEY = "Software\\Acme"
@@ -128,11 +129,9 @@ def test_any_lost_subtree_is_detected(check, seed):
 
 def test_slice_and_pseudonyms_keep_the_violation(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("sys.argv", [])
     Path("t.jsonl").write_text(text_of(write(DEEP), MOVE, read({}, whole_tree=True)), "utf-8")
-    status = run(
-        "clusckpt check t.jsonl --slice out --stand-ins names.json --format html --output r"
-    )
+    outputs = "--slice", "out", "--stand-ins", "names.json", "--format", "html", "--output", "r"
+    status = run("check", "t.jsonl", *outputs).returncode
     (path,) = Path("out").glob("*.jsonl")
 
     assert (status, clusckpt.check(path).status) == (1, 1)

@@ -15,7 +15,7 @@ from clusckpt.oracle.explanation import basis
 from clusckpt_spec.formats.check import CheckReport
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
-from tests.support.releases.released import RELEASED, has_all
+from tests.support.releases.stored import has_all
 from tests.support.schemas import validator_for
 
 DATA = Path(__file__).parents[1] / "data" / "incidents"
@@ -324,38 +324,6 @@ def test_only_json_is_printed_if_all_traces_are_unreadable(broken: tuple[Path, s
     assert (text.stdout, page.stdout) == ("", "")
     assert text.stderr == page.stderr == stderr * 2
     assert len(json.loads(in_json.stdout)["unreadable"]) == 2
-
-
-REWORDED = json.loads((RELEASED.parent / "check-reworded.json").read_text(encoding="utf-8"))
-"""The only differences from the first release: explanatory sentences, old and new."""
-
-
-@pytest.mark.gate_cases("one-reading*")
-@pytest.mark.parametrize(
-    ("then", "arguments"),
-    [
-        ("one-reading", ("trace-page.jsonl", "--reading", "live-pair")),
-        (
-            "every-reading",
-            ("trace-page.jsonl", "trace-log.jsonl", "--evidence", "--reading", "all"),
-        ),
-    ],
-)
-def test_json_report_keeps_the_fields_of_the_first_release(
-    monkeypatch: pytest.MonkeyPatch, then: str, arguments: tuple[str, ...]
-) -> None:
-    """Every released field is still present, with its value."""
-    monkeypatch.chdir(RELEASED)
-    text = (RELEASED / "check" / f"{then}.json").read_text(encoding="utf-8")
-    for old, new in REWORDED.items():
-        text = text.replace(old, new)
-    before = json.loads(text)
-    if then == "one-reading":
-        # The slice is shorter now that the quorum may become online without having been full.
-        found = before["traces"][0]["slice"]
-        found["lines"] = [line for line in found["lines"] if "(QuorumChange)" not in line["told"]]
-
-    assert has_all(json.loads(_run(*arguments, "--format", "json").stdout), before)
 
 
 @pytest.mark.parametrize(

@@ -152,7 +152,7 @@ def test_plugin_imports_only_three_modules() -> None:
     )
     loaded = subprocess.run([sys.executable, "-c", program], stdout=subprocess.PIPE, check=True)  # noqa: S603 - our own
 
-    assert loaded.stdout.split() == [b"clusckpt", b"clusckpt.moved", b"clusckpt.pytest_plugin"]
+    assert loaded.stdout.split() == [b"clusckpt", b"clusckpt.pytest_plugin"]
 
 
 def test_run_without_the_fixtures_prints_no_summary(pytester: pytest.Pytester) -> None:
@@ -290,3 +290,11 @@ def test_undecided_tests_fail_on_request(pytester, options, failed):
     result.assert_outcomes(passed=3 - failed, failed=failed)
     assert "undecided: observe more" in result.stdout.str()
     assert "test_failure: assumed SQL was Failed after line 2" in result.stdout.str()
+
+
+@pytest.mark.parametrize(("value", "outcome"), [("true", "passed"), ("false", "failed")])
+def test_ini_setting_assumes_failures(pytester, value, outcome):
+    pytester.makepyfile(UNDECIDED)
+    options = "-k", "test_failure", "-o", f"clusckpt_assume_failures={value}"
+
+    pytester.runpytest_inprocess(*options).assert_outcomes(**{outcome: 1})

@@ -50,6 +50,16 @@ def test_toy_fails_exactly_if_it_has_a_bug(bug, habit):
         assert bool(oracle.assumptions) == (bug != "none")
 
 
+def test_all_assumptions_include_those_of_earlier_traces():
+    oracle = CheckpointOracle([WINDOWS_OBSERVED])
+    record(oracle, "never_saves", "registryonly")
+    earlier = oracle.assumptions
+    oracle.begin(SmallCluster())
+
+    assert earlier
+    assert (oracle.assumptions, oracle.all_assumptions) == ((), earlier)
+
+
 def test_option_fails_a_test_that_the_summary_calls_conditional(pytester):
     """The assumption of an earlier trace of the test counts too."""
     pytester.makepyfile(

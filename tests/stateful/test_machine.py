@@ -157,6 +157,27 @@ def test_custom_rules_and_invariants_run():
         run_state_machine_as_test(Machine, settings=bounded(100, 20))
 
 
+def test_machine_lists_its_names_and_the_operations_that_the_system_lacks():
+    state = machine_for(Replicator)()
+    state.teardown()
+
+    assert (state.nodes, state.groups, state.resources) == (("N1", "N2"), ("G1",), ("R1",))
+    assert state.roots == (r"Software\App",)
+    assert r"Software\App\Sub" in state.subkeys
+    assert {*state.roots, *state.subkeys} <= set(state.keys)
+    assert {"crash", "move"} & set(state.left_out) == {"crash"}
+
+
+def test_perform_takes_a_call_as_a_mapping():
+    state = machine_for(NeverSaves)()
+    state.perform({"call": "OnlineClusterResource", "resource": "R1"})
+    state.set_value("N1", state.roots[0], "Port", 7)
+
+    with pytest.raises(RuleBroken):
+        state.perform({"call": "MoveClusterGroup", "group": "G1", "node": "N2"})
+    state.teardown()
+
+
 def test_missing_required_method_is_named_in_the_error():
     """A misspelt name is not left out silently."""
     with pytest.raises(TypeError, match="has no method read_key;"):

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable
 from functools import cache
+from importlib.util import find_spec
 from inspect import signature
 from pathlib import Path
 from typing import Any
@@ -87,12 +88,26 @@ def test_links_and_paths_exist(name: str) -> None:
     assert wrong == []
 
 
+def test_modules_that_are_run_have_an_entry_point() -> None:
+    text = "".join((REPOSITORY / name).read_text(encoding="utf-8") for name in DOCUMENTS)
+    modules = set(re.findall(r"python -m ((?:clusckpt|tests)[a-z_.]*[a-z])(?![\w.])", text))
+
+    assert len(modules) > 10
+    for module in modules:
+        path = REPOSITORY.joinpath(*module.split("."))
+        if not module.startswith("tests."):
+            path = Path(find_spec(module).origin.removesuffix("__init__.py"))
+        assert (path / "__main__.py").is_file() or (
+            '__name__ == "__main__"' in path.with_suffix(".py").read_text(encoding="utf-8")
+        ), module
+
+
 def test_event_object_example_detects_unsaved_change(pytester: pytest.Pytester) -> None:
     """The example passes, and fails with a full report if the tool does not save a change."""
     example = (REPOSITORY / "docs/examples/test_tool.py").read_text(encoding="utf-8")
     forgetful = re.sub(r"\S.*# without this line the test fails", "pass", example)
     pytester.makepyfile(test_tool=example, test_forgetful=forgetful)
-    result = pytester.runpytest_inprocess("-v")
+    result = pytester.runpytest_inprocess("-v", "-W", "error")
 
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(

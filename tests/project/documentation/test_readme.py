@@ -103,7 +103,7 @@ def test_the_pytest_example_fails_only_with_a_bug(pytester, bug, outcome):
     *_, example = blocks("python fragment")
     pytester.makepyfile(f"{page('examples/replicator.py')}\n{bug}\n{example}")
 
-    pytester.runpytest_subprocess().assert_outcomes(**{outcome: 1})
+    pytester.runpytest_subprocess("-W", "error").assert_outcomes(**{outcome: 1})
 
 
 def test_the_faulty_replicator_fails_with_names_as_they_were_written():
@@ -111,7 +111,7 @@ def test_the_faulty_replicator_fails_with_names_as_they_were_written():
     (block,) = sessions("pytest")
     example = block.split()[2]
     # Without our conftest, the examples would depend on every literal in the source.
-    arguments = [sys.executable, "-m", "pytest", "-p", "tests.conftest", example]
+    arguments = [sys.executable, "-m", "pytest", "-W", "error", "-p", "tests.conftest", example]
     done = subprocess.run(  # noqa: S603
         arguments, cwd=REPOSITORY, capture_output=True, encoding="utf-8", check=False
     )

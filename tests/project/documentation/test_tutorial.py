@@ -66,6 +66,7 @@ LIKE_OTHER_TESTS = {"test-a-property", "test-with-hypothesis", "verify-an-implem
 def test_a_reader_can_follow_the_page(path, tmp_path, monkeypatch):
     monkeypatch.chdir(shutil.copytree(REPOSITORY / "docs/examples", tmp_path / "examples"))
     monkeypatch.setenv("PYTHONPATH", str(REPOSITORY))
+    monkeypatch.setenv("PYTEST_ADDOPTS", "-W error")  # as many readers do
     text, commands = path.read_text(encoding="utf-8"), 0
     for block in BLOCK.finditer(text):
         if block["language"] == "console":

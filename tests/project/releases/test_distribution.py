@@ -196,8 +196,12 @@ EXAMPLES = {
     "review": ("run_review.py", 0, "one-failure Billing Payroll"),
     "state": ("read_state.py", 0, "Online N2 {'Port': 1}"),
     "conform": ("run_conform.py", 0, "conforms\n"),
-    "stateful": ("-m pytest test_replicator.py", 0, "1 passed"),
-    "short stateful": ("-m pytest test_replicator.py --hypothesis-profile=few", 0, "1 passed"),
+    "stateful": ("-m pytest -W error test_replicator.py", 0, "1 passed"),
+    "short stateful": (
+        "-m pytest -W error test_replicator.py --hypothesis-profile=few",
+        0,
+        "1 passed",
+    ),
     "short query": (
         "-m clusckpt prove --invariant own_data.py --design cluster.yaml",
         1,

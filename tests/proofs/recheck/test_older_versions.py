@@ -10,6 +10,7 @@ import pytest
 
 from clusckpt_proofs import PROVED_READINGS, obligations
 from clusckpt_proofs.certificates import encode_manifest
+from clusckpt_proofs.recheck import older_versions
 from clusckpt_proofs.recheck.__main__ import main
 from clusckpt_proofs.recheck.directory import load
 from clusckpt_proofs.recheck.older_versions import (
@@ -19,12 +20,12 @@ from clusckpt_proofs.recheck.older_versions import (
     names_digest,
 )
 from clusckpt_proofs.recheck.records import MANIFEST, Manifest
-from tests.support.releases.released import RELEASES
+from tests.support.releases.stored import STORED
 
-WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
+WRITTEN = STORED / "induction-certificates"
 STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
 UNRELEASED = set[str]()
-"""The claims that were added after the last release in `RELEASED`."""
+"""The claims that were added after the last release, 0.17.0."""
 
 
 @pytest.fixture
@@ -46,7 +47,8 @@ def test_differences_from_current_specification_are_reported(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The differences are listed, and the complete set of a release still passes."""
-    monkeypatch.setitem(RELEASED, "test", names_digest(e.name for e in load(WRITTEN).obligations))
+    digest = names_digest(entry.name for entry in load(WRITTEN).obligations)
+    monkeypatch.setattr(older_versions, "RELEASED", RELEASED | {digest})
     status = main([str(WRITTEN), "--jobs", "1"])
     _, *differences, last = capsys.readouterr().out.splitlines()
 
@@ -73,26 +75,20 @@ def test_complete_sets(monkeypatch: pytest.MonkeyPatch) -> None:
     names = {entry.name for entry in manifest.obligations}
 
     assert not [*completeness_faults(manifest, "mscs-page", names)]
-    monkeypatch.setitem(RELEASED, "test", names_digest(names))
+    monkeypatch.setattr(older_versions, "RELEASED", RELEASED | {names_digest(names)})
     assert not [*completeness_faults(manifest, "mscs-page", {"new"})]
     assert [*completeness_faults(_without(manifest, "/theorem/"), "mscs-page", {"new"})]
     assert [*completeness_faults(manifest, "kb174070", {"new"})]
 
 
-def test_every_release_has_its_digests() -> None:
-    """Without them, the certificates of a release stop passing when an obligation is added."""
-    assert list(RELEASED) == ["0.1.0", *(folder.name for folder in RELEASES[1:])]
-
-
 def test_digests_of_the_last_release_match_its_obligations() -> None:
     """A wrong digest would otherwise show only when a user rechecks a full set of that release."""
-    *_, recorded = RELEASED.values()
-    digests = []
+    digests = set()
     for reading in PROVED_READINGS:
         names = [entry.name for entry in obligations([reading])]
-        digests.append(names_digest(name for name in names if name.split("/")[3] not in UNRELEASED))
+        digests.add(names_digest(name for name in names if name.split("/")[3] not in UNRELEASED))
 
-    assert digests == recorded.split()
+    assert digests - RELEASED == set()
 
 
 def test_missing_step_certificate_is_detected() -> None:

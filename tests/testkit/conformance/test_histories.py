@@ -122,6 +122,12 @@ def test_default_run_of_conform_has_every_history():
     assert "passed all 256 small histories" in str(report)
 
 
+def test_a_short_run_counts_the_histories_that_it_left_out():
+    report = clusckpt.conform(recording([]), budget=1)
+
+    assert (report.small_histories, report.possible_histories) == (0, 256)
+
+
 @pytest.mark.thorough
 def test_default_run_of_the_machine_has_every_history():
     runs = []

@@ -1,6 +1,6 @@
 """The example adapter with a vendor's habit: `python habits.py HABIT BUG whole|named`.
 
-With `named`, it is the example of 0.14.0, which answers for the requested names.
+With `named`, it is an adapter that answers only for the requested names.
 """
 
 import io
@@ -11,7 +11,10 @@ from contextlib import redirect_stdout
 from pathlib import Path
 
 REPOSITORY = Path(__file__).parents[4]
-EXAMPLES = {"whole": "docs/examples/adapter.py", "named": "tests/data/released/0.14.0/adapter.py"}
+EXAMPLES = {
+    "whole": "docs/examples/adapter.py",
+    "named": "tests/support/testkit/conformance/named_values_adapter.py",
+}
 LOGGING = 'connecting\n{"level": "info", "id": 1}\n'
 
 
