@@ -342,8 +342,8 @@ def test_invalid_field_is_reported_with_its_line(
     ("raw", "message"),
     [
         (b"", "FILE: got empty file; allowed: a reading in clusckpt-reading/1; "),
-        (b"MZ\x90\x00\x03", "FILE:1: got invalid UTF-8 data; "),
-        (b"\x00\x01", "FILE:1: got NUL character "),
+        (b"MZ\x90\x00\x03", "FILE:1: got a character that was lost "),
+        (b"a = \x00\x01", "FILE:1: got NUL character "),
         (b"[" * 100, "FILE:1: got invalid TOML "),
         (b"a = " + b"[" * 1900, "FILE: got arrays or tables nested too deeply; "),
         (b"x" * 70_000, "FILE: got a TOML document of 70000 characters; "),

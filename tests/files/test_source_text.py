@@ -9,18 +9,19 @@ from clusckpt.files import source_text
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.source_text import (
     FILE_LIMIT,
+    decode,
     decoded_text,
     opened,
-    read_source_text,
+    read_source,
     unreadable,
 )
 from tests.support.messages import assert_facts
 
 TEXT = "nodes: [Größe, N2]\r\n"
-NOT_TEXT = (
-    "allowed: UTF-8 or UTF-16 text, not a Windows code page such as 1252; next: save the file as "
-    "UTF-8 (Windows PowerShell: Get-Content OLD | Out-File -Encoding utf8 NEW)"
-)
+
+
+def read_text(path):
+    return decoded_text(read_source(path), path)
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
@@ -29,48 +30,26 @@ def test_accepted_encodings(tmp_path: Path, encoding: str) -> None:
     path = tmp_path / "a.yaml"
     path.write_bytes(TEXT.encode(encoding))
 
-    assert read_source_text(path) == TEXT
+    assert read_text(path) == TEXT
 
 
 def test_utf_16_with_the_other_byte_order(tmp_path: Path) -> None:
     path = tmp_path / "a.yaml"
     path.write_bytes(b"\xfe\xff" + TEXT.encode("utf-16-be"))
 
-    assert read_source_text(path) == TEXT
+    assert read_text(path) == TEXT
 
 
-def test_code_page_declared_in_xml_is_used(tmp_path: Path) -> None:
-    path = tmp_path / "a.xml"
-    text = '<?xml version="1.0" encoding="Windows-1252"?><a>Größe</a>'
-    path.write_bytes(text.encode("cp1252"))
-
-    assert read_source_text(path) == text
+def test_leading_nul_padding_is_not_taken_for_utf_32() -> None:
+    assert decode(b"\0\0\0\0{}") == "\0\0\0\0{}"
 
 
-@pytest.mark.parametrize(
-    ("raw", "message"),
-    [
-        (b"nodes:\n- N1\n- Gr\xfc\xdfe\n", f":3: got invalid UTF-8 data; {NOT_TEXT}"),
-        ("a\nb".encode("utf-16")[:-1], f":2: got invalid UTF-16 data; {NOT_TEXT}"),
-        (
-            b"a\0\n\0b",
-            f":2: got invalid UTF-16-LE data; {NOT_TEXT}",
-        ),
-        (
-            b"a\n\x7fELF\x00\x00",
-            f":2: got NUL character (the file appears to be binary); {NOT_TEXT}",
-        ),
-    ],
-)
-def test_undecodable_bytes_are_rejected_with_their_line(
-    tmp_path: Path, raw: bytes, message: str
-) -> None:
+def test_binary_file_is_rejected_with_its_line(tmp_path: Path) -> None:
     path = tmp_path / "a.yaml"
-    path.write_bytes(raw)
-    with pytest.raises(UnusableInput) as refused:
-        read_source_text(path)
+    path.write_bytes(b"a\n\x7fELF\x00\x00")
 
-    assert str(refused.value) == f"{path}{message}"
+    with pytest.raises(UnusableInput, match=":2: got NUL character"):
+        read_text(path)
 
 
 @pytest.mark.parametrize("raw", [b"", b"\xef\xbb\xbf", b" \r\n\t\n", b"\xff\xfe"])
@@ -78,7 +57,7 @@ def test_empty_file_is_rejected(tmp_path: Path, raw: bytes) -> None:
     path = tmp_path / "a.yaml"
     path.write_bytes(raw)
     with pytest.raises(UnusableInput) as refused:
-        read_source_text(path)
+        read_text(path)
 
     assert_facts(
         str(refused.value),
@@ -93,14 +72,14 @@ def test_empty_file_is_rejected(tmp_path: Path, raw: bytes) -> None:
 
 def test_missing_file_is_named_in_the_error(tmp_path: Path) -> None:
     with pytest.raises(UnusableInput) as refused:
-        read_source_text(tmp_path / "none")
+        read_text(tmp_path / "none")
 
     assert str(refused.value) == f"{tmp_path / 'none'}: file not found"
 
 
 def test_directory_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(UnusableInput) as refused:
-        read_source_text(tmp_path)
+        read_text(tmp_path)
 
     assert str(refused.value) == f"{tmp_path}: is a directory, not a file"
 
@@ -120,7 +99,7 @@ def test_permission_error_is_reported() -> None:
 def test_file_that_opens_but_cannot_be_read() -> None:
     """An OS error while reading is reported like one while opening."""
     with pytest.raises(UnusableInput, match="cannot read the file"):
-        read_source_text("/proc/self/mem")
+        read_text("/proc/self/mem")
 
 
 def test_size_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -128,10 +107,10 @@ def test_size_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
     path = tmp_path / "a.yaml"
     path.write_bytes(b"12345678")
     monkeypatch.setattr(source_text, "FILE_LIMIT", 8)
-    accepted = read_source_text(path)
+    accepted = read_text(path)
     monkeypatch.setattr(source_text, "FILE_LIMIT", 7)
     with pytest.raises(UnusableInput, match="got a file larger than 7 bytes"):
-        read_source_text(path)
+        read_text(path)
 
     assert accepted == "12345678"
     assert FILE_LIMIT == 268435456
@@ -147,7 +126,7 @@ def test_a_small_file_takes_little_memory(tmp_path):
     path = tmp_path / "small.txt"
     path.write_bytes(b"x" * 6000)
     tracemalloc.start()
-    text = read_source_text(path)
+    text = read_text(path)
     peak = tracemalloc.get_traced_memory()[1]
     tracemalloc.stop()
 
@@ -160,4 +139,4 @@ def test_the_limit_applies_to_a_stream_without_a_size(monkeypatch):
     """Pipes and devices report a size of zero."""
     monkeypatch.setattr(source_text, "FILE_LIMIT", 100_000)
     with pytest.raises(UnusableInput, match="larger than 100000 bytes"):
-        read_source_text("/dev/zero")
+        read_text("/dev/zero")

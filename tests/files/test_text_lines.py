@@ -35,7 +35,7 @@ def test_last_line_without_a_break(tmp_path: Path) -> None:
         (b"a\nb\xff\nc", ":2: got bytes that are invalid in the file's encoding"),
         (b"\xff\xfea\0\n\0\0\xd8\n\0", ":2: got bytes that are invalid in the file's encoding"),
         (b"a\nb\0\n", ":2: got NUL character"),
-        ("ab".encode("utf-16")[:-1], ": got truncated UTF-16 character at the end of the file"),
+        ("ab".encode("utf-16")[:-1], ":1: got bytes that are invalid in the file's encoding"),
     ],
 )
 def test_undecodable_line_is_named_in_the_error(tmp_path: Path, raw: bytes, message: str) -> None:

@@ -9,7 +9,7 @@ import pytest
 import clusckpt
 from clusckpt.importers.detection import read_facts
 from tests.support.commands import run
-from tests.support.importers.reviews import MESSAGE, review, saved
+from tests.support.importers.reviews import review, saved
 
 DATA = Path(__file__).parents[1] / "data" / "ordinary-files"
 DESIGN = DATA / "design.yaml"
@@ -40,9 +40,15 @@ def test_script_that_only_changes_owners_does_not_pass() -> None:
     assert review(DATA / "design-apart.yaml", DATA / "06-only-changes-owners.ps1")[0] in {1, 3}
 
 
-def test_windows_1252_dash_starts_a_parameter() -> None:
+def test_dash_starts_a_parameter(tmp_path: Path) -> None:
     """A dash from a web page is read as PowerShell reads it."""
-    assert review(DESIGN, DATA / "03-windows-1252-dash.ps1")[::2] == (1, [])
+    assert review(DESIGN, dash_script(tmp_path))[::2] == (1, [])
+
+
+def dash_script(tmp_path: Path) -> Path:
+    path = tmp_path / "dash.ps1"
+    path.write_text((DATA / "03-windows-1252-dash.ps1").read_text("cp1252"), "utf-8")
+    return path
 
 
 TEXTS = [
@@ -56,20 +62,10 @@ TEXTS = [
 
 
 @pytest.mark.parametrize("text", TEXTS)
-@pytest.mark.parametrize("name", ["Größe", "Société", "Configuração"])
-def test_windows_1252_name_is_read(tmp_path: Path, text: str, name: str) -> None:
-    """The name matches the same name in a UTF-8 file, and the report states the assumption."""
-    path = saved(tmp_path, text.format(name), "cp1252")
-    status, report, unread = review(design_with(tmp_path, name), path)
-
-    assert (status, unread) == (1, [])
-    assert "is read as Windows-1252" in report
-
-
-@pytest.mark.parametrize("text", TEXTS)
 @pytest.mark.parametrize(
     ("name", "page"),
     [
+        ("Société", "cp1252"),
         ("Księgowa", "cp1250"),
         ("Учет", "cp1251"),
         ("Größe", "cp850"),
@@ -86,11 +82,10 @@ def test_other_code_page_hides_no_collision(
     )
 
     assert (document.status, document.free) == (3, ())
-    assert any("save the file as UTF-8" in part.reason for part in document.unreadable)
+    assert any("GetEncoding(1252)" in part.next_step for part in document.unreadable)
 
 
 def test_garbled_name_is_reported_without_another_file(tmp_path: Path) -> None:
-    """Cyrillic text does not look like Windows-1252."""
     (part,) = read_facts(saved(tmp_path, "\n" + TEXTS[0].format("Учет"), "cp1251")).unread
 
     assert (part.line, part.decides) == (2, True)
@@ -101,35 +96,6 @@ def test_code_page_of_comments_and_messages_does_not_matter(tmp_path: Path) -> N
     text = "# Учет\nWrite-Host 'Учет'\n" + TEXTS[0].format("Other")
 
     assert review(DESIGN, saved(tmp_path, text, "cp1251"))[::2] == (0, [])
-
-
-def test_lines_in_two_encodings_are_read(tmp_path: Path) -> None:
-    """Appending to a UTF-8 file may use another encoding."""
-    path = saved(tmp_path, TEXTS[2].format("Büro"), "utf-8-sig")
-    path.write_bytes(path.read_bytes() + '"Büro","Software\\Büro","",""\n'.encode("cp1252"))
-
-    assert keys_in(path) == [("Billing", "Software\\Büro"), ("Büro", "Software\\Büro")]
-
-
-def test_windows_1252_log_and_registry_export_are_read(tmp_path: Path) -> None:
-    """Streamed files and REGEDIT4 files are converted too."""
-    event = f"Event ID: 1024\nDescription:\n{MESSAGE.replace('Acme', 'Büro')}\n"
-    export = 'REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\Software\\Büro]\n"Name"="Müller"\n'
-
-    for text in (event, export):
-        facts, clean = (read_facts(saved(tmp_path, text, page)) for page in ("cp1252", "utf-8"))
-        assert facts.sightings or facts.keys
-        assert (facts.sightings, facts.keys, facts.unread) == (clean.sightings, clean.keys, ())
-
-
-@pytest.mark.parametrize("form", ["text", "sarif", "diff"])
-def test_windows_1252_design_is_reviewed(tmp_path: Path, form: str) -> None:
-    """The formats that read the design again accept it too."""
-    text = (DATA / "design-apart.yaml").read_text(encoding="utf-8").replace("Acme", "Büro")
-    text = text.replace("[N1]", "[N1, N2]")
-    done = run("review", saved(tmp_path, text, "cp1252"), "--format", form)
-
-    assert (done.returncode, done.stderr) == (1, "")
 
 
 def test_select_object_list_is_read() -> None:
@@ -247,7 +213,7 @@ def test_unreadable_part_survives_pseudonyms_and_export(tmp_path: Path) -> None:
 
 def test_unreadable_part_does_not_resolve_a_finding(tmp_path: Path) -> None:
     """A comparison needs the whole of the new input."""
-    before = run("review", DESIGN, DATA / "03-windows-1252-dash.ps1", "--format", "json").stdout
+    before = run("review", DESIGN, dash_script(tmp_path), "--format", "json").stdout
     damaged = saved(
         tmp_path, HEADER + '"Bil?ing","Software\\Acme","",""\n"Payroll","Software\\A","",""\n'
     )

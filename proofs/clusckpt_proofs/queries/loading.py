@@ -1,7 +1,6 @@
 """Execute a file of queries, and account for every query in it."""
 
 import ast
-import codecs
 import inspect
 import sys
 from collections import Counter
@@ -13,7 +12,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
-from clusckpt.files.source_text import read_source
+from clusckpt.files.source_text import blaming_encoding, decode, read_source, reject_lost_characters
 from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.importing import FOLDER, MODULE_NAME, importing_beside
 from clusckpt_proofs.queries.mistakes import located, reject
@@ -54,9 +53,11 @@ def load_queries(path: str | Path) -> list[Query]:
         ['never_down']
     """
     source = read_source(path)
+    text = decode(source)
+    with blaming_encoding(source), located(str(path), None):
+        tree = ast.parse(text, str(path))
+    reject_lost_characters(ast.dump(tree), text, path)
     with located(str(path), None):
-        is_utf16 = source.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-        tree = ast.parse(source.decode("utf-16") if is_utf16 else source, str(path))
         # Dataclasses look the module up, and a traceback needs its loader.
         spec = ModuleSpec(MODULE_NAME, SourceFileLoader(MODULE_NAME, str(path)))
         module = sys.modules[MODULE_NAME] = module_from_spec(spec)

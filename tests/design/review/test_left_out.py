@@ -65,7 +65,7 @@ def test_status_and_report(name, status, facts):
 
 
 @pytest.mark.parametrize("name", ["german-core-groups.txt", "virtual-machine.txt"])
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "cp1252", "cp850", "ascii"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "ascii"])
 def test_a_group_that_can_hide_nothing_allows_a_pass(tmp_path, name, encoding):
     text = (LEFT_OUT / "must-pass" / name).read_text(encoding="utf-8")
     (tmp_path / name).write_bytes(text.encode(encoding, "replace"))

@@ -132,9 +132,8 @@ def test_non_ascii_text_in_regedit4_is_reported(line: str) -> None:
     """A version 4 file does not declare its code page, so a non-ASCII byte is ambiguous."""
     found = read(line, version="REGEDIT4\r\n", encoding="cp1252")
 
-    assert [one.reason for one in found.unread] == [
-        "the line has characters from an unknown code page"
-    ]
+    (part,) = found.unread
+    assert "encoding" in part.reason or "code page" in part.reason
 
 
 def test_export_resaved_as_utf_8_is_read() -> None:
@@ -148,7 +147,11 @@ def test_export_resaved_as_utf_8_is_read() -> None:
     [
         (b"REGEDIT5\r\n", 1, "missing .reg file header"),
         (b"REGEDIT4\r\n", None, "no readable key"),
-        (VERSION_5.encode("utf-16")[:-1], None, "truncated UTF-16 character"),
+        (
+            VERSION_5.encode("utf-16")[:-1],
+            2,
+            "a character that was lost because of the file's encoding",
+        ),
         (b"REGEDIT4\n" + b"x\n" * 10_001, 10_003, "more than 10000 unreadable lines"),
     ],
 )

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.source_text import encoding_of
+from clusckpt.files.source_text import decode
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.logs import READERS
 from clusckpt.importers.logs.cluster_log import CLUSTER_LOG
@@ -40,7 +40,7 @@ PIECES = [
 def damaged(draw: st.DrawFn, reader: Reader) -> bytes:
     """The start of a log in the reader's format, then pieces of any logs with bytes between."""
     own = draw(st.sampled_from([log for log in REAL if reader.recognises(FileContents("a", log))]))
-    own = own.decode(encoding_of(own), errors="ignore").encode()
+    own = decode(own, "ignore").encode()
     raw = own[: len(own) - draw(st.integers(0, len(own)))]
     for _ in range(draw(st.integers(1, 4))):
         log = draw(st.sampled_from(REAL))

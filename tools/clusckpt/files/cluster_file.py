@@ -16,6 +16,7 @@ from clusckpt.files.doubtful_keys import SourceDoubt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import Fault, Location, Source
 from clusckpt.files.messages import escaped, format_value, quoted
+from clusckpt.files.source_text import reject_lost_characters
 from clusckpt.files.unquoted_keys import source_doubts
 from clusckpt.files.written_keys import are_plain, read_key
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource
@@ -54,6 +55,7 @@ def parse_design(document: Document) -> tuple[Cluster, tuple[SourceDoubt, ...]]:
     Raises:
         UnusableInput: The file is not a valid design.
     """
+    reject_lost_characters(document.content, document.text, document.path)
     doubts = tuple(source_doubts(document))
     try:
         return parse_cluster(document.content, document), doubts

@@ -10,7 +10,13 @@ from clusckpt.files.design_examples import syntax_error_with_example
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_tokens, parse_json
 from clusckpt.files.locations import Fault, Location, error_at, line_at
-from clusckpt.files.source_text import read_source_text
+from clusckpt.files.source_text import (
+    blaming_encoding,
+    decoded_text,
+    has_bad_bytes,
+    read_source,
+    reject_lost_characters,
+)
 from clusckpt.files.yaml_text import parse_yaml, yaml_tokens
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 
@@ -48,7 +54,16 @@ def load_document(path: str | Path) -> Document:
     Raises:
         UnusableInput: The file is unreadable or invalid.
     """
-    return parse_document(read_source_text(path), str(path))
+    return document_in(read_source(path), str(path))
+
+
+def document_in(raw: bytes, path: str) -> Document:
+    """Like `load_document`, for a file that has been read."""
+    with blaming_encoding(raw):
+        document = parse_document(decoded_text(raw, path), path)
+    if has_bad_bytes(raw):
+        reject_lost_characters(document.content, document.text, path)
+    return document
 
 
 def parse_document(text: str, path: str) -> Document:

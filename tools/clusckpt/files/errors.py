@@ -61,7 +61,7 @@ class UnusableInput(Exception):
 
     @property
     def labelled(self) -> str:
-        """All parts on one line, in the released form that programs may parse."""
+        """All parts on one line, each with its label."""
         return f"{self.place}: got {self.came}; allowed: {self.allowed}; next: {self.advice}"
 
     def __str__(self) -> str:

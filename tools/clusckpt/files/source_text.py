@@ -1,14 +1,14 @@
 r"""Read and decode text files, whole or line by line, within size limits.
 
 The accepted encodings are UTF-8 and UTF-16 (which `>` writes in Windows PowerShell), with or
-without a byte order mark, and a Windows code page that an XML declaration names. Anything else is
-rejected, because guessing could produce wrong characters. The importers convert Windows-1252 first.
+without a byte order mark. A code page is never guessed, because a short name gives too little to go
+on. Its bytes become U+FFFD, and each reader decides whether that matters.
 
-Only `\n` ends a line. When reading line by line, undecodable bytes become lone surrogates. Valid
-text never contains these, so the error can name the exact line.
+Only `\n` ends a line.
 """
 
 import codecs
+import json
 import os
 import re
 import sys
@@ -28,10 +28,20 @@ _CHUNK = 64 * 1024
 
 _NUL_PROBLEM = "NUL character (the file appears to be binary)"
 _TEXT_EXPECTED = "UTF-8 or UTF-16 text, not a Windows code page such as 1252"
-_ENCODING_ADVICE = (
-    "save the file as UTF-8 (Windows PowerShell: Get-Content OLD | Out-File -Encoding utf8 NEW)"
+
+REPLACEMENT_CHARACTER = "\N{REPLACEMENT CHARACTER}"
+"""What a bad byte becomes, here or in an earlier conversion from the wrong encoding."""
+
+LOST_CHARACTER = "a character that was lost because of the file's encoding"
+ENCODING_ADVICE = (
+    "convert the original file to UTF-8 in PowerShell, with full paths: "
+    "[IO.File]::WriteAllText(NEW, [IO.File]::ReadAllText(OLD, [Text.Encoding]::GetEncoding(1252)))"
+    "; console output needs the OEM code page, such as 850, in place of 1252"
 )
-_DECLARED = re.compile(rb"""\s*<\?xml[^>]*\sencoding=["'](windows-125[0-8])["']""", re.IGNORECASE)
+"""It names the source encoding. Without one, PowerShell 7 writes U+FFFD for every bad byte."""
+
+_OUTSIDE_COMMENT = re.compile(r"^[^#\n]*?(?:\ufffd|\\u[fF]{3}[dD])", re.MULTILINE)
+_ANYWHERE = re.compile(r"\ufffd|\\u[fF]{3}[dD]")
 
 
 def opened(path: str | Path) -> BufferedReader:
@@ -65,15 +75,6 @@ def unreadable(path: str | Path, error: OSError | ValueError) -> UnusableInput:
         "check the file name and its permissions",
         summary,
     )
-
-
-def read_source_text(path: str | Path) -> str:
-    """Read the whole text of a file.
-
-    Raises:
-        UnusableInput: The file cannot be read, is too large, is empty or is not text.
-    """
-    return decoded_text(read_source(path), path)
 
 
 def read_source(path: str | Path) -> bytes:
@@ -122,9 +123,7 @@ def contains_text(raw: bytes, text: str) -> bool:
     >>> contains_text("format: a/1".encode("utf-16"), "a/1"), contains_text(b"a/2", "a/1")
     (True, False)
     """
-    if encoding_of(raw) == "utf-8-sig":
-        return text.encode() in raw
-    return text.encode("utf-16-le") in raw or text.encode("utf-16-be") in raw
+    return any(text.encode(encoding) in raw for encoding in ("utf-8", "utf-16-le", "utf-16-be"))
 
 
 def _archive_error(path: str | Path) -> UnusableInput:
@@ -139,38 +138,66 @@ def decoded_text(raw: bytes, path: str | Path) -> str:
     r"""Decode the bytes of a file.
 
     Raises:
-        UnusableInput: The bytes are not text in an accepted encoding, or the text is blank.
+        UnusableInput: The file is binary, or the text is blank.
 
     >>> decoded_text(b"\xff\xfea\0", "a.txt")
     'a'
     """
     if raw.startswith(b"PK\3\4"):
         raise _archive_error(path)
-    return _check_text(_decode(raw, path), path)
+    return _check_text(decode(raw), path)
 
 
-def encoding_of(head: bytes) -> str:
-    r"""Detect the encoding from a byte order mark, or from the position of zero bytes at the start.
+def text_stream(
+    stream: BufferedReader, errors: str = "replace", newline: str | None = None
+) -> TextIOWrapper:
+    """Open bytes as text. This is the only place that chooses the encoding of an input file."""
+    # A log that was truncated while it was open starts with NUL padding, which is not UTF-32.
+    head = stream.peek(4)[:4].replace(b"\0\0", b"")
+    return TextIOWrapper(stream, json.detect_encoding(head), errors, newline)
 
-    >>> encoding_of(b"\xff\xfea\0"), encoding_of(b"a\0b\0"), encoding_of(b"ab")
-    ('utf-16', 'utf-16-le', 'utf-8-sig')
+
+def decode(raw: bytes, errors: str = "replace") -> str:
+    r"""Return the text of a whole file.
+
+    >>> decode("ü".encode("utf-16")), decode("ab".encode("utf-16-be")), decode(b"B\xfcro")
+    ('ü', 'ab', 'B�ro')
     """
-    if head[:2] in {b"\xff\xfe", b"\xfe\xff"}:
-        return "utf-16"
-    zeros = [byte == 0 for byte in head[:4]]
-    if zeros == [False, True, False, True]:
-        return "utf-16-le"
-    return "utf-16-be" if zeros == [True, False, True, False] else "utf-8-sig"
+    return text_stream(BufferedReader(BytesIO(raw)), errors, "").read()
 
 
-def declares_encoding(head: bytes) -> bool:
-    """Return whether a file starts as UTF-16, or with an XML declaration of a code page."""
-    return encoding_of(head) != "utf-8-sig" or _DECLARED.match(head) is not None
+def has_bad_bytes(raw: bytes) -> bool:
+    """Return whether decoding replaces a byte. Data in a report may really contain U+FFFD."""
+    return decode(raw) != decode(raw, "ignore")
+
+
+def reject_lost_characters(content: object, text: str, path: str | Path) -> None:
+    """Raise `UnusableInput` if the parsed content of a text has U+FFFD. A comment may have it."""
+    first = _ANYWHERE.search(text)
+    if first and REPLACEMENT_CHARACTER in repr(content):
+        found = _OUTSIDE_COMMENT.search(text) or first
+        raise encoding_error(path, text.count("\n", 0, found.end()) + 1, LOST_CHARACTER)
+
+
+@contextmanager
+def blaming_encoding(raw: bytes) -> Iterator[None]:
+    """Name the encoding as the cause of an error in a line that has lost a character."""
+    try:
+        yield
+    except UnusableInput as error:
+        lines = decode(raw).split("\n")[error.line - 1 : error.line] if error.line else []
+        if any(map(_OUTSIDE_COMMENT.match, lines)):
+            # The error keeps its class, which decides whether a review goes on.
+            error.came = LOST_CHARACTER
+            error.allowed = _TEXT_EXPECTED
+            error.advice = ENCODING_ADVICE
+            error.summary = ""
+        raise
 
 
 def encoding_error(path: str | Path, line: int | None, problem: str) -> UnusableInput:
     """Return the exception for bytes or characters that are not valid text."""
-    return UnusableInput(str(path), line, problem, _TEXT_EXPECTED, _ENCODING_ADVICE)
+    return UnusableInput(str(path), line, problem, _TEXT_EXPECTED, ENCODING_ADVICE)
 
 
 def empty_file_error(path: str | Path) -> UnusableInput:
@@ -182,17 +209,6 @@ def empty_file_error(path: str | Path) -> UnusableInput:
         "a cluster, a trace or the output of Get-ClusterCheckpoint",
         "check that the command that wrote the file succeeded",
     )
-
-
-def _decode(raw: bytes, path: str | Path) -> str:
-    declared = _DECLARED.match(raw)
-    encoding = declared[1].decode() if declared else encoding_of(raw)
-    try:
-        return raw.decode(encoding)
-    except UnicodeDecodeError as error:
-        before = error.object[: error.start].decode(encoding, errors="replace")
-        problem = f"invalid {encoding.upper().removesuffix('-SIG')} data"
-        raise encoding_error(path, before.count("\n") + 1, problem) from error
 
 
 def _check_text(text: str, path: str | Path) -> str:
@@ -210,6 +226,7 @@ LINE_LIMIT = 16 * 1024 * 1024
 
 STANDARD_INPUT = "-"
 
+# A value in a trace may really contain U+FFFD, so there a bad byte becomes a lone surrogate.
 codecs.register_error(
     "clusckpt.mark", lambda error: ("\udcff", cast("UnicodeDecodeError", error).end)
 )
@@ -234,13 +251,11 @@ def text_lines(path: str | Path, *, raw: bool = False) -> Iterator[Iterator[tupl
             is_gzip = file.peek(2).startswith(b"\x1f\x8b")
             stream, is_whole = _decompressed(file, path) if is_gzip else (file, True)
             head = stream.peek(4)
-            encoding = encoding_of(head)
         except OSError as error:
             raise unreadable(path, error) from error
-        errors = "surrogatepass" if encoding.startswith("utf-16") else "surrogateescape"
         # A lone CR ends a line unless the file begins with other line ends, such as CR CR LF.
         newline = "\n" if b"\n" in head else None
-        with TextIOWrapper(stream, encoding, "clusckpt.mark" if raw else errors, newline) as text:
+        with text_stream(stream, "clusckpt.mark", newline) as text:
             yield _numbered_lines(text, path, raw=raw, is_whole=is_whole)
 
 
@@ -303,10 +318,6 @@ def _numbered_lines(
         number += 1
         try:
             line = text.readline(LINE_LIMIT + len("\r\n"))
-        except UnicodeDecodeError as error:
-            raise encoding_error(
-                path, None, "truncated UTF-16 character at the end of the file"
-            ) from error
         except OSError as error:
             raise unreadable(path, error) from error
         if not line:
@@ -315,6 +326,11 @@ def _numbered_lines(
     if not is_whole:
         advice = "check that the file was copied completely"
         raise TruncatedGzip(str(path), None, "truncated gzip data", "a complete file", advice)
+
+
+def is_comment(line: str) -> bool:
+    """Return whether a line of a trace is a comment."""
+    return line.removeprefix("\ufeff").lstrip().startswith(("#", "//"))
 
 
 def check_line(line: str, path: str | Path, number: int) -> str:
@@ -332,7 +348,7 @@ def check_line(line: str, path: str | Path, number: int) -> str:
             f"at most {LINE_LIMIT} characters (16 Mi) per line",
             "check that the file is a trace in JSON Lines format, with one event per line",
         )
-    if not text.isascii() and SURROGATE.search(text):
+    if not text.isascii() and SURROGATE.search(text) and not is_comment(text):
         raise encoding_error(path, number, "bytes that are invalid in the file's encoding")
     if "\0" in text:
         raise encoding_error(path, number, _NUL_PROBLEM)

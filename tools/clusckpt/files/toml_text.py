@@ -12,7 +12,13 @@ from pathlib import Path
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import Fault, Location, error_at
 from clusckpt.files.messages import cut
-from clusckpt.files.source_text import read_source_text
+from clusckpt.files.source_text import (
+    blaming_encoding,
+    decoded_text,
+    has_bad_bytes,
+    read_source,
+    reject_lost_characters,
+)
 from clusckpt.files.syntax import DEPTH_LIMIT
 
 TEXT_LIMIT = 64 * 1024
@@ -70,7 +76,12 @@ def load_toml(path: str | Path) -> TomlDocument:
     Raises:
         UnusableInput: The file is unreadable or invalid.
     """
-    return parse_toml(read_source_text(path), str(path))
+    raw = read_source(path)
+    with blaming_encoding(raw):
+        document = parse_toml(decoded_text(raw, path), str(path))
+    if has_bad_bytes(raw):
+        reject_lost_characters(document.content, document.text, path)
+    return document
 
 
 def parse_toml(text: str, path: str) -> TomlDocument:

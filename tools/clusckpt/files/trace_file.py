@@ -25,12 +25,22 @@ from clusckpt.files.hive_prefixes import (
 )
 from clusckpt.files.line_notations import HEADER_VALUES, with_plain_values
 from clusckpt.files.locations import Fault, FileLine
-from clusckpt.files.source_text import empty_file_error, text_lines
+from clusckpt.files.source_text import (
+    REPLACEMENT_CHARACTER,
+    empty_file_error,
+    is_comment,
+    text_lines,
+)
 from clusckpt.files.trace_checks import (
     ClusterNames,
     header_faults,
 )
-from clusckpt.files.trace_line import JSON_ARRAY, CachingLineParser, parse_object
+from clusckpt.files.trace_line import (
+    JSON_ARRAY,
+    CachingLineParser,
+    parse_object,
+    reject_garbled_names,
+)
 from clusckpt_spec.formats.check import LogFile, LogWarning
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -98,7 +108,7 @@ def content_lines(lines: Iterable[tuple[int, str]]) -> Iterator[tuple[int, str]]
             yield number, line
             continue
         text = line.removeprefix("\ufeff")
-        if text.strip() and not text.lstrip().startswith(("#", "//")):
+        if text.strip() and not is_comment(text):
             yield number, text
 
 
@@ -232,7 +242,7 @@ def parse_trace(text: str, path: str) -> Trace:
     Raises:
         UnusableInput: The text is not a valid trace.
     """
-    numbered = [*content_lines(enumerate(text.split("\n"), 1))]
+    numbered = [*content_lines(enumerate(_escaped(text).split("\n"), 1))]
     if not numbered:
         raise empty_file_error(path)
     (number, first), *rest = numbered
@@ -244,7 +254,12 @@ def parse_trace(text: str, path: str) -> Trace:
 def dump_trace(trace: Trace) -> str:
     """Return a trace as JSON Lines. Parsing it gives the same trace, with lines numbered from 2."""
     written = [msgspec.json.encode(trace.header), *(_dump_line(line) for line in trace.lines)]
-    return b"".join(line + b"\n" for line in written).decode()
+    return _escaped(b"".join(line + b"\n" for line in written).decode())
+
+
+def _escaped(text: str) -> str:
+    """Escape U+FFFD in a trace that we made, so that it is not taken for a wrong conversion."""
+    return text.replace(REPLACEMENT_CHARACTER, "\\ufffd")
 
 
 def _dump_line(line: TraceLine) -> bytes:
@@ -289,6 +304,8 @@ def parse_header(text: str, path: str, number: int) -> Header:
         problem = f"{what} instead of a trace header"
         raise source.refusal((), Fault(problem, _HEADER_EXPECTED, _HEADER_ADVICE))
     check_format(content, TRACE_FORMAT, source)
+    if "conform" not in content:
+        reject_garbled_names(text, path, number)
     return header_of(content, source)
 
 

@@ -3,12 +3,12 @@
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
-from typing import BinaryIO, Final, cast
+from typing import Final
 
 from clusckpt.files.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import quoted
-from clusckpt.files.source_text import declares_encoding, opened, read_source
+from clusckpt.files.source_text import blaming_encoding, opened, read_source
 from clusckpt.importers import hives, logs, powershell
 from clusckpt.importers.backstop import (
     mentions_checkpoint,
@@ -16,9 +16,9 @@ from clusckpt.importers.backstop import (
     with_overlooked_lines,
 )
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
-from clusckpt.importers.code_pages import Transcoder, is_utf8
 from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
+from clusckpt.importers.garbled_names import with_encoding_as_cause, without_garbled_names
 from clusckpt.importers.missing_format import explained_facts, explained_refusal
 from clusckpt.importers.native_formats import CLUSTER
 from clusckpt.importers.pasted_text import is_structured
@@ -67,11 +67,7 @@ def read_facts(path: str | Path, readers: Iterable[Reader] = ALL_READERS) -> Fac
         reader = _detect_from_head(str(path), head, readers)
         if reader is not None and reader.stream is not None:
             stream.seek(0)
-            if declares_encoding(head):
-                return reader.stream(stream, str(path))
-            converted = Transcoder(stream)
-            facts = reader.stream(cast("BinaryIO", converted), str(path))
-            return converted.checked(facts, str(path))
+            return without_garbled_names(reader.stream(stream, str(path)))
     return read_contents(FileContents(str(path), read_source(path)), readers)
 
 
@@ -81,20 +77,13 @@ def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READER
     Raises:
         UnusableInput: the contents have an unknown format or no usable data.
     """
-    raw = contents.raw
-    if declares_encoding(raw) or b"\0" in raw or raw.startswith(b"PK\3\4") or is_utf8(raw):
-        return _read_decodable(contents, tuple(readers))
-    converted = Transcoder()
-    facts = _read_decodable(FileContents(contents.path, converted.convert(raw)), tuple(readers))
-    return converted.checked(facts, contents.path)
-
-
-def _read_decodable(contents: FileContents, readers: tuple[Reader, ...]) -> Facts:
-    try:
-        facts = _read_any_format(contents, readers)
-    except NoUsableData as refusal:
-        raise explained_refusal(refusal, contents) from refusal.__cause__
-    return explained_facts(facts, contents)
+    with blaming_encoding(contents.raw):
+        try:
+            facts = _read_any_format(contents, tuple(readers))
+        except NoUsableData as refusal:
+            refusal.unread = tuple(map(with_encoding_as_cause, refusal.unread))
+            raise explained_refusal(refusal, contents) from refusal.__cause__
+    return without_garbled_names(explained_facts(facts, contents), contents.raw)
 
 
 def _read_any_format(contents: FileContents, readers: tuple[Reader, ...]) -> Facts:

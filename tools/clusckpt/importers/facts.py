@@ -331,8 +331,8 @@ class Facts:
     `every_group` and `every_resource` are true if the respective list is complete. `whole` holds
     the checkpoint kinds that are listed completely for every resource of the file, or with
     `is_unfiltered`, for any resource. `created` names new resources. `assumed` holds a message
-    for each assumption that the reader had to make. `guessed_words` holds the bytes and the line of
-    each word that was read as Windows-1252. `doubts` are about the unquoted keys of a design.
+    for each assumption that the reader had to make. `doubts` are about the unquoted keys of a
+    design.
 
     `changes` are those of a script, in order. If there are any, `resources` only summarizes them.
     `is_design` is true if the file says what someone believes, and not what the cluster reported.
@@ -360,7 +360,6 @@ class Facts:
     changes: tuple[Change, ...] = field(default=(), compare=False)
     script: ScriptNotes | None = field(default=None, compare=False)
     doubts: tuple[SourceDoubt, ...] = field(default=(), compare=False, kw_only=True)
-    guessed_words: tuple[tuple[bytes, int], ...] = field(default=(), compare=False)
     is_design: bool = field(default=False, compare=False)
     is_unfiltered: bool = field(default=False, compare=False)
     created: tuple[str, ...] = field(default=(), compare=False)

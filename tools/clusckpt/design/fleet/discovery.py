@@ -10,7 +10,6 @@ that is skipped is reported with a reason.
 
 import re
 import stat
-from codecs import BOM_UTF8, BOM_UTF16
 from collections.abc import Iterator
 from dataclasses import dataclass
 from hashlib import sha256
@@ -21,7 +20,7 @@ from pathlib import Path
 from clusckpt.design.fleet.task import Task
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import escaped, quoted
-from clusckpt.files.source_text import FILE_LIMIT, read_source, unreadable
+from clusckpt.files.source_text import FILE_LIMIT, decode, read_source, unreadable
 from clusckpt.importers.reader import FileContents
 
 EVERY_ENTRY = "*"
@@ -129,8 +128,8 @@ def _looks_like_result(file: Path) -> bool:
             start = stream.read(_REPORT_START_BYTES)
     except OSError:
         return False
-    # A shell creates the file, empty, before the review starts. Windows PowerShell writes UTF-16.
-    text = start.replace(b"\0", b"").lstrip(BOM_UTF8 + BOM_UTF16)
+    # A shell creates the file, empty, before the review starts.
+    text = decode(start).encode()
     return not text or bool(_REPORT_START.search(text))
 
 

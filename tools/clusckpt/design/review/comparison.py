@@ -18,10 +18,10 @@ from clusckpt.design.review.inputs import read_design
 from clusckpt.design.review.missing_input import UNREAD_PARTS
 from clusckpt.design.review.report import Review, review_design
 from clusckpt.files.conversion import to_struct
-from clusckpt.files.documents import parse_document
+from clusckpt.files.documents import document_in
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed
-from clusckpt.files.source_text import contains_text, decoded_text, read_source
+from clusckpt.files.source_text import contains_text, read_source
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import (
@@ -77,7 +77,7 @@ def _load_earlier(path: Path, review: Review) -> ReviewDocument:
     raw = b"" if path.is_dir() else read_source(path)
     if not contains_text(raw, REVIEW_FORMAT):
         return document_of(review_design(read_design([path]), review.options))
-    document = parse_document(decoded_text(raw, path), str(path))
+    document = document_in(raw, str(path))
     return to_struct(document.content, ReviewDocument, document)
 
 

@@ -29,7 +29,6 @@ from clusckpt.files.messages import listed, quoted
 from clusckpt.files.registry_links import with_links_resolved
 from clusckpt.files.source_text import empty_file_error, opened
 from clusckpt.importers.backstop import mentions_checkpoint
-from clusckpt.importers.code_pages import with_misread_names
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import ALL_KINDS, ExportedKey, Facts, NodeRegistry, Unread
 from clusckpt.importers.hives.pending_restores import change_rows, predict_restores
@@ -264,7 +263,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     if not files:
         message = "no files to review; expected one or more files that describe one cluster"
         raise ValueError(message)
-    files = with_one_name_per_node(with_roles(with_misread_names(files)))
+    files = with_one_name_per_node(with_roles(files))
     _check_same_cluster(files)
     merging = DesignMerger(files)
     cluster, differences, versions = split_versions(files, merging)

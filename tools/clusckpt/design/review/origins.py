@@ -15,10 +15,9 @@ from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import scalars
-from clusckpt.files.source_text import contains_text, declares_encoding, decoded_text, read_source
+from clusckpt.files.source_text import contains_text, decoded_text, read_source
 from clusckpt.files.written_keys import read_key
 from clusckpt.files.yaml_text import yaml_tokens
-from clusckpt.importers.code_pages import Transcoder
 from clusckpt.importers.facts import Facts
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
@@ -78,7 +77,7 @@ def _lines(path: str, terms: Mapping[CheckpointId, Folded]) -> Mapping[Checkpoin
     """Return the line of each checkpoint that can be found. A binary file has no lines."""
     raw = read_source(path)
     try:
-        text = decoded_text(raw if declares_encoding(raw) else Transcoder().convert(raw), path)
+        text = decoded_text(raw, path)
     except UnusableInput:
         return {}
     if contains_text(raw, CLUSTER_FORMAT):

@@ -15,6 +15,14 @@ from dataclasses import dataclass, field
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut
+from clusckpt.files.source_text import (
+    ENCODING_ADVICE,
+    LOST_CHARACTER,
+    REPLACEMENT_CHARACTER,
+    decode,
+    has_bad_bytes,
+    reject_lost_characters,
+)
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt_model.buffers import encode_string
@@ -101,7 +109,6 @@ _DAMAGE = (
     ("lines that end in a carriage return alone", re.compile(r"\r(?!\n|\Z)"), "\n"),
 )
 """What copying does to a file. It cannot be undone, because a value can have the same bytes."""
-_UTF_16 = (b"\xff\xfe", b"\xfe\xff")
 
 _LINE = re.compile(
     r"""
@@ -123,9 +130,6 @@ MAX_LINES = 5_000_000
 MAX_UNREAD = 10_000
 """A file with more unreadable lines than this is rejected as not being an export."""
 
-_INVALID_UTF_8 = re.compile("[\udc80-\udcff]")
-"""The surrogate escapes of bytes that are not valid UTF-8."""
-
 
 @dataclass(frozen=True, slots=True)
 class RegExport:
@@ -145,8 +149,7 @@ def begins_as_reg(raw: bytes) -> bool:
     >>> begins_as_reg(b"REGEDIT4\r\n"), begins_as_reg(b"REGEDIT5\r\n")
     (True, False)
     """
-    whole_characters = min(_HEADER_BYTES, len(raw) - len(raw) % 2)
-    head = _decode(raw[:whole_characters])
+    head = decode(raw[:_HEADER_BYTES])
     for _, damage, original in _DAMAGE:
         head = damage.sub(original, head)
     return _HEADER.match(head) is not None
@@ -166,16 +169,13 @@ def read_reg(raw: bytes, path: str) -> RegExport:
     >>> read_reg(text, "a.reg").exported
     (('HKEY_LOCAL_MACHINE', 'Software', 'Acme'),)
     """
-    try:
-        text = _decode(raw)
-    except UnicodeDecodeError as error:
-        raise _input_error(path, None, "truncated UTF-16 character") from error
+    text = decode(raw)
     header = _HEADER.match(text)
     if header is None:
         head = text[:_HEADER_BYTES]
         causes = (f"a .reg file with {name}" for name, damage, _ in _DAMAGE if damage.search(head))
         raise _input_error(path, 1, next(causes, "missing .reg file header"))
-    parser = _RegParser(header[1] == VERSION_4, None if raw.startswith(_UTF_16) else _INVALID_UTF_8)
+    parser = _RegParser(header[1] == VERSION_4, has_bad_bytes(raw))
     for line in _LINE.finditer(text, header.end()):
         parser.feed(line)
         if parser.line > MAX_LINES + 1:
@@ -184,14 +184,9 @@ def read_reg(raw: bytes, path: str) -> RegExport:
             raise _input_error(path, parser.line, f"more than {MAX_UNREAD} unreadable lines")
     exported = parser.top.topmost(parser.listed)
     if not exported:
+        reject_lost_characters(parser.unread, text, path)
         raise _input_error(path, None, "no readable key")
     return RegExport(build_tree(parser.top), exported, tuple(parser.unread))
-
-
-def _decode(raw: bytes) -> str:
-    if raw.startswith(_UTF_16):
-        return raw.decode("utf-16", "surrogatepass")
-    return raw.decode("utf-8-sig", "surrogateescape")
 
 
 def _input_error(path: str, line: int | None, problem: str) -> UnusableInput:
@@ -206,7 +201,7 @@ class _RegParser:
     """A line-by-line parser that builds the tree and tracks the current key."""
 
     single_byte: bool
-    undecodable: re.Pattern[str] | None
+    has_bad_bytes: bool
     line: int = 2
     top: KeyBuilder = field(default_factory=lambda: KeyBuilder(""))
     key: KeyBuilder | None = None
@@ -233,8 +228,10 @@ class _RegParser:
             return
         if line["key"] is not None:
             self.key = None
-        if self.undecodable and self.undecodable.search(line[0]):
-            message = "the line has characters from an unknown code page"
+        # Data may really contain U+FFFD. In a name, it comes from a wrong conversion.
+        checked = line[0] if self.has_bad_bytes else line["key"] or line["name"] or ""
+        if REPLACEMENT_CHARACTER in checked:
+            message = f"the line has {LOST_CHARACTER}; {ENCODING_ADVICE}"
             raise UnclearValue(message)
         if line["key"] is not None:
             self.key = self._open_key(line["key"])

@@ -6,23 +6,18 @@ truncated; the readers treat both as unreliable.
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from io import BufferedReader, TextIOWrapper
+from io import BufferedReader
 from typing import BinaryIO, Final, TextIO, cast
 
-from clusckpt.files.source_text import encoding_of
+from clusckpt.files.source_text import text_stream
 
 LINE_LIMIT: Final = 32 * 1024
 """The number of characters that are read from each line."""
 
-REPLACEMENT_CHARACTER: Final = "\N{REPLACEMENT CHARACTER}"
-"""The character that replaces undecodable bytes."""
-
-_HEAD_BYTES: Final = 64
-
 
 @contextmanager
 def as_text(stream: BinaryIO) -> Iterator[TextIO]:
-    r"""Open a binary stream as text, detecting the encoding from its first bytes.
+    r"""Open a binary stream as text, and leave it open afterwards.
 
     Windows PowerShell writes UTF-16, with a byte order mark when `>` is used. The Cluster service
     writes logs in the system code page, so only their ASCII characters are reliable.
@@ -33,7 +28,7 @@ def as_text(stream: BinaryIO) -> Iterator[TextIO]:
     'a\n'
     """
     buffered = BufferedReader(cast("BufferedReader", stream))
-    text = TextIOWrapper(buffered, encoding_of(buffered.peek(_HEAD_BYTES)[:_HEAD_BYTES]), "replace")
+    text = text_stream(buffered)
     try:
         yield text
     finally:

@@ -18,11 +18,10 @@ from clusckpt.files.documents import is_json
 from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import scalars
 from clusckpt.files.messages import escaped, listed
-from clusckpt.files.source_text import read_source
+from clusckpt.files.source_text import has_bad_bytes, read_source
 from clusckpt.files.syntax import Token
 from clusckpt.files.written_keys import read_key
 from clusckpt.files.yaml_text import yaml_tokens
-from clusckpt.importers.code_pages import is_utf8
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 from clusckpt_spec.formats.review import Repair, ReviewDocument
@@ -70,7 +69,7 @@ def diff(review: ReviewDocument, files: Sequence[str], outputs: Sequence[str] = 
             _conversion_help(outputs, "the cluster's output", "cluster-export.json") + _KEEP_APART
         )
     raw = read_source(files[0])
-    if len(files) > 1 or CLUSTER_FORMAT.encode() not in raw or not is_utf8(raw):
+    if len(files) > 1 or CLUSTER_FORMAT.encode() not in raw or has_bad_bytes(raw):
         return _conversion_help(files)
     before = raw.decode()
     mark = BYTE_ORDER_MARK if before.startswith(BYTE_ORDER_MARK) else ""

@@ -1,0 +1,134 @@
+"""Replace the facts that have U+FFFD in a name with reports that they are unreadable.
+
+Such a name has lost a character, so it cannot be compared: two different keys would look equal, and
+a key would differ from its own spelling in another file.
+"""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import Final, TypeVar
+
+from clusckpt.files.messages import cut
+from clusckpt.files.source_text import (
+    ENCODING_ADVICE,
+    LOST_CHARACTER,
+    REPLACEMENT_CHARACTER,
+    decode,
+)
+from clusckpt.importers.backstop import MAX_REPORTED, with_repeat_count
+from clusckpt.importers.facts import NO_KINDS, Change, Facts, GroupFacts, ResourceFacts, Unread
+
+_REASON: Final = f"the line has {LOST_CHARACTER}"
+_Item = TypeVar("_Item")
+
+
+def with_encoding_as_cause(part: Unread) -> Unread:
+    """Return an unreadable part, which names the encoding if its text has lost a character."""
+    if REPLACEMENT_CHARACTER not in part.text + part.reason:
+        return part
+    return replace(part, reason=_REASON, next_step=ENCODING_ADVICE)
+
+
+def without_garbled_names(facts: Facts, raw: bytes = b"") -> Facts:
+    """Return the facts that are whole, and report the others. `raw` provides their lines."""
+    unread = tuple(map(with_encoding_as_cause, facts.unread))
+    names = [*dict.fromkeys(name for name in _names(facts) if REPLACEMENT_CHARACTER in name)]
+    if not names:
+        return replace(facts, unread=unread)
+    text = decode(raw)
+    reports = [_report(name, text) for name in names[:MAX_REPORTED]]
+    reports[-1] = with_repeat_count(reports[-1], len(names) - len(reports))
+    return replace(
+        facts,
+        whole=NO_KINDS,
+        cluster=_whole(facts.cluster) or "",
+        nodes=_whole(facts.nodes),
+        groups=tuple(
+            _whole_group(group) for group in facts.groups if _whole(group.name) is not None
+        ),
+        resources=tuple(_whole_resources(facts.resources)),
+        keys=tuple(export for export in facts.keys if _whole(export.key) == export.key),
+        sightings=_whole_items(facts.sightings),
+        owner_lists=_whole_items(facts.owner_lists),
+        early_edits=_whole_items(facts.early_edits),
+        changes=tuple(change for change in facts.changes if _whole(_change_names(change))),
+        created=_whole_items(facts.created),
+        queried_groups=_whole_items(facts.queried_groups),
+        every_group=False,
+        every_resource=False,
+        owner_table=None,
+        unread=(*unread, *reports),
+    )
+
+
+def _report(name: str, text: str) -> Unread:
+    """Report a name at its first line. A file may escape backslashes, so one level is sought."""
+    level = next(level for level in name.split("\\") if REPLACEMENT_CHARACTER in level)
+    position = text.find(level)
+    if position < 0:
+        position = text.find(REPLACEMENT_CHARACTER)
+    line = text.count("\n", 0, position) + 1 if position >= 0 else None
+    return Unread(line, cut(name), _REASON, next_step=ENCODING_ADVICE)
+
+
+def _whole(item: _Item) -> _Item | None:
+    """Return a name, or a structure of names, unless it has lost a character."""
+    return None if REPLACEMENT_CHARACTER in repr(item) else item
+
+
+def _whole_items(items: Iterable[_Item]) -> tuple[_Item, ...]:
+    return tuple(item for item in items if _whole(item) is not None)
+
+
+def _whole_group(group: GroupFacts) -> GroupFacts:
+    preferred = _whole(group.preferred_owners)
+    return replace(group, owner=_whole(group.owner), preferred_owners=preferred)
+
+
+def _whole_resources(resources: Iterable[ResourceFacts]) -> Iterator[ResourceFacts]:
+    for resource in resources:
+        if _whole(resource.name) is None:
+            continue
+        keys = _whole_items(resource.registry_checkpoints)
+        yield replace(
+            resource,
+            type=_whole(resource.type),
+            group=_whole(resource.group),
+            possible_owners=_whole(resource.possible_owners),
+            dependencies=_whole(resource.dependencies),
+            dependency_sets=_whole(resource.dependency_sets),
+            registry_checkpoints=keys,
+            checkpoint_numbers=resource.checkpoint_numbers
+            if keys == resource.registry_checkpoints
+            else (),
+            crypto_checkpoints=_whole_items(resource.crypto_checkpoints),
+            whole=NO_KINDS,
+        )
+
+
+def _change_names(change: Change) -> tuple[str, ...]:
+    checkpoint = change.checkpoint if isinstance(change.checkpoint, str) else change.checkpoint.key
+    return checkpoint, change.resource, change.group, change.cluster, *change.nodes
+
+
+def _names(facts: Facts) -> Iterator[str]:
+    """Yield the names in a file that a review compares or prints."""
+    yield from (facts.cluster, *(facts.nodes or ()))
+    for group in facts.groups:
+        yield from (group.name, group.owner or "", *(group.preferred_owners or ()))
+    for owners in facts.owner_lists:
+        yield from (owners.name, *owners.nodes)
+    for resource in facts.resources:
+        yield from (resource.name, resource.group or "", resource.type or "")
+        yield from resource.possible_owners or ()
+        yield from resource.dependencies or ()
+        yield from (entry.key for entry in resource.registry_checkpoints)
+        yield from resource.crypto_checkpoints
+    for change in facts.changes:
+        yield from _change_names(change)
+    for edit in facts.early_edits:
+        yield from (edit.key, edit.resource, edit.group)
+    for export in facts.keys:
+        yield from export.key or ()
+    for sighting in facts.sightings:
+        yield from (sighting.node, sighting.resource, sighting.about)
