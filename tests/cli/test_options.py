@@ -13,7 +13,6 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.reading_file import is_reading_path
 from clusckpt.testkit.conformance import BadBudget
 from clusckpt_spec.readings import READINGS
-from clusckpt_spec.register import UnknownRule
 from tests.support.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
@@ -162,7 +161,7 @@ def test_the_library_reads_a_reading_file(tmp_path, kind):
     ("keywords", "kind", "start"),
     [
         ({"budget": 0}, BadBudget, "invalid budget '0'"),
-        ({"require": ["NOPE"]}, UnknownRule, "unknown rule ID 'NOPE'"),
+        ({"require": ["NOPE"]}, UnusableInput, 'unknown rule ID "NOPE"'),
     ],
 )
 def test_an_invalid_keyword_raises_both_documented_types(keywords, kind, start):

@@ -72,11 +72,10 @@ def test_warning_from_evidence_has_no_example_design() -> None:
     assert (document["example"], document["places"]) == (None, [])
 
 
-def test_every_entry_of_the_json_list_has_an_example() -> None:
-    """The released list promised a design in each entry."""
+def test_the_json_list_has_the_warnings_of_the_text() -> None:
     listed = json.loads(rules("--advice", "--format", "json"))
 
-    assert {entry["example"]["format"] for entry in listed} == {"clusckpt-cluster/1"}
+    assert [entry["id"] for entry in listed] == [advice.id for advice in REVIEW_ADVICE]
 
 
 def test_page_lists_every_warning_with_its_level() -> None:

@@ -15,7 +15,6 @@ from clusckpt import CallRefused, ReferenceCluster, check, load_cluster, load_tr
 from clusckpt.examples import colliding_design
 from clusckpt.files.errors import UnusableInput
 from clusckpt_model.initial import registry_checkpoint
-from clusckpt_spec.api.control_codes import UnknownControlCode
 from clusckpt_spec.formats.events import ClusterResourceControl, LoseStoredCopy
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import READINGS
@@ -347,16 +346,14 @@ def test_perform_names_the_mistake_in_a_call(call, fields, named):
     assert cluster.trace.lines == ()
 
 
-@pytest.mark.parametrize("caught", [UnknownControlCode, UnusableInput])
-def test_an_unknown_control_code_is_also_unusable_input(caught):
+def test_an_unknown_control_code_is_unusable_input():
     cluster = ReferenceCluster()
     event = ClusterResourceControl("SQL", 7)
 
-    with pytest.raises(caught, match=r"^7 is not a checkpoint control code") as raised:
+    with pytest.raises(UnusableInput, match='unknown control code "7"'):
         cluster.perform(event)
-    with pytest.raises(caught):
+    with pytest.raises(UnusableInput, match='unknown control code "7"'):
         step(cluster.snapshot, event)
-    assert str(copy.copy(raised.value)) == str(raised.value)
 
 
 def test_the_colliding_example_loses_a_setting():

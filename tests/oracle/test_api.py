@@ -177,13 +177,6 @@ def test_invalid_arguments_raise_unusable_input(
     assert str(refused.value) == f"{came}; allowed: {allowed}"
 
 
-@pytest.mark.parametrize("released", [KeyError, ValueError])
-def test_unknown_node_error_is_a_key_error_and_a_value_error(released: type[Exception]) -> None:
-    """Code that catches the exception types of the first release still works."""
-    with pytest.raises(released, match="unknown node"):
-        step(STATE, NodeCrash("N3"))
-
-
 def test_misplaced_reading_is_abbreviated_in_the_error() -> None:
     """A reading was passed where its rulebook or its name is expected."""
     with pytest.raises(UnusableInput) as no_rules:

@@ -65,7 +65,6 @@ MODEL_LAYERS = (
 )
 TOOLS_LAYERS = (
     "data",
-    "moved",
     "examples",
     "files",
     "importers",

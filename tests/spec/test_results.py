@@ -36,14 +36,17 @@ def report_on(name):
 
 
 @pytest.mark.parametrize("name", CALLS)
-def test_a_report_is_true_and_warns_unless_it_passed(name, recwarn):
+def test_a_report_is_true_only_if_it_passed(name):
     status, report = CALLS[name][0], report_on(name)
 
-    assert (report.status, report.passed, len(recwarn)) == (status, status == 0, 0)
-    assert report
-    assert [(found.filename, "`passed`" in str(found.message)) for found in recwarn] == (
-        [(__file__, True)] if status else []
-    )
+    assert (report.status, report.passed, bool(report)) == (status, status == 0, status == 0)
+
+
+@pytest.mark.parametrize("kind", clusckpt.VerdictKind)
+def test_the_report_of_replay_is_true_only_if_the_trace_conforms(kind):
+    report = clusckpt.Report("mscs-page", kind, 0)
+
+    assert bool(report) == report.passed == (kind == "conforms")
 
 
 @pytest.mark.parametrize(("verdict", "status"), [("proved", 0), ("violated", 1), ("unknown", 3)])

@@ -35,7 +35,6 @@ from clusckpt_model.rules.restore import (
     replace_tree,
 )
 from clusckpt_model.state import Checkpoint, ClusterState, Copy
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 
 
@@ -97,10 +96,6 @@ class Rulebook:
                 parts.append(f"{field.name}={_name_of(clause)}")
         return f"<Rulebook {', '.join(parts)}>"
 
-    def chooses(self, ambiguity: AmbiguityID, choice: str) -> bool:
-        """Return whether the reading makes a choice. New code uses the predicates of `Reading`."""
-        return self.reading[ambiguity] == choice
-
     def names(self, text: str, checkpoint: Checkpoint) -> bool:
         """Return whether a string names a checkpoint, using the reading's comparison (A9)."""
         return self.comparison(text) == self.comparison(checkpoint.given)
@@ -124,11 +119,6 @@ class Rulebook:
     def severs_deleted_roots(self) -> bool:
         """Whether a root that is deleted and recreated while online may go unmonitored (A45)."""
         return not self.reading.monitors_recreated_root
-
-    @property
-    def may_follow_anew(self) -> bool:
-        """The released name of `reading.may_monitor_recreated_root` (A45)."""
-        return self.reading.may_monitor_recreated_root
 
     @property
     def first_copy_at_online(self) -> bool:
@@ -181,12 +171,12 @@ class Rulebook:
         recapture = self.capture if self.recapture is None else self.recapture
         return RestoreClauses(self.replacement, self.target, self.between, recapture)
 
-    def restore(self, course: Transition, resource: Folded, checkpoint: Checkpoint) -> Transition:
-        """Restore one checkpoint. `course` is the transition so far; the name is public API."""
+    def restore(self, so_far: Transition, resource: Folded, checkpoint: Checkpoint) -> Transition:
+        """Continue a transition with the restore of one checkpoint."""
         by = self.restoring
         if self.leaves_keys_out:
-            by = replace(by, replacement=self.replacing(course.state, resource, checkpoint))
-        return self.restoration(course, resource, checkpoint, by)
+            by = replace(by, replacement=self.replacing(so_far.state, resource, checkpoint))
+        return self.restoration(so_far, resource, checkpoint, by)
 
     def replicated(self, state: ClusterState, resource: Folded, checkpoint: Checkpoint) -> Copy:
         """Return the stored copy of a checkpoint without the keys that the product excludes."""

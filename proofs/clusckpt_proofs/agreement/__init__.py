@@ -25,15 +25,9 @@ from clusckpt_proofs.agreement.traces import retold
 ALL_SCOPES = (*FINITE_SCOPES, *LIST_SCOPES, *CONTAINER_SCOPES, *CALL_SCOPES)
 """The scopes of all four systems. `FINITE_SCOPES` are those of `checkpoints`."""
 
-# The released names.
-CARRIERS = FINITE_SCOPES
-Carrier = FiniteScope
-
 __all__ = [
     "ALL_SCOPES",
-    "CARRIERS",
     "FINITE_SCOPES",
-    "Carrier",
     "Comparison",
     "Disagreement",
     "FiniteScope",

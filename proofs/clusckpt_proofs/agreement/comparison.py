@@ -80,7 +80,7 @@ def reached(scope: FiniteScope) -> Reached:
 
 
 def compare(
-    carrier: FiniteScope,
+    scope: FiniteScope,
     rules: Rulebook | None = None,
     progress: Callable[[int], None] = lambda _: None,
     behaviour: Behaviour = step,
@@ -88,12 +88,12 @@ def compare(
     """Explore the model in a finite scope and compare each step with the transition system.
 
     Args:
-        carrier: the finite scope, which also selects the reading.
+        scope: the finite scope, which also selects the reading.
         rules: a replacement rulebook for the model, to test that a planted bug is detected.
         progress: called with the number of states found so far.
         behaviour: a replacement for the model's step function, for bugs outside the rulebook.
     """
-    return _Explorer(carrier, rules or carrier.rules, progress, behaviour).compare()
+    return _Explorer(scope, rules or scope.rules, progress, behaviour).compare()
 
 
 def explained(

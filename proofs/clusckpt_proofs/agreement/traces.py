@@ -22,13 +22,13 @@ from clusckpt_spec.formats.trace import Observation, ObservedKey, Trace, TraceLi
 from clusckpt_spec.system.compiler import Instance, Table
 
 
-def retold(carrier: FiniteScope, schedule: Iterable[Instance], title: str) -> Trace:
+def retold(scope: FiniteScope, schedule: Iterable[Instance], title: str) -> Trace:
     """Return the trace of a run from the scope's initial state, with statuses and observations.
 
     Raises:
         ValueError: if the reference model has no event for a step of the run.
     """
-    return replay_on_model(carrier, schedule, title, exactly=True)[0]
+    return replay_on_model(scope, schedule, title, exactly=True)[0]
 
 
 def replay_on_model(

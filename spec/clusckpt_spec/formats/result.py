@@ -1,6 +1,5 @@
 """What the reports of `check`, `review` and `conform` have in common."""
 
-import warnings
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, ClassVar
 
@@ -25,14 +24,8 @@ class Result(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
         return self.status == 0
 
     def __bool__(self) -> bool:
-        """Return True, as in every release, but warn if `assert report` would hide a failure."""
-        if not self.passed:
-            warnings.warn(
-                f"a {type(self).__name__} is always true, but this one has status {self.status}; "
-                "test its `passed` attribute instead",
-                stacklevel=2,
-            )
-        return True
+        """Return `passed`, so that `assert report` fails unless the report passed."""
+        return self.passed
 
     def __str__(self) -> str:
         """Return the text report."""

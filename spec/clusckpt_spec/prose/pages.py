@@ -36,7 +36,7 @@ from clusckpt_spec.prose.notation import (
 )
 from clusckpt_spec.prose.predicates import PRIME
 from clusckpt_spec.readings import MSCS_PAGE, READING_SOURCES, READINGS, WINDOWS_OBSERVED, Reading
-from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID
+from clusckpt_spec.register import RULES, Grade, Origin, Rule
 from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
 from clusckpt_spec.sources import Source, cited, sources, sources_with_ids
 from clusckpt_spec.system import seven_rules, survival
@@ -61,10 +61,6 @@ from clusckpt_spec.system.system import Specification
 OVERVIEW: Final = "README.md"
 """The introductory page. All other pages are for reference."""
 
-FORMULAS: Final[Mapping[RuleID, str]] = MappingProxyType(
-    {rule.rules[0]: rule.formula.name for rule in PUBLISHED}
-)
-"""The name of the formula of each rule of the "Checkpointing" page."""
 
 SHOWN: Final = ("write", "restore", "complete_online", "begin_offline", "delete")
 """The actions that the introduction to the detailed model shows."""

@@ -14,7 +14,6 @@ from clusckpt_model.rules import (
 )
 from clusckpt_model.rules.capture import capture_now
 from clusckpt_model.rules.clause import clause
-from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import READINGS, Product, Reading
 from clusckpt_spec.register import RuleID
 
@@ -30,19 +29,6 @@ def test_reading_selects_offline_save_and_restore_failure() -> None:
     assert [rules.saves_at_offline for rules in named] == [False, True, False, True]
     assert [rules.saves_in_between for rules in named] == [False, False, False, True]
     assert [rules.survives_failures for rules in named] == [False, False, False, True]
-
-
-@pytest.mark.parametrize("reading", READINGS.values(), ids=lambda reading: reading.name)
-def test_rulebook_makes_exactly_the_choices_of_its_reading(reading: Reading) -> None:
-    rules = rulebook(reading)
-    chosen = [
-        (name, choice.name)
-        for name, ambiguity in AMBIGUITIES.items()
-        for choice in ambiguity.choices
-        if rules.chooses(name, choice.name)
-    ]
-
-    assert sorted(chosen) == sorted(reading.choices.items())
 
 
 def test_every_clause_cites_a_rule() -> None:

@@ -148,4 +148,5 @@ def test_deletion_stops_monitoring_only_on_the_online_owner() -> None:
 def test_the_released_name_of_the_optional_capture_still_works() -> None:
     choices = {choice.name for choice in AMBIGUITIES[AmbiguityID.A45].choices}
 
-    assert {c for c in choices if rules_with({AmbiguityID.A45: c}).may_follow_anew} == {"either"}
+    readings = {choice: rules_with({AmbiguityID.A45: choice}).reading for choice in choices}
+    assert {c for c in choices if readings[c].may_monitor_recreated_root} == {"either"}

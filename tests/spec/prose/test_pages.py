@@ -18,7 +18,6 @@ from clusckpt_spec.prose import __main__ as command
 from clusckpt_spec.prose.clauses import SPECIFICATIONS, clauses_for, every_clause
 from clusckpt_spec.prose.markdown import anchor, escaped, linked, with_source_links
 from clusckpt_spec.prose.pages import (
-    FORMULAS,
     GRADES,
     ORIGINS,
     OVERVIEW,
@@ -29,6 +28,7 @@ from clusckpt_spec.prose.pages import (
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES, Grade, Origin, Rule
 from clusckpt_spec.register.record import PREMISES
+from clusckpt_spec.system.rule_theorems import PUBLISHED
 from clusckpt_spec.system.symbols import declarations
 from tests.support.messages import assert_facts
 
@@ -90,7 +90,7 @@ def test_overview_quotes_each_rule_with_its_formula() -> None:
     rules = [rule for rule in RULES.values() if rule.origin is Origin.PAGE]
     texts = {rule.id: section(OVERVIEW, f"{at}. {rule.title}") for at, rule in enumerate(rules, 1)}
 
-    assert set(texts) == set(FORMULAS)
+    assert set(texts) == {rule.rules[0] for rule in PUBLISHED}
     for rule in rules:
         assert f"\n> {escaped(rule.sentence)}\n" in texts[rule.id]
         assert escaped(rule.example.ending) in section("reference/rules.md", rule.id)

@@ -70,7 +70,7 @@ def _lost_setting(checked: CheckedTrace) -> Incident | None:
     if checked.slice is not None and report.explained > MAX_SEARCHED_LINES:
         lines = checked.numbered_slice()
         return incident_in_run(checked.header, lines, checked.rules, report, MAX_SEARCHED_LINES)
-    run = with_capture_delay(found.trace, found.trace.lines, is_ordinary=not found.full)
+    run = with_capture_delay(found.trace, found.trace.lines, is_ordinary=found.full is None)
     return incident_in_run(
         checked.header, run, checked.rules, report, MAX_SEARCHED_LINES, found.follower
     )

@@ -74,7 +74,7 @@ def run_conformance(options: ConformOptions) -> int:
 
     Raises:
         UnusableInput: The adapter does not start, or a file cannot be used.
-        UnknownRule: A rule ID does not exist.
+        UnusableInput: A rule ID does not exist.
         typer.BadParameter: An option is invalid.
     """
     plan = _plan(options)

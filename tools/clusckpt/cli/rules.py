@@ -211,8 +211,7 @@ def rules(
         advice = select_advice(identifier)
         with open_output(output) as console:
             if form is Format.JSON:
-                # Programs that read the released list rely on an example in every entry.
-                write_json(console, advice_json(advice if identifier else ALL_ADVICE))
+                write_json(console, advice_json(advice))
             else:
                 print_advice(console, advice)
         return

@@ -154,7 +154,7 @@ def incident_in_run(
     run = recorded if report is None else accepted_lines(recorded, report)
     assumed = (
         {(item.line, event) for item in report.assumed for event in item.events}
-        if report
+        if report is not None
         else set()
     )
     watcher = _LossWatcher(header, rules, limit, assumed)

@@ -92,7 +92,7 @@ These mechanisms keep the search fast. Traces are in tests/data, and tests in te
   violation. When: in a small cluster, briefly before backtracking, and in full after it. Needed by:
   `test_a_lost_write_violates_after_an_exhaustive_search`.
 - `decision/open_choices.py`: Choices that no source forbids are tried. When: every reading rejects
-  the trace. Needed by: `released/trace-reading.jsonl`.
+  the trace. Needed by: `stored/trace-reading.jsonl`.
 
 Other packages import only from this package and its direct members, never from their modules.
 
@@ -147,9 +147,3 @@ __all__ = [
     "replay",
     "with_open_choices",
 ]
-
-with_silences = with_open_choices
-"""Alias of `with_open_choices`, kept for compatibility with the first release."""
-
-Silence = OpenChoice
-"""Alias of `OpenChoice`, kept for compatibility with the first release."""

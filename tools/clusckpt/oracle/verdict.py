@@ -206,6 +206,15 @@ class Report:
     accepted: int = field(default=0, compare=False, repr=False)
     inferred: tuple[InferenceRecord, ...] = field(default=(), compare=False, repr=False)
 
+    @property
+    def passed(self) -> bool:
+        """Whether the trace conforms. An undecided trace did not pass."""
+        return self.kind is VerdictKind.CONFORMS
+
+    def __bool__(self) -> bool:
+        """Return `passed`, so that `assert report` fails unless the trace conforms."""
+        return self.passed
+
     def of_run(self, steps: Sequence[TraceLine]) -> Report:
         """Restate a report on the steps of a history in terms of the lines that they come from."""
         numbers = [step.number for step in steps]

@@ -136,7 +136,7 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
     fail_undecided = _is_on(request.config, "clusckpt_fail_undecided")
     test = CheckedTest(request.node, oracle, fail_undecided=fail_undecided)
     _RUNNING[request.node] = test
-    request.addfinalizer(oracle.close)  # noqa: PT021 - the released return type stays
+    request.addfinalizer(oracle.close)  # noqa: PT021 - the fixture returns the oracle
     with suppress(pytest.FixtureLookupError):  # -p no:tmpdir
         test.temp_folders = request.getfixturevalue("tmp_path_factory")
     return oracle

@@ -212,7 +212,7 @@ def plan_for(  # noqa: PLR0913 - the options of the command
 
     Raises:
         UnusableInput: if the readings, the key prefix or an exclusion cannot be used.
-        UnknownRule: if a rule ID does not exist.
+        UnusableInput: if a rule ID does not exist.
     """
     require_distinct_names("conform", readings)
     return Plan(

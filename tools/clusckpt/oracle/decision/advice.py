@@ -260,7 +260,7 @@ def _later_restart(found: Findings) -> list[str]:
     """Return advice if a log without `done` violates only because of the limit on a restart."""
     trace = found.trace
     violation = found.ordinary.violation
-    if violation is None or found.full:  # Only the ordinary run has that limit.
+    if violation is None or found.full is not None:  # Only the ordinary run has that limit.
         return []
     earlier = takewhile(lambda line: line.number != violation.line, trace.lines)
     restores = (line for line in earlier if isinstance(line.event, events.RestoreClusterDatabase))

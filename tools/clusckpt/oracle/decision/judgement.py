@@ -49,7 +49,7 @@ class OpenChoice:
     choice: str
 
 
-@dataclass(frozen=True, slots=True, init=False)
+@dataclass(frozen=True, slots=True)
 class Judgement:
     """The reports on one trace, by reading name, and their combined verdict.
 
@@ -62,21 +62,6 @@ class Judgement:
     deciding: tuple[str, ...]
     open_choices: tuple[OpenChoice, ...] = ()
     all_tried: bool = True
-
-    def __init__(
-        self,
-        reports: Mapping[str, Report],
-        deciding: tuple[str, ...],
-        open_choices: tuple[OpenChoice, ...] = (),
-        all_tried: bool = True,  # noqa: FBT001, FBT002 - released as a positional argument
-        *,
-        silences: tuple[OpenChoice, ...] | None = None,
-    ) -> None:
-        """Set the fields. `silences` is the name that 0.1.0 used for `open_choices`."""
-        object.__setattr__(self, "reports", reports)
-        object.__setattr__(self, "deciding", deciding)
-        object.__setattr__(self, "open_choices", open_choices if silences is None else silences)
-        object.__setattr__(self, "all_tried", all_tried)
 
     @property
     def consistent(self) -> tuple[str, ...]:
@@ -108,14 +93,6 @@ class Judgement:
         reports = [self.reports[name] for name in self.deciding]
         undecided = [report for report in reports if report.kind is VerdictKind.UNDECIDED]
         return max(undecided or reports, key=lambda report: report.explained)
-
-    # Aliases kept for compatibility with the first release.
-    telling = deciding_report
-
-    @property
-    def silences(self) -> tuple[OpenChoice, ...]:
-        """Alias of `open_choices`."""
-        return self.open_choices
 
 
 def judge(

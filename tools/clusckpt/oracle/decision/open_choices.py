@@ -100,8 +100,7 @@ def with_open_choices(
     header: Header,
     lines: Iterable[TraceLine],
     readings: Sequence[Reading],
-    settled: Container[str] = (),
-    minimized: object = None,  # noqa: ARG001
+    fixed: Container[str] = (),
 ) -> Judgement:
     """Downgrade a violation to unspecified if open choices explain the trace.
 
@@ -112,19 +111,18 @@ def with_open_choices(
         header: the cluster at the start.
         lines: the same lines again.
         readings: the deciding readings. The one that explains the most lines is varied first.
-        settled: ambiguities not to vary. This released name has nothing to do with settled calls.
-        minimized: ignored; accepted for compatibility with earlier releases.
+        fixed: ambiguities not to vary.
     """
     if judgement.kind is not JudgementKind.VIOLATES:
         return judgement
     lines = tuple(lines) if isinstance(lines, Iterator) else lines
     return try_open_choices(
-        judgement, prepare(header, lines, WINDOWS_OBSERVED_RULES), readings, settled
+        judgement, prepare(header, lines, WINDOWS_OBSERVED_RULES), readings, fixed
     )
 
 
 def try_open_choices(
-    judgement: Judgement, trace: PreparedTrace, readings: Sequence[Reading], settled: Container[str]
+    judgement: Judgement, trace: PreparedTrace, readings: Sequence[Reading], fixed: Container[str]
 ) -> Judgement:
     """Like `with_open_choices`, for a trace that has been prepared."""
     if judgement.kind is not JudgementKind.VIOLATES:
@@ -135,7 +133,7 @@ def try_open_choices(
     for reading in sorted(rejecting, key=lambda reading: -reports[reading.name].explained):
         rules = rulebook_for(trace.header, reading)
         report = reports[reading.name]
-        search = ChoiceSearch(rules, partial(_test, trace, report), settled)
+        search = ChoiceSearch(rules, partial(_test, trace, report), fixed)
         solutions = [*search.solutions(rules, conflict_of(trace.under(rules), report))]
         if solutions:
             needed = (pair for other in solutions for pair in differences(other, rules))

@@ -73,7 +73,7 @@ class Findings:
     @property
     def report(self) -> Report:
         """The verdict."""
-        return self.full or self.ordinary
+        return self.ordinary if self.full is None else self.full
 
     @property
     def is_refuted(self) -> bool:
@@ -94,7 +94,7 @@ class Findings:
         """The lines as the pass that gave the verdict followed them."""
         trace = self.trace
         report = self.report
-        lines = report.run or with_capture_delay(trace, trace.lines, is_ordinary=not self.full)
+        lines = report.run or with_capture_delay(trace, trace.lines, is_ordinary=self.full is None)
         return [*accepted_lines(lines, report)] if report.assumed else lines
 
 

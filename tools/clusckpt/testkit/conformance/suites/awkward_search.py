@@ -120,7 +120,7 @@ class AwkwardSearch:
         root = root_of(program.header)
         ordinary = [write for write in writes if is_ordinary(write.key, root)]
         execution = probe(_with_writes(program, ordinary))
-        if execution is None or execution.fault or execution.violation:
+        if execution is None or execution.fault or execution.violation is not None:
             self.result.ordinary_fails |= execution is not None
             return
         self.result.add(execution, ())
@@ -140,12 +140,12 @@ class AwkwardSearch:
                 damaged = [raising_value(root, part[0], execution.fault.detail)]
             self.result.add(execution, [v for v in damaged if not is_ordinary(v.key, root)])
             rest += () if spoils_all else part
-            violating += [execution.program] if execution.violation else []
+            violating += [execution.program] if execution.violation is not None else []
         # Together again, because two names that a store confuses may be in different parts.
         execution = self.run(_with_writes(program, rest))
         if execution and not _loses_ordinary(execution, damaged := _damaged(execution)):
             self.result.add(execution, damaged)
-        if violating and not (execution and execution.violation):
+        if violating and (execution is None or execution.violation is None):
             self.run(violating[0])
 
 
@@ -157,7 +157,11 @@ def _is_restored(execution: Execution) -> bool:
 
 def _damaged(execution: Execution) -> list[DamagedValue]:
     report = execution.violation
-    return damaged_values(execution.trace, report.violation) if report and report.violation else []
+    return (
+        damaged_values(execution.trace, report.violation)
+        if report is not None and report.violation
+        else []
+    )
 
 
 def _loses_ordinary(execution: Execution, damaged: Sequence[DamagedValue]) -> bool:

@@ -309,10 +309,7 @@ class _QuickRun:
         """Count the cases that tested each rule. A skipped case tests none, even if it ran."""
         tested = Counter[RuleID]()
         for case in records:
-            if case.verdict == "conforms":
-                # A released suite keeps its list of rules, like its cases.
-                tested.update(self._done[case.name].exercised)
-            elif case.verdict != "skipped" and case.name in self._done:
+            if case.verdict != "skipped" and case.name in self._done:
                 execution = self._done[case.name]
                 tested.update(() if execution.omission else execution.tested)
         return tested
