@@ -15,7 +15,6 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli.app import app
 from clusckpt.cli.prove import exit_status
 from clusckpt.cli.rules import REVIEW_ADVICE, UNEXPLAINED
-from clusckpt.design.advice import ALL_ADVICE
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
 from tests.support.commands import run, unwrapped
@@ -278,7 +277,7 @@ def test_rules_lists_all_advice() -> None:
     text = _run("rules", "--advice").stdout
     document = json.loads(_run("rules", "--advice", "--format", "json").stdout)
 
-    assert [one["id"] for one in document] == [one.id for one in ALL_ADVICE]
+    assert [one["id"] for one in document] == [one.id for one in REVIEW_ADVICE]
     assert all(f"{one.id} ({one.level}): {one.title[:40]}" in text for one in REVIEW_ADVICE)
     assert text.count("  example: ") == text.count("  source: ") == len(REVIEW_ADVICE)
 

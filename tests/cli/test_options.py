@@ -161,7 +161,7 @@ def test_the_library_reads_a_reading_file(tmp_path, kind):
     ("keywords", "kind", "start"),
     [
         ({"budget": 0}, BadBudget, "invalid budget '0'"),
-        ({"require": ["NOPE"]}, UnusableInput, 'unknown rule ID "NOPE"'),
+        ({"require": ["NOPE"]}, UnusableInput, "conform: unknown rule ID 'NOPE'"),
     ],
 )
 def test_an_invalid_keyword_raises_both_documented_types(keywords, kind, start):

@@ -350,9 +350,9 @@ def test_an_unknown_control_code_is_unusable_input():
     cluster = ReferenceCluster()
     event = ClusterResourceControl("SQL", 7)
 
-    with pytest.raises(UnusableInput, match='unknown control code "7"'):
+    with pytest.raises(UnusableInput, match="7 is not a checkpoint control code"):
         cluster.perform(event)
-    with pytest.raises(UnusableInput, match='unknown control code "7"'):
+    with pytest.raises(UnusableInput, match="7 is not a checkpoint control code"):
         step(cluster.snapshot, event)
 
 

@@ -260,11 +260,11 @@ def test_damaged_hashes_are_refused(tmp_path):
     assert "damaged RegistryHashes" in done.stderr
 
 
-def test_pseudonym_for_a_name_that_is_not_valid_unicode(files, tmp_path):
+def test_a_name_that_is_not_valid_unicode_is_unreadable(files, tmp_path):
     """The registry allows lone surrogates in names."""
     paths = files(cluster(APP), N1={ACME: {"~": 1}}, N2={ACME: {}})
     paths[1].write_bytes(paths[1].read_bytes().replace(b"~\x00", b"\x00\xd8"))
 
-    assert (
-        advice_ids(review_json(*paths, "--stand-ins", tmp_path / "names"))[0] == "failover-change"
-    )
+    (part,) = review_json(*paths, "--stand-ins", tmp_path / "names")["unreadable"]
+
+    assert "encoding" in part["reason"]

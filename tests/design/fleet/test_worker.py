@@ -99,7 +99,7 @@ def test_bad_file_is_reported_and_the_rest_is_reviewed() -> None:
 
     assert (row.status, row.one_failure, row.unreadable, row.error) == (1, 1, 2, "")
     assert [reason.partition(";")[0] for reason in row.reasons] == [
-        "a/0:1: invalid UTF-16 data",
+        "a/0: unrecognized file format",
         "a/2: unrecognized file format",
     ]
 

@@ -68,7 +68,7 @@ def test_checkpoint_lines_are_found_in_json(tmp_path: Path) -> None:
 def test_checkpoint_lines_are_found_in_exports(file: str) -> None:
     """In tables, lists, CSV, JSON, XML and .reg files each resource has the line of its own key."""
     path = str(EXPORTS / file)
-    lines = decode(path.read_bytes()).split("\n")
+    lines = decode(Path(path).read_bytes()).split("\n")
     origins = find_origins(read_design([path]))
     found = [origins[fold(f"SQL Server ({name})"), SHARED].line or 0 for name in "AB"]
     there = [at for at, line in enumerate(lines, 1) if "SQL Server Cryptographic Provider" in line]

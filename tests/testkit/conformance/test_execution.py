@@ -40,8 +40,8 @@ def test_a_walk_sees_damage_to_another_key_at_once(factory, line):
     calls = [[RegSetValueEx("N1", ROOT, "new", 2)], [CaptureDelayPasses()]]
     system = ObjectSystem(factory)
 
-    report = execute(
+    violation = execute(
         system, system.initialize(), program, [WINDOWS_OBSERVED_RULES], more=lambda _: calls
     ).violation
 
-    assert (report and report.violation.line) == line
+    assert (violation and violation.line) == line

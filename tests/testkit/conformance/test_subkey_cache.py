@@ -60,7 +60,7 @@ def test_a_stray_key_is_found_whichever_wait_creates_it(seed):
     assert not executed(LeavesAKey, calls)[0].violation
     for number in range(15, calls.count(WAIT) + 1):
         execution, _ = executed(partial(LeavesAKey, faulty_wait=number), calls)
-        assert "Stray" in execution.violation.violation.got
+        assert "Stray" in execution.violation.got
 
 
 def test_a_longer_series_of_waits_needs_no_more_lists():

@@ -28,7 +28,7 @@ def as_text(stream: BinaryIO) -> Iterator[TextIO]:
     'a\n'
     """
     buffered = BufferedReader(cast("BufferedReader", stream))
-    text = text_stream(buffered)
+    text = text_stream(cast("BufferedReader", buffered))
     try:
         yield text
     finally:

@@ -156,7 +156,7 @@ def _is_restored(execution: Execution) -> bool:
 
 
 def _damaged(execution: Execution) -> list[DamagedValue]:
-    report = execution.violation
+    report = execution.violating_report
     return (
         damaged_values(execution.trace, report.violation)
         if report is not None and report.violation

@@ -43,8 +43,8 @@ def ending_of(
     execution: Execution, selected: frozenset[RuleID], observes: Collection[Observable]
 ) -> Ending:
     """Return how an execution ended. It has passed only if a reading explains all its calls."""
-    if (report := execution.violation) is not None and report.violation:
-        counts = is_selected(report.violation, selected, observes)
+    if violation := execution.violation:
+        counts = is_selected(violation, selected, observes)
         return Ending.VIOLATION if counts else Ending.UNSELECTED_VIOLATION
     if execution.fault:
         return Ending.FAULT

@@ -69,7 +69,7 @@ class Shrinker:
         def reproduces(program: Program) -> bool:
             nonlocal best
             execution = run(_run_like(finding.execution.program, program))
-            rule = broken_rule(execution.violation)
+            rule = broken_rule(execution.violating_report)
             is_shorter = len(execution.trace.lines) < len(best.execution.trace.lines)
             if rule and (rule is best.rule or (is_shorter and rule in rules)):
                 smaller = replace(best, rule=rule, execution=execution)
