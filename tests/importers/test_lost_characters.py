@@ -151,3 +151,34 @@ def test_an_export_whose_only_key_is_garbled_names_the_cause(write):
 
     with pytest.raises(UnusableInput, match=r":3: .*encoding"):
         clusckpt.review(export)
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("a.txt", TABLE.replace("Büro", "Other") + "\nPrüfpunkt für B: Software\\App\n"),
+        ("a.ps1", f'Write-Host "Start\u201d\n{ADD} Software\\App\nWrite-Host \u201cDone"\n'),
+        ("a.ps1", f"Write-Host \u201cAdding #1\u201d; {ADD} Software\\App\n"),
+    ],
+)
+def test_a_lost_character_does_not_hide_a_line_about_a_checkpoint(write, name, text):
+    design = write("design.yaml", DESIGN.replace("KEY", "App").encode())
+
+    assert clusckpt.review([design, write(name, in_1252(text))]).status == 3
+
+
+def test_the_review_goes_on_beside_a_garbled_export(write):
+    design = write("design.yaml", DESIGN.replace("KEY", "App").encode())
+    script = write("add.ps1", f"{ADD} Software\\App".encode())
+    export = write("a.reg", in_1252("REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\Software\\Büro]\n"))
+
+    assert clusckpt.review([design, script, export]).status == 1
+
+
+def test_a_garbled_comment_is_not_blamed_for_an_unknown_key(write):
+    design = write("design.yaml", DESIGN.replace("KEY", "App").encode())
+
+    report = clusckpt.review([design, write("a.ps1", in_1252(f"{ADD} $key # Größe\n"))])
+
+    assert "$key" in report.unreadable[0].reason
+    assert "encoding" not in report.unreadable[0].reason

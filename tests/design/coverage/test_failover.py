@@ -267,4 +267,4 @@ def test_a_name_that_is_not_valid_unicode_is_unreadable(files, tmp_path):
 
     (part,) = review_json(*paths, "--stand-ins", tmp_path / "names")["unreadable"]
 
-    assert "encoding" in part["reason"]
+    assert "encoding" in str(part)

@@ -73,8 +73,7 @@ def run_conformance(options: ConformOptions) -> int:
     """Test an implementation, write the report and return the exit status.
 
     Raises:
-        UnusableInput: The adapter does not start, or a file cannot be used.
-        UnusableInput: A rule ID does not exist.
+        UnusableInput: The adapter does not start, a file cannot be used, or a rule ID is unknown.
         typer.BadParameter: An option is invalid.
     """
     plan = _plan(options)

@@ -36,7 +36,8 @@ LOST_CHARACTER = "a character that was lost because of the file's encoding"
 ENCODING_ADVICE = (
     "convert the original file to UTF-8 in PowerShell, with full paths: "
     "[IO.File]::WriteAllText(NEW, [IO.File]::ReadAllText(OLD, [Text.Encoding]::GetEncoding(1252)))"
-    "; console output needs the OEM code page, such as 850, in place of 1252"
+    "; console output needs the OEM code page, such as 850, in place of 1252; if the file is "
+    "UTF-8 already, retype the damaged characters instead"
 )
 """It names the source encoding. Without one, PowerShell 7 writes U+FFFD for every bad byte."""
 

@@ -4,7 +4,7 @@ Such a name has lost a character, so it cannot be compared: two different keys w
 a key would differ from its own spelling in another file.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, TypeVar
 
@@ -15,27 +15,43 @@ from clusckpt.files.source_text import (
     REPLACEMENT_CHARACTER,
     decode,
 )
-from clusckpt.importers.backstop import MAX_REPORTED, with_repeat_count
+from clusckpt.importers.backstop import MAX_REPORTED, mentions_checkpoint, with_repeat_count
 from clusckpt.importers.facts import NO_KINDS, Change, Facts, GroupFacts, ResourceFacts, Unread
 
 _REASON: Final = f"the line has {LOST_CHARACTER}"
 _Item = TypeVar("_Item")
 
 
-def with_encoding_as_cause(part: Unread) -> Unread:
-    """Return an unreadable part, which names the encoding if its text has lost a character."""
-    if REPLACEMENT_CHARACTER not in part.text + part.reason:
+def with_encoding_as_cause(part: Unread, lines: Sequence[str] = ()) -> Unread:
+    """Return an unreadable part, which also names the encoding if its line has lost a character."""
+    line = "".join(lines[part.line - 1 : part.line]) if part.line else ""
+    code = (line or part.text).partition(" #")[0]
+    if REPLACEMENT_CHARACTER not in code + part.reason and LOST_CHARACTER not in part.reason:
         return part
-    return replace(part, reason=_REASON, next_step=ENCODING_ADVICE)
+    reason = _REASON if LOST_CHARACTER in part.reason else f"{part.reason}, and {_REASON}"
+    next_step = "; otherwise, ".join(filter(None, (ENCODING_ADVICE, part.next_step)))
+    return replace(part, reason=reason, next_step=next_step)
+
+
+def _lost_quotes(lines: Sequence[str]) -> Iterator[Unread]:
+    """PowerShell accepts typographic quotes. If one is lost, code can look like a string."""
+    for number, line in enumerate(lines, 1):
+        code, _, comment = line.partition("#")
+        if REPLACEMENT_CHARACTER in code and (code.count('"') % 2 or mentions_checkpoint(comment)):
+            yield Unread(number, cut(line.strip()), _REASON, next_step=ENCODING_ADVICE)
 
 
 def without_garbled_names(facts: Facts, raw: bytes = b"") -> Facts:
     """Return the facts that are whole, and report the others. `raw` provides their lines."""
-    unread = tuple(map(with_encoding_as_cause, facts.unread))
+    text = decode(raw)
+    lines = text.split("\n") if REPLACEMENT_CHARACTER in text else []
+    unread = tuple(with_encoding_as_cause(part, lines) for part in facts.unread)
+    if facts.script:
+        reported = {part.line for part in unread}
+        unread += tuple(part for part in _lost_quotes(lines) if part.line not in reported)
     names = [*dict.fromkeys(name for name in _names(facts) if REPLACEMENT_CHARACTER in name)]
     if not names:
         return replace(facts, unread=unread)
-    text = decode(raw)
     reports = [_report(name, text) for name in names[:MAX_REPORTED]]
     reports[-1] = with_repeat_count(reports[-1], len(names) - len(reports))
     return replace(

@@ -211,8 +211,7 @@ def plan_for(  # noqa: PLR0913 - the options of the command
     them. An error in `exclude` is reported at `exclude_place`.
 
     Raises:
-        UnusableInput: if the readings, the key prefix or an exclusion cannot be used.
-        UnusableInput: if a rule ID does not exist.
+        UnusableInput: if the readings, the key prefix, an exclusion or a rule ID cannot be used.
     """
     require_distinct_names("conform", readings)
     return Plan(

@@ -21,10 +21,10 @@ from clusckpt.files.source_text import (
     REPLACEMENT_CHARACTER,
     decode,
     has_bad_bytes,
-    reject_lost_characters,
 )
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
+from clusckpt.importers.reader import NoUsableData
 from clusckpt_model.buffers import encode_string
 from clusckpt_model.names import MAX_LEVELS, SEPARATOR, Path, fold
 from clusckpt_model.registry import RegistryKey, Value
@@ -184,7 +184,9 @@ def read_reg(raw: bytes, path: str) -> RegExport:
             raise _input_error(path, parser.line, f"more than {MAX_UNREAD} unreadable lines")
     exported = parser.top.topmost(parser.listed)
     if not exported:
-        reject_lost_characters(parser.unread, text, path)
+        if lost := next((part for part in parser.unread if LOST_CHARACTER in part.reason), None):
+            # A review goes on without this file.
+            raise NoUsableData(path, lost.line, LOST_CHARACTER, "UTF-8 or UTF-16", ENCODING_ADVICE)
         raise _input_error(path, None, "no readable key")
     return RegExport(build_tree(parser.top), exported, tuple(parser.unread))
 

@@ -45,7 +45,7 @@ INCOMPLETE = re.compile(
     r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b.*|[A-Za-z]++-\w++ ?: ?\S.*|Line \|.*"
     rf"|[^\w.]*+(?:{ELLIPSIS}|(?:snip\w*+|cut|more)\b)\W*+"
     r"|\W*+(?:\w++\W++){0,4}?(?:omitted|truncated|skipped|shortened|etc|and so on"
-    r"|gekürzt|ausgelassen|usw|tronqué|omis)\b\W*+"
+    r"|gek[ü\ufffd]rzt|ausgelassen|usw|tronqu[é\ufffd]|omis)\b\W*+"
     r"|\^C\s*+)",
     re.IGNORECASE,
 )
