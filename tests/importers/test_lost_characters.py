@@ -99,7 +99,7 @@ def test_a_garbled_dash_makes_its_command_unreadable(write):
 @DAMAGE
 def test_comments_and_messages_may_be_garbled(write, damage):
     design = write("design.yaml", damage(DESIGN.replace("KEY", "App")))
-    script = f"Write-Host 'Größe'\n{ADD} Software\\Other  # für B\n"
+    script = f"Write-Host 'Größe #1'\n{ADD} Software\\Other  # für B\n"
 
     assert clusckpt.review([design, write("add.ps1", damage(script))]).status == 0
 
@@ -149,8 +149,10 @@ def test_a_trace_keeps_a_replacement_character_that_is_data():
 def test_an_export_whose_only_key_is_garbled_names_the_cause(write):
     export = write("a.reg", in_1252("REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\Software\\Büro]\n"))
 
-    with pytest.raises(UnusableInput, match=r":3: .*encoding"):
-        clusckpt.review(export)
+    (part,) = clusckpt.review([write("design.yaml", DESIGN.encode()), export]).unreadable
+
+    assert part.line == 3
+    assert "encoding" in part.reason
 
 
 @pytest.mark.parametrize(

@@ -271,7 +271,7 @@ def test_no_modules_import_each_other() -> None:
 
 ORACLE_STAGES = (
     *("common", "verdict", "preparation", "ordering", "following", "blame", "decision"),
-    *("explanation", "evidence", "api"),
+    *("explanation", "doubts", "evidence", "api"),
 )
 
 

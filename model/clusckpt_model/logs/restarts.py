@@ -115,7 +115,7 @@ def is_local_read(line: TraceLine) -> bool:
     seen = line.observed
     if seen is None or not isinstance(line.event, events.Observe):
         return False
-    rest = structs.replace(seen, registry={}, containers={}, exact=False, whole_tree=False)
+    rest = structs.replace(seen, registry={}, containers={}, exact=None, whole_tree=None)
     return rest == Observation()
 
 

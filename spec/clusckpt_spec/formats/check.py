@@ -68,7 +68,7 @@ class AssumedEvents(_Part, frozen=True):
 
 
 class AssumptionRecord(_Part, frozen=True):
-    """What a passing trace needs but does not show (`text`), and the `decisive` observation."""
+    """What a trace needs but does not show (`text`), and the `decisive` observation."""
 
     kind: AssumptionKind
     line: int
@@ -94,8 +94,9 @@ class ReadingReport(_Part, frozen=True):
     """The verdict under one reading.
 
     `explained` is the number of lines accepted before the first violation or the end of the trace.
-    `assumed` has the unlogged events. `decisive` is the observation that would decide an undecided
-    trace. `order` has the line numbers, in the accepted order, of each stretch that was reordered.
+    `decisive` says why a trace is undecided, and what would decide it. Its `violations` are then
+    only possible. Only reports up to 0.17.0 have `assumed`.
+    `order` has the line numbers, in the accepted order, of each stretch that was reordered.
     """
 
     reading: str
@@ -210,8 +211,8 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     repeats those of the deciding reading, if no reading passes the trace. `silences` lists other
     choices that would explain it, and `all_choices_tried` is false if a limit ended that search.
 
-    `assumptions` lists what a pass needs beyond the ordinary run; for a violation, it lists the
-    resource failures assumed to reach it. `strict` is true if only the ordinary run was checked.
+    `assumptions` lists what would explain an undecided trace; for another verdict, it lists the
+    resource failures that it assumes. `strict` is true if only the ordinary run was checked.
     `rests_on` is the basis of a pass, `slice` reproduces a violation, and `again` is the command
     that reproduces the verdict. `advice` is about data that was lost although the rules allow it.
     Under windows-observed, `lost_setting` says where the last lost setting was written and lost,

@@ -149,6 +149,8 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     With `exact`, each key in `registry` and `stored` has no values other than those listed.
     `whole_tree` implies `exact`, and that each listed key has no subkeys, at any depth, other than
     the listed keys and their ancestors. Such an ancestor has no values unless it is listed too.
+    `exact: false` states that values and subkeys may be left out, and `whole_tree: false` that
+    subkeys may. Without either, a trace that leaves out a value which had to survive is undecided.
     """
 
     states: dict[str, str] = {}
@@ -162,8 +164,8 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     groups: dict[str, str] = {}
     logged: tuple[LoggedEvent, ...] | None = None
     backup_files: dict[str, tuple[str, ...]] = {}
-    exact: bool = False
-    whole_tree: bool = False
+    exact: bool | None = None
+    whole_tree: bool | None = None
 
 
 class Moment(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

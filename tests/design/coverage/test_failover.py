@@ -265,6 +265,6 @@ def test_a_name_that_is_not_valid_unicode_is_unreadable(files, tmp_path):
     paths = files(cluster(APP), N1={ACME: {"~": 1}}, N2={ACME: {}})
     paths[1].write_bytes(paths[1].read_bytes().replace(b"~\x00", b"\x00\xd8"))
 
-    (part,) = review_json(*paths, "--stand-ins", tmp_path / "names")["unreadable"]
+    done = run("review", *paths, "--stand-ins", tmp_path / "names")
 
-    assert "encoding" in str(part)
+    assert done.returncode == 3

@@ -9,21 +9,18 @@ from typing import Final, cast, get_args
 from msgspec import structs
 
 from clusckpt.checking.options import CheckOptions
-from clusckpt.oracle import Judgement, VerdictKind, with_open_choices
+from clusckpt.oracle import with_open_choices
 from clusckpt.oracle.common import incomplete_settings
 from clusckpt.oracle.decision import (
     BudgetedLines,
     Decision,
     Findings,
-    causes,
     decide,
     ordinary_violations,
 )
+from clusckpt.oracle.doubts import assumptions_of
 from clusckpt.oracle.explanation import REFUTABLE_BY, VerdictBasis, verdict_basis
-from clusckpt.oracle.preparation import Alternatives
-from clusckpt.pages.descriptions import log_assumptions
 from clusckpt_model.rules import Rulebook
-from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.trace import Header, OwnChoice
 from clusckpt_spec.register import RuleID
 
@@ -41,22 +38,14 @@ def with_assumptions(done: Decision) -> Decision:
     """Add what a pass needs beyond the ordinary run."""
     if not done.has_passed:
         return done
-    found = (*done.assumptions, *_assumptions(done))
+    found = (*done.assumptions, *assumptions_of(done))
     return replace(done, assumptions=tuple(sorted(found, key=lambda record: record.line)))
-
-
-def without_idle_doubts(judgement: Judgement, alternatives: Alternatives) -> Judgement:
-    """Return the verdict, or an undecided one if it may rest on an idle alternative."""
-    reports = {name: alternatives.idle.judged(found) for name, found in judgement.reports.items()}
-    return judgement if reports == judgement.reports else Judgement(reports, judgement.deciding)
 
 
 def basis_of(
     found: Findings,
     budget: Callable[[], AbstractContextManager[object]],
     required: frozenset[RuleID],
-    *,
-    needs_values: bool = False,
 ) -> VerdictBasis | None:
     """Return what a trace tested, or None if it violates a rule. Each search gets a `budget`.
 
@@ -80,7 +69,6 @@ def basis_of(
                 found.follower,
                 required,
                 excused=excused,
-                needs_values=needs_values,
             )
 
     plain = replace(trace.rules, harmless_captures=False)
@@ -108,16 +96,3 @@ def with_missed_choices(
             choices[entry.reading].append(cast("OwnChoice", choice))
     completed = {name: tuple(own) for name, own in choices.items()}
     return structs.replace(header, conform=structs.replace(saved, own_choices=completed))
-
-
-def _assumptions(done: Decision) -> list[AssumptionRecord]:
-    """Return nothing if the ordinary run explains a trace under some reading that passes it."""
-    if any(found.ordinary.kind is VerdictKind.CONFORMS for found in done.findings.values()):
-        return []
-    reports = [done.judgement.reports[name] for name in done.judgement.deciding]
-    accepted = min(
-        (report for report in reports if report.kind is VerdictKind.CONFORMS),
-        key=lambda report: len(report.assumed) + len(report.order),
-    )
-    found = done.findings[accepted.reading]
-    return causes.assumptions(found.trace, found.ordinary, accepted, [*log_assumptions(accepted)])

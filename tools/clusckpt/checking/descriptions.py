@@ -1,8 +1,6 @@
 """Read a `TraceReport`, and phrase the parts that the text, JUnit and HTML formats share."""
 
 from collections.abc import Iterator, Sequence
-from itertools import groupby
-from operator import attrgetter
 from typing import Final
 
 from clusckpt.checking.line_names import describe_line, locate
@@ -49,7 +47,7 @@ def reading_reports(trace: TraceReport) -> tuple[ReadingReport, ...]:
     return (
         ReadingReport(
             trace.reading,
-            "violates" if trace.violations else "undecided" if trace.decisive else "conforms",
+            "undecided" if trace.decisive else "violates" if trace.violations else "conforms",
             trace.explained or 0,
             trace.violations,
             trace.assumed,
@@ -93,8 +91,6 @@ def other_readings_note(trace: TraceReport) -> str:
 def qualification(trace: TraceReport) -> str:
     """Return what limits a passing verdict, to follow it on the first line."""
     limits = []
-    if count := len(trace.assumptions):
-        limits.append(f"only under {'an assumption' if count == 1 else f'{count} assumptions'}")
     if trace.verdict == "conforms" and tested_nothing(trace.rests_on):
         limits.append("no rule was tested")
     if trace.errors:
@@ -115,13 +111,10 @@ def describe_untested(report: CheckReport) -> Iterator[tuple[str, str]]:
 def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
     """Yield (heading, text) pairs for empty files, assumptions, inferences and errors."""
     yield from (("log", f"{file.path} is empty") for file in trace.files[1:] if not file.lines)
-    for advice, same in groupby(trace.assumptions[:MAX_ASSUMPTIONS], attrgetter("decisive")):
-        yield from (("assumed", assumption.text) for assumption in same)
-        yield "to decide", f"record {advice}"
+    heading = "allowed if" if trace.verdict == "undecided" else "assumed"
+    yield from ((heading, assumption.text) for assumption in trace.assumptions[:MAX_ASSUMPTIONS])
     if (more := len(trace.assumptions) - MAX_ASSUMPTIONS) > 0:
-        yield "assumed", f"{more} more; use --format json to list all"
-    if trace.assumptions and not trace.strict:
-        yield "to reject", "use --strict, which fails a trace that needs an assumption"
+        yield heading, f"{more} more; use --format json to list all"
     for found in trace.inferred[:MAX_INFERRED]:
         yield "inferred", f"{_lines_around(found, trace.files)}: {found.text}"
     if (more := len(trace.inferred) - MAX_INFERRED) > 0:

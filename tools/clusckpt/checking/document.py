@@ -102,8 +102,9 @@ def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
     return msgspec.structs.replace(
         report,
         violations=_reading_report(judgement.deciding_report, checked.files).violations
-        if judgement.kind in SLICEABLE
+        if judgement.by_the_rules.kind in SLICEABLE
         else (),
+        decisive=judgement.deciding_report.decisive if judgement.undoubted else "",
         deciding=judgement.deciding,
         consistent_with=judgement.consistent,
         silences=silences,
@@ -117,12 +118,8 @@ def _reading_report(report: Report, files: Sequence[doc.LogFile]) -> doc.Reading
         _READING_VERDICTS[report.kind],
         report.explained,
         tuple(_violation(violation, files) for violation in report.violations),
-        tuple(
-            doc.AssumedEvents(item.line, item.before, tuple(map(msgspec.to_builtins, item.events)))
-            for item in report.assumed
-        ),
-        report.decisive,
-        report.order,
+        decisive=report.decisive,
+        order=report.order,
     )
 
 

@@ -1,7 +1,7 @@
 """Use the reading that a trace's header names, if the default reading does not pass the trace."""
 
 from clusckpt.checking.options import CheckOptions
-from clusckpt.oracle.decision import Decision
+from clusckpt.oracle import Judgement
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.readings import READINGS, Reading
 
@@ -21,9 +21,9 @@ def suggestion(reading: Reading) -> str:
     )
 
 
-def rejection_note(reading: Reading, by_default: Decision) -> str:
+def rejection_note(reading: Reading, by_default: Judgement) -> str:
     """Return the note that says why a pass is not under the default reading."""
-    report = by_default.judgement.deciding_report
+    report = by_default.deciding_report
     result = "the trace is undecided"
     if wrong := report.violation:
         result = f"line {wrong.line} violates {wrong.rule} ({wrong.comparison})"

@@ -12,7 +12,6 @@ from clusckpt.checking.results import CheckedTrace
 from clusckpt.oracle.common import Step, default_budget, is_planned, work_budget
 from clusckpt.oracle.decision import count_checkpoints
 from clusckpt.oracle.following import follower_for
-from clusckpt.oracle.preparation import accepted_lines
 from clusckpt.pages.causes import CauseText
 from clusckpt.pages.descriptions import describe_other_rule
 from clusckpt.pages.diagram import Diagram
@@ -52,14 +51,14 @@ class Drawing:
 def draw_trace(checked: CheckedTrace) -> Drawing:
     """Draw the run that the oracle accepted. If it is too large, draw its slice or first steps."""
     header = checked.header
-    report = checked.judgement.deciding_report
+    report = checked.judgement.by_the_rules.deciding_report
     # A pass is drawn with every state that the rules allow, also in strict mode. A long or
     # planned history has too many, and is drawn as it was followed.
     follower = checked.follower if report.violation else follower_for
     run = report.run or ()
     if checked.findings and (len(run) > MAX_STEPS // 4 or any(map(is_planned, run))):
         follower = checked.findings.follower
-    shown = filter(_is_drawn(report.run or ()), accepted_lines(checked.lines, report))
+    shown = filter(_is_drawn(report.run or ()), report.run or checked.lines)
     first = tuple(islice(shown, MAX_STEPS + 1))
     is_large = len(first) > MAX_STEPS or count_checkpoints(header) > MAX_ROOTS
     units = default_budget(0, DIAGRAM_SHARE * max(1, checked.options.budget))

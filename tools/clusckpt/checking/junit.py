@@ -60,7 +60,7 @@ def _add_result(case: ET.Element, trace: TraceReport) -> None:
     if trace.verdict in INCONCLUSIVE:
         message = deciding.decisive or "the sources do not rule it out"
         add(case, "error", details, type=trace.verdict, message=message)
-    if tested_nothing(trace.rests_on):
+    elif tested_nothing(trace.rests_on):
         add(case, "skipped", message="no rule was tested")
     add(case, "system-out", "\n".join(map(escaped, _output(trace))))
 
@@ -73,7 +73,8 @@ def _details(trace: TraceReport) -> Iterator[str]:
     yield from _warnings(trace)
     for violation in deciding_report(trace).violations:
         where = f"{locate(trace.trace, trace.files, violation.line)} {violation.event}"
-        yield f"{where} violates {violation.rule}"
+        verb = "may violate" if trace.verdict == "undecided" else "violates"
+        yield f"{where} {verb} {violation.rule}"
         yield from describe_violation(violation)
     if trace.slice is not None:
         yield from describe_counterexample(trace.slice, trace.files)

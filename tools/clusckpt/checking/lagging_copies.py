@@ -7,8 +7,6 @@ reading: it compares the copy with the versions that its tree has had.
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
 
-from msgspec.structs import replace
-
 from clusckpt.checking.line_names import locate
 from clusckpt.files.messages import escaped
 from clusckpt.files.trace_file import TraceFile
@@ -32,7 +30,7 @@ def lag_advice(
         return []
     added = _AddedCheckpoints()
     if trace.has(ClusterResourceControl):
-        follow_watched(create(replace(trace.header, missing=()), rules), lines, [added])
+        follow_watched(create(trace.header, rules), lines, [added])
     trees = SeenTrees(initial_state(trace.header), added.states)
     name = rules.reading.name
     reading = "the default reading" if name == WINDOWS_OBSERVED.name else f"the reading {name}"

@@ -4,8 +4,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Final
 
-from msgspec.structs import replace
-
 from clusckpt.checking.line_names import locate
 from clusckpt.files.messages import counted, escaped
 from clusckpt.files.trace_file import TraceFile
@@ -46,7 +44,7 @@ def overwrite_advice(
 ) -> list[str]:
     """Describe the first overwrites in `lines`, a run that explains a trace."""
     state = initial_state(trace.header)
-    follower = create(replace(trace.header, missing=()), rules)
+    follower = create(trace.header, rules)
     is_in_header = follower.has_shared_data
     if len(state.resources) <= 1 or not (
         is_in_header or any(isinstance(x.event, events.ClusterResourceControl) for x in lines)

@@ -44,7 +44,7 @@ class CheckedTrace:
         slice: the lines that reproduce the first violation in the deciding report, if any.
         advice: data that was lost although no rule was violated, and how to prevent that.
         basis: the rules that a conforming trace tested, if known.
-        assumptions: what a passing trace needs but does not show.
+        assumptions: what the trace needs to be allowed, but does not show.
         findings: what the passes found under the reading of the deciding report.
         lost_setting: where the last lost setting was written and lost, if it was looked for.
         recovery: the diagnosis of that loss, and the steps that recover the setting.
@@ -82,7 +82,9 @@ class CheckedTrace:
     @property
     def rules(self) -> Rulebook:
         """The rulebook of the deciding report, relaxed as the header says."""
-        return rulebook_for(self.header, self.options.named(self.judgement.deciding_report.reading))
+        return rulebook_for(
+            self.header, self.options.named(self.judgement.by_the_rules.deciding_report.reading)
+        )
 
     @property
     def is_strict(self) -> bool:

@@ -18,7 +18,7 @@ def write_slices(checked: Sequence[CheckedTrace], folder: Path) -> Iterator[str]
     """Write the slices, and yield lines with their paths and rerun commands."""
     names = _unique_stems([result.path for result in checked])
     for result, name in zip(checked, names, strict=True):
-        if result.judgement.kind not in SLICEABLE:
+        if result.judgement.by_the_rules.kind not in SLICEABLE:
             continue
         if result.slice is None:
             yield (

@@ -117,8 +117,11 @@ def _print_together(console: Console, report: CheckReport, together: TogetherRep
 def _may_have_diagnosis(trace: TraceReport) -> bool:
     """Return whether a trace violates a rule that moves data, under the reading of a diagnosis."""
     deciding = [report.reading for report in deciding_reports(trace)]
-    return (trace.verdict, deciding) == ("violates", [WINDOWS_OBSERVED.name]) and any(
-        violation.rule in _DATA_RULES for violation in trace.violations
+    has_verdict = trace.verdict in {"violates", "undecided"}
+    return (
+        has_verdict
+        and deciding == [WINDOWS_OBSERVED.name]
+        and any(violation.rule in _DATA_RULES for violation in trace.violations)
     )
 
 
@@ -152,9 +155,11 @@ def show_verdict(console: Console, trace: TraceReport) -> None:
             _print_violations(console, trace)
         case "undecided":
             console.print(f"[yellow]undecided[/yellow] {name}: {_literal(deciding.decisive)}")
+            if deciding.violations:
+                _print_violations(console, trace)
         case "violates":
             _print_violations(console, trace)
-    if trace.verdict not in {"violates", "unspecified"}:
+    if not deciding.violations or trace.verdict == "allowed only under readings":
         _print_warnings(console, trace)
 
 
@@ -174,7 +179,10 @@ def _print_violations(console: Console, trace: TraceReport) -> None:
     report = deciding_report(trace)
     for index, violation in enumerate(report.violations):
         where = f"{locate(trace.trace, trace.files, violation.line)} ({report.reading})"
-        console.print(f"[red]violates {violation.rule}[/red] {_literal(where)}")
+        if trace.verdict == "undecided":
+            console.print(f"  may violate {violation.rule} at {_literal(where)}")
+        else:
+            console.print(f"[red]violates {violation.rule}[/red] {_literal(where)}")
         if seen := CauseText.of(violation.cause).seen:
             _print(console, f"  {seen}")
         if index == 0:  # A defect of the log could explain the violation.

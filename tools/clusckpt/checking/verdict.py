@@ -1,6 +1,6 @@
 """Check one trace, and collect what the report says about it besides the verdict."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -13,7 +13,6 @@ from clusckpt.checking.decision import (
     basis_of,
     decision_for,
     with_missed_choices,
-    without_idle_doubts,
 )
 from clusckpt.checking.header_reading import other_reading, rejection_note, suggestion
 from clusckpt.checking.lagging_copies import lag_advice
@@ -24,8 +23,6 @@ from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.overwrites import overwrite_advice
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.time_outs import time_out_advice
-from clusckpt.checking.unobserved import WriteCoverage
-from clusckpt.checking.unseen_events import unseen_event_advice
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.secondary_output import failed_outputs, secondary_output
 from clusckpt.files.trace_file import TraceFile
@@ -37,6 +34,13 @@ from clusckpt.oracle.decision import (
     causes,
     crash_after_stop,
     longer_time,
+)
+from clusckpt.oracle.doubts import (
+    TrackedLines,
+    Writes,
+    doubt_about,
+    unseen_event_advice,
+    with_certain_violations,
 )
 from clusckpt.oracle.explanation import header_hint, writes_in_transitions
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
@@ -80,16 +84,17 @@ def check_trace(
     notes = []
     with failed_outputs() as errors:
         check = _Check(trace, options, searching, alternatives)
-        if named is MS_CMRP and not check.done.has_passed:
+        if named is MS_CMRP and not check.has_passed:
             notes.append(suggestion(named))
-        elif named and not check.done.has_passed:
+        elif named and not check.has_passed:
             second = _Check(trace, replace(options, default=named), searching, alternatives)
-            if second.done.has_passed:
-                notes.append(rejection_note(named, check.done))
+            if second.has_passed or (second.done.has_passed and not check.done.has_passed):
+                notes.append(rejection_note(named, check.judgement))
                 check = second
         checked = check.added(progress)
-        advice = (*notes, *checked.advice, *check.untested_writes())
-    return replace(checked, advice=advice, errors=tuple(errors))
+        advice = (*notes, *checked.advice, *check.refused_writes())
+    judgement = checked.judgement.doubted(check.doubt.reason)
+    return replace(checked, judgement=judgement, advice=advice, errors=tuple(errors))
 
 
 class _Check:
@@ -107,27 +112,29 @@ class _Check:
             from clusckpt.checking.cut_lines import decide_with_cuts  # noqa: PLC0415 - rarely needed
 
             trace, done = decide_with_cuts(trace, options)
-        coverage = WriteCoverage(trace.header, trace.lines)
-        effective = without_refused_writes(trace.header, coverage.lines)
+        logged = trace.lines
+        if not isinstance(logged, Sequence) and trace.header.skew is None:
+            logged = TrackedLines(trace.header, logged)
+        effective = without_refused_writes(trace.header, logged)
         lines = BudgetedLines(effective, options.budget, searching)
         done = done or decision_for(trace.header, lines, options)
         if (header := with_missed_choices(trace.header, lines, done, options)) != trace.header:
             trace, done = replace(trace, header=header), decision_for(header, lines, options)
-        if (judgement := without_idle_doubts(done.judgement, alternatives)) is not done.judgement:
-            done = replace(done, judgement=judgement, assumptions=())
+        done = replace(done, judgement=with_certain_violations(done.judgement, alternatives.idle))
         self.done: Decision = done
+        self.doubt = doubt_about(done, logged, options.policy(trace.header), alternatives.idle)
+        self.judgement = done.judgement.doubted(self.doubt.reason)
+        self.has_passed = done.has_passed and not self.doubt.reason
         self._trace = trace
         self._lines = lines
         self._options = options
-        self._coverage = coverage
 
-    def untested_writes(self) -> list[str]:
-        trace = self._trace
-        advice = []
-        if self.done.has_passed and not is_from_system(trace.header):
-            with secondary_output(f"list the untested writes of {trace.path}", requested=False):
-                advice = self._coverage.advice()
-        return advice
+    def refused_writes(self) -> list[str]:
+        first, count = self.doubt.writes.refused if self.doubt.writes else (0, 0)
+        more = f" and {count - 1} more" if count > 1 else ""
+        return (
+            [f"the write of line {first}{more} failed, and so tested no capture"] if count else []
+        )
 
     @contextmanager
     def _part(
@@ -186,7 +193,7 @@ class _Check:
         trace = self._trace
         report = checked.judgement.deciding_report
         advice = []
-        if report.violation:
+        if report.violation and not self.doubt.reason:
             with self._part("say what the log cannot show"):
                 advice += unseen_event_advice(self.done.deciding.trace, report.violations)
         with self._part("try a resource failure"):
@@ -195,8 +202,8 @@ class _Check:
                     f"line {line} is allowed if the resource failed for a reason of its own; log "
                     "FailClusterResource, or use --assume-failures"
                 )
-        if self.done.has_passed and not is_from_system(trace.header):
-            advice += self._allowed_losses(checked)
+        if writes := self.doubt.writes:
+            advice += self._allowed_losses(checked, writes)
         advice += tolerance_notes(trace.header, report.reading)
         with self._part("look for a recreated key"):
             if additions.loses_recreated_key(trace, checked):
@@ -223,7 +230,7 @@ class _Check:
                 advice += filter(None, [causes.suggestion(found)])
         return advice
 
-    def _allowed_losses(self, checked: CheckedTrace) -> list[str]:
+    def _allowed_losses(self, checked: CheckedTrace, writes: Writes) -> list[str]:
         """Describe what a passing trace shows, and a reader may expect to be a violation."""
         trace = self._trace
         found = self.done.deciding
@@ -231,7 +238,7 @@ class _Check:
         with self._part("look for overwritten instances"):
             advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
         with self._part("look for lost writes"):
-            may_overlap = found.trace.history or self._coverage.has_pending_work()
+            may_overlap = found.trace.history or writes.has_pending_work
             pending = writes_in_transitions(found.trace) if may_overlap else {}
             has_failed = bool(found.report.inferred) or has_failure(trace)
             if has_failed or pending:
@@ -244,7 +251,7 @@ class _Check:
                     has_assumptions=bool(checked.assumptions),
                 )
         with self._part("look for a lagging stored copy"):
-            if self._coverage.has_stored_copies():
+            if writes.has_stored_copies:
                 advice += lag_advice(trace, found.lines, checked.rules, found.follower)
         return advice
 

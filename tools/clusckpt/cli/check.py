@@ -199,7 +199,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
         checked, errors = check_with_pseudonyms(groups, options, pseudonyms, _check_with_progress)
         unreadable = [without_names(error, pseudonyms) for error in errors]
         save_pseudonyms(pseudonyms, stand_ins)
-    report = _document(checked, unreadable, diagnose=diagnose or form is CheckFormat.JSON)
+    report = _document(checked, unreadable, form, diagnose=diagnose)
     if checked or form not in {CheckFormat.TEXT, CheckFormat.HTML}:
         _write_report(output, form, report, checked, diagnose=diagnose)
     if output is not None or form is not CheckFormat.TEXT or not checked or pseudonyms:
@@ -245,12 +245,16 @@ def _check_with_progress(trace: TraceFile, options: CheckOptions) -> CheckedTrac
 
 
 def _document(
-    checked: Sequence[CheckedTrace], unreadable: Sequence[UnusableInput], *, diagnose: bool
+    checked: Sequence[CheckedTrace],
+    unreadable: Sequence[UnusableInput],
+    form: CheckFormat,
+    *,
+    diagnose: bool,
 ) -> CheckReport:
-    if diagnose:
+    if diagnose or form is CheckFormat.JSON:
         from clusckpt.checking.diagnosis import with_diagnoses  # noqa: PLC0415 - slow to import
 
-        checked = with_diagnoses(checked)
+        checked = with_diagnoses(checked, is_requested=diagnose)
     return document_of(checked, unreadable)
 
 

@@ -36,7 +36,7 @@ from clusckpt.explain.facts import QUESTIONS, Facts, Names, Then
 from clusckpt.explain.logs import log_messages
 from clusckpt.explain.nodes import known_as
 from clusckpt.explain.output import format_answer
-from clusckpt.explain.traces import incident_in_trace
+from clusckpt.explain.traces import incident_in_trace, unsearched_parts
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import quoted
@@ -281,6 +281,7 @@ def read_incident(
         traced = incident_in_trace(trace.header, WithImpliedFailures(trace.lines))
         if traced and _is_about(traced.names, names):
             return _with_options(traced, read_evidence(facts, names, values, None), incident.notes)
+        incident = replace(incident, notes=(*incident.notes, *unsearched_parts(trace)))
     return incident
 
 

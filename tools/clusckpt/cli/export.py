@@ -153,6 +153,10 @@ def _trace_from_logs(given: ReviewInput, skew: float, console: Console) -> Trace
         raise UnusableInput(given.files[0], None, problem, allowed, advice)
     if fault := next(header_faults(trace.header), None):
         raise FileLine(given.files[0]).refusal(*fault)
+    console.print(
+        "these logs omit writes, starts and moves; check is undecided if a line needs one of those "
+        'events, until you add them and remove "missing" from the header'
+    )
     return trace
 
 

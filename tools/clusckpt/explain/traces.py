@@ -17,6 +17,7 @@ from clusckpt.explain.diagnosis import Incident, Observed
 from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
+from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import Report, VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import rulebook_for
@@ -29,7 +30,6 @@ from clusckpt.oracle.following import (
     follower_for,
 )
 from clusckpt.oracle.preparation import (
-    accepted_lines,
     exact_header,
     prepare,
     without_refused_writes,
@@ -140,6 +140,20 @@ def incident_in_trace(
     return incident_in_run(header, first, rules, report, limit)
 
 
+def unsearched_parts(trace: TraceFile) -> Iterator[str]:
+    """Yield each reason why a trace may lose a setting, although `incident_in_trace` finds none."""
+    if next(islice(trace.lines, MAX_LINES, None), None):
+        yield (
+            f"Only the first {MAX_LINES:,} lines of {trace.path} were searched for a lost setting. "
+            "Pass a trace with only the lines around the loss."
+        )
+    if trace.header.missing:
+        yield (
+            f'The header of {trace.path} has "missing". A loss that needs an event which the log '
+            "omits is undecided, and is not found."
+        )
+
+
 def incident_in_run(
     header: Header,
     lines: Iterable[TraceLine],
@@ -151,13 +165,8 @@ def incident_in_run(
     """Return the last loss in the run that a report accepted, unless it contradicts the report."""
     header = exact_header(header)
     recorded = list(islice(lines, limit + 1))
-    run = recorded if report is None else accepted_lines(recorded, report)
-    assumed = (
-        {(item.line, event) for item in report.assumed for event in item.events}
-        if report is not None
-        else set()
-    )
-    watcher = _LossWatcher(header, rules, limit, assumed)
+    run = recorded if report is None else report.run or recorded
+    watcher = _LossWatcher(header, rules, limit)
     found = report_of(
         follow_watched(create(header, rules, keep_going=True), run, [watcher])
     ).violation
@@ -171,19 +180,11 @@ def incident_in_run(
 class _LossWatcher:
     """Looks for a lost setting in the first lines of a trace."""
 
-    def __init__(
-        self,
-        header: Header,
-        rules: Rulebook,
-        limit: int,
-        assumed: Container[tuple[int, AnyEvent]] = (),
-    ) -> None:
-        """`assumed` has the events that the trace does not record, by line. They lose nothing."""
+    def __init__(self, header: Header, rules: Rulebook, limit: int) -> None:
         self.is_done = False
         self._header = header
         self._rules = rules
         self._limit = limit
-        self._assumed = assumed
         self._losses: _Losses | None = None
         self._lines: list[TraceLine] = []
         self._accepted = 0
@@ -196,7 +197,7 @@ class _LossWatcher:
             line = position.line
             self._lines.append(line)
             self._losses = self._losses or _Losses(position.follower, self._header)
-            self._losses.before(position, is_assumed=(line.number, line.event) in self._assumed)
+            self._losses.before(position)
 
     def after(self, position: Position) -> None:
         """Find the values that are gone."""
@@ -339,7 +340,7 @@ class _Losses:
         for place, write in _at_the_start(header, follower):
             self._written[place.value][place] = write
 
-    def before(self, position: Position, *, is_assumed: bool) -> None:
+    def before(self, position: Position) -> None:
         line = position.line
         event = position.line.event
         self.has_log |= line.observed is not None and line.observed.logged is not None
@@ -352,7 +353,7 @@ class _Losses:
         if isinstance(event, Died):
             self._before_a_crash |= {at for _, at in self._recent}
         if isinstance(event, RegSetValueEx):
-            self._record(event, line, is_assumed=is_assumed)
+            self._record(event, line)
             self._recent.append((fold(event.node), line.number))
         elif not event.traits.is_write:
             self._recent = []
@@ -365,7 +366,7 @@ class _Losses:
         if isinstance(position.line.event, RegDeleteTree):
             self._deleted.add(fold(position.line.event.key))
 
-    def _record(self, event: RegSetValueEx, line: TraceLine, *, is_assumed: bool) -> None:
+    def _record(self, event: RegSetValueEx, line: TraceLine) -> None:
         possible = self._follower.outlines(event)
         before = _settled(possible)[0]
         new = dict(_writes(before, event, self._deleted))
@@ -381,9 +382,8 @@ class _Losses:
         for place, write in new.items():
             found = (state.resources.get(write.resource) for state in possible)
             states = frozenset(resource.state for resource in found if resource)
-            if not is_assumed:
-                several = states if len(states) > 1 else frozenset()
-                written[place] = replace(write, line=line, possible=several)
+            several = states if len(states) > 1 else frozenset()
+            written[place] = replace(write, line=line, possible=several)
 
     def _find_losses(self, before: ClusterState, sample: ClusterState, line: TraceLine) -> None:
         is_write = isinstance(line.event, RegistryWrite)

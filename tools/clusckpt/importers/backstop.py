@@ -21,7 +21,8 @@ _MAX_CAPTION_WORDS: Final = 6
 
 _MENTION = re.compile(
     r"check[ -]?point|ckpt(?<!clusckpt)|regsync|cryptosync|/(?:add|remove)(?:crypto)?check"
-    r"|pr[ü\ufffd]f ?punkt|points? de contr[ô\ufffd]le|puntos? de control|\.(?:registry|crypto)keys\b"
+    r"|pr[ü\ufffd]f ?punkt|points? de contr[ô\ufffd]le|puntos? de control"
+    r"|\.(?:registry|crypto)keys\b"
 )
 """In lower case, which is faster to search in a large log than a case-insensitive pattern."""
 _KEY = re.compile(r"\b(?:software|system|hklm:?|hkey_local_machine)\\|cryptographic provider")

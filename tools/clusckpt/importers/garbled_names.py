@@ -4,7 +4,8 @@ Such a name has lost a character, so it cannot be compared: two different keys w
 a key would differ from its own spelling in another file.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+import re
+from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, TypeVar
 
@@ -15,17 +16,21 @@ from clusckpt.files.source_text import (
     REPLACEMENT_CHARACTER,
     decode,
 )
-from clusckpt.importers.backstop import MAX_REPORTED, mentions_checkpoint, with_repeat_count
+from clusckpt.importers.backstop import MAX_REPORTED, with_repeat_count
 from clusckpt.importers.facts import NO_KINDS, Change, Facts, GroupFacts, ResourceFacts, Unread
 
 _REASON: Final = f"the line has {LOST_CHARACTER}"
+_NOT_A_COMMAND: Final = f"this reads as a string or a comment, but the file has {LOST_CHARACTER}"
+_COMMAND: Final = re.compile(
+    r"\s*(?:[^#\s].*;\s*)?(?:Add-ClusterCheckpoint|Set-ClusterOwnerNode)\s", re.IGNORECASE
+)
 _Item = TypeVar("_Item")
 
 
 def with_encoding_as_cause(part: Unread, lines: Sequence[str] = ()) -> Unread:
     """Return an unreadable part, which also names the encoding if its line has lost a character."""
     line = "".join(lines[part.line - 1 : part.line]) if part.line else ""
-    code = (line or part.text).partition(" #")[0]
+    code = re.split(r"\s#", line or part.text)[0]
     if REPLACEMENT_CHARACTER not in code + part.reason and LOST_CHARACTER not in part.reason:
         return part
     reason = _REASON if LOST_CHARACTER in part.reason else f"{part.reason}, and {_REASON}"
@@ -33,12 +38,11 @@ def with_encoding_as_cause(part: Unread, lines: Sequence[str] = ()) -> Unread:
     return replace(part, reason=reason, next_step=next_step)
 
 
-def _lost_quotes(lines: Sequence[str]) -> Iterator[Unread]:
-    """PowerShell accepts typographic quotes. If one is lost, code can look like a string."""
+def _hidden_commands(lines: Sequence[str], known: Container[int | None]) -> Iterator[Unread]:
+    """PowerShell accepts typographic quotes. If one is lost, a command can look like a string."""
     for number, line in enumerate(lines, 1):
-        code, _, comment = line.partition("#")
-        if REPLACEMENT_CHARACTER in code and (code.count('"') % 2 or mentions_checkpoint(comment)):
-            yield Unread(number, cut(line.strip()), _REASON, next_step=ENCODING_ADVICE)
+        if number not in known and _COMMAND.match(line):
+            yield Unread(number, cut(line.strip()), _NOT_A_COMMAND, next_step=ENCODING_ADVICE)
 
 
 def without_garbled_names(facts: Facts, raw: bytes = b"") -> Facts:
@@ -47,8 +51,8 @@ def without_garbled_names(facts: Facts, raw: bytes = b"") -> Facts:
     lines = text.split("\n") if REPLACEMENT_CHARACTER in text else []
     unread = tuple(with_encoding_as_cause(part, lines) for part in facts.unread)
     if facts.script:
-        reported = {part.line for part in unread}
-        unread += tuple(part for part in _lost_quotes(lines) if part.line not in reported)
+        known = {part.line for part in unread} | {change.line for change in facts.changes}
+        unread += tuple(_hidden_commands(lines, known))
     names = [*dict.fromkeys(name for name in _names(facts) if REPLACEMENT_CHARACTER in name)]
     if not names:
         return replace(facts, unread=unread)

@@ -9,6 +9,7 @@ The packages are the stages, and each imports only earlier ones:
 4. `blame` chooses the rule that a rejected line violates.
 5. `decision` runs those stages one after the other, and gives the verdict.
 6. `explanation` shortens a violating trace, and finds what a pass has tested.
+7. `doubts` makes a verdict undecided if the lines do not show enough to support it.
 
 `common` and `verdict` have the types that they share. `evidence` compares the choices of an
 ambiguity with a trace, and `api` has the wrappers that `clusckpt` exports.
@@ -84,13 +85,6 @@ These mechanisms keep the search fast. Traces are in tests/data, and tests in te
   When: the sample rejects a line. Needed by: `realistic/nested-3.jsonl`.
 - `following/bounds/follower.py`: A second pass over the trace keeps more states. When: neither the
   sample nor the superset decides. Needed by: `verdicts/restart-unobserved.jsonl`.
-- `following/missing/inference.py`: Missing events are assumed next to a line. When: the header has
-  `missing`. Needed by: `test_hundreds_of_missing_writes_are_inferred`.
-- `following/missing/backtracking.py`: Missing events are assumed before earlier lines. When:
-  inference fails. Needed by: `test_a_move_is_assumed_before_an_earlier_line`.
-- `following/missing/exhaustive.py`: Every sequence of missing events is tried, which can show a
-  violation. When: in a small cluster, briefly before backtracking, and in full after it. Needed by:
-  `test_a_lost_write_violates_after_an_exhaustive_search`.
 - `decision/open_choices.py`: Choices that no source forbids are tried. When: every reading rejects
   the trace. Needed by: `stored/trace-reading.jsonl`.
 
@@ -128,12 +122,11 @@ from clusckpt.oracle.decision.judgement import (
 )
 from clusckpt.oracle.decision.open_choices import with_open_choices
 from clusckpt.oracle.evidence import Evidence, evidence
-from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
+from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 
 __all__ = [
     "PRODUCT_READINGS",
     "WINDOWS_READINGS",
-    "Assumption",
     "Evidence",
     "Judgement",
     "JudgementKind",

@@ -15,7 +15,6 @@ from clusckpt_model.rules.clause import Where
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.check import InferenceRecord
-from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import ObservedKey, Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -28,7 +27,7 @@ class VerdictKind(StrEnum):
     VIOLATES = "violates"
     """Some line is explained by no run of the model, so it violates a rule."""
     UNDECIDED = "undecided"
-    """There were too many possible states to track."""
+    """The lines show too little, or there were too many possible states to track."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -174,23 +173,14 @@ class Violation:
 
 
 @dataclass(frozen=True, slots=True)
-class Assumption:
-    """Unlogged events that are assumed to have happened right before or after a line."""
-
-    line: int
-    events: tuple[AnyEvent, ...]
-    before: bool
-
-
-@dataclass(frozen=True, slots=True)
 class Report:
     """The result of checking one trace under one reading.
 
     `explained` counts the lines accepted before the first violation or the end. `violations` are in
     trace order; after each, the oracle accepts the observation as a fact and continues. For an
-    undecided verdict, `decisive` describes the further observation that would decide it. `assumed`
-    lists the unlogged events that were needed to explain the trace. `order` has the line numbers,
-    in the accepted order, of each stretch in which that is not the file order. For a history,
+    undecided verdict, `decisive` describes the further observation that would decide it.
+    `order` has the line numbers, in the accepted order, of each stretch in which that is not the
+    file order. For a history,
     `run` has the steps in that order, of which the first `accepted` precede any violation, and
     `inferred` has the failures and failovers of a passing run that no line states.
     """
@@ -200,7 +190,6 @@ class Report:
     explained: int
     violations: tuple[Violation, ...] = ()
     decisive: str = ""
-    assumed: tuple[Assumption, ...] = ()
     order: tuple[tuple[int, ...], ...] = ()
     run: Sequence[TraceLine] | None = field(default=None, compare=False, repr=False)
     accepted: int = field(default=0, compare=False, repr=False)

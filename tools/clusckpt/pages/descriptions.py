@@ -9,9 +9,7 @@ import msgspec
 
 from clusckpt.files.messages import KEEP_KEY_ADVICE, printable
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle import Report
 from clusckpt.oracle.common import Step, input_text, source_of
-from clusckpt.oracle.decision import LOG_MISSING_EVENTS
 from clusckpt.oracle.explanation import describe_observation
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name
 from clusckpt.pages.causes import CauseText
@@ -20,7 +18,7 @@ from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ToldLine, ViolationRecord
+from clusckpt_spec.formats.check import OtherRuleRecord, ToldLine, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
 from clusckpt_spec.register import RuleID
@@ -233,15 +231,6 @@ def describe_time(line: TraceLine) -> str:
 def describe_other_rule(other: OtherRule | OtherRuleRecord) -> str:
     """Name the second rule that could be the violated one, and how to find out."""
     return str(OtherRule(RuleID(other.rule), other.decisive))
-
-
-def log_assumptions(report: Report) -> Iterator[AssumptionRecord]:
-    """Yield the unlogged events that a report assumes."""
-    for assumed in report.assumed:
-        place = f"just {'before' if assumed.before else 'after'} line {assumed.line}"
-        described = "; ".join(map(describe_event, assumed.events))
-        text = f"an unlogged event, {place}: {described}"
-        yield AssumptionRecord("unlogged events", assumed.line, text, LOG_MISSING_EVENTS)
 
 
 RECREATED_KEY_ADVICE: Final = (

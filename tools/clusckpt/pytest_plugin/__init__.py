@@ -44,12 +44,12 @@ DEFAULT_READING: Final = "windows-observed"
 _OPTION = "--clusckpt-reading"
 _INI = "clusckpt_reading"
 _SWITCHES: Final = {
-    "clusckpt_fail_undecided": "fail a test that checkpoint_oracle cannot decide, or that gives it "
-    "no result to check (default: warn)",
+    "clusckpt_fail_undecided": "fail a test that checkpoint_oracle cannot decide, or that shows "
+    "nothing (default: true; false in the ini file gives a warning)",
     "clusckpt_assume_failures": "let checkpoint_oracle assume that a resource that is observed as "
     "Failed may have failed for a reason of its own",
-    "clusckpt_strict": "let checkpoint_oracle check only the ordinary run, so that a test fails "
-    "if it passes only under an assumption",
+    "clusckpt_strict": "let checkpoint_oracle check only the ordinary run, so that a test "
+    "violates a rule if only a slow cluster or an unseen event explains it",
 }
 """The help for each switch, by its ini name. Its command-line option has hyphens."""
 
@@ -96,7 +96,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini(_INI, f"default readings for {_OPTION}", type="args", default=[])
     for name, description in _SWITCHES.items():
         group.addoption(f"--{name.replace('_', '-')}", action="store_true", help=description)
-        parser.addini(name, description, type="bool", default=False)
+        parser.addini(name, description, type="bool", default=name == "clusckpt_fail_undecided")
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -4,9 +4,8 @@ A call is passed on as given, with three conversions: a key loses its hive, a di
 `RawValue`, and the keywords of `CheckpointMachine` become positional if the method has others.
 """
 
-from collections.abc import AsyncGenerator, Awaitable, Generator, Iterable, Mapping, Sequence
-from concurrent.futures import Future
-from contextlib import AbstractAsyncContextManager, AbstractContextManager, suppress
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from inspect import Parameter, isfunction
 from os import PathLike, fspath
 from typing import Any, Final, NamedTuple
@@ -37,14 +36,6 @@ FIELDS: Final = {name: fields for name, (_, fields) in ALL_OPERATIONS.items()} |
 """For each operation, the fields of its event that are its arguments."""
 
 _FIELD_OF_KEYWORD: Final = {"root": "input", "container": "input", "subkey": "key"}
-_LAZY_RESULTS: Final = (
-    Awaitable,
-    Future,
-    Generator,
-    AsyncGenerator,
-    AbstractContextManager,
-    AbstractAsyncContextManager,
-)
 _POSITIONAL: Final = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
 
 _Place = int | str
@@ -212,12 +203,6 @@ def is_inherited(call: Call) -> bool:
         *vars(Copier).values(),
         *vars(MemoryCopier).values(),
     )
-
-
-def may_work_later(result: object) -> bool:
-    """Return whether a result, such as a coroutine, does the work of its call when it is used."""
-    # Until Python 3.13, a `Path` is a context manager that does nothing.
-    return isinstance(result, _LAZY_RESULTS) and not isinstance(result, PathLike)
 
 
 def is_refusal(result: object) -> bool:

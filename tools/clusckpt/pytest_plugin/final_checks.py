@@ -100,14 +100,10 @@ class CheckedTest:
     def _record_notes(self) -> None:
         item = self._item
         oracle = self._oracle
-        self._remove_properties(summary.ASSUMPTION_PROPERTY, summary.SURVIVAL_PROPERTY)
-        # Here an internal error fails the test, so a conditional pass never looks plain.
-        for found in oracle.all_assumptions:
-            text = f"{item.nodeid}: assumed {found.text}; record {found.decisive}"
-            item.user_properties.append((summary.ASSUMPTION_PROPERTY, text))
+        self._remove_properties(summary.SURVIVAL_PROPERTY)
         for note in oracle.notes:
             summary.add_general_note(item, note)
-        for note in (*oracle.configuration_notes, *oracle.omission_notes):
+        for note in oracle.configuration_notes:
             summary.add_note(item, note)
         # A note must never fail a test, even if working it out does.
         with secondary_output("find the writes that had to survive") as attempt:

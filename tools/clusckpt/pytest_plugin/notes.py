@@ -1,16 +1,13 @@
 """Notes for pytest's summary about a test that may not check what its author configured."""
 
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
-from typing import Final, NamedTuple, get_args
+from typing import Final, NamedTuple
 
-from clusckpt.files.messages import listed, quoted
+from clusckpt.files.messages import quoted
+from clusckpt.oracle.doubts import CHECKPOINT_THE_KEY, WRITE_THAT_SURVIVES, Writes
 from clusckpt.testkit.systems.small_cluster import SmallCluster
-from clusckpt_model.names import FoldedPath, InvalidPath, lies_under
-from clusckpt_model.registry import key_path
-from clusckpt_spec.formats import events
-from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.trace import Header, Trace
+from clusckpt_spec.readings import Reading
 
 NOTHING_TESTED: Final = (
     "nothing was tested because no result was recorded; pass saw() a return value "
@@ -25,6 +22,17 @@ _SHORTER_TEST: Final = (
     "split the test into shorter ones, or save checkpoint_oracle.text() in a file and run "
     "clusckpt check --budget 10 on it"
 )
+_FOR_SAW: Final = {
+    "--strict": "--clusckpt-strict",
+    '"whole_tree": true': "whole_tree=True",
+    '"exact": false': "exact=False",
+    CHECKPOINT_THE_KEY: "name your key with the checkpoint_cluster marker",
+}
+_FOR_WATCH: Final = {
+    WRITE_THAT_SURVIVES: "call wait() between the write and a crash() or fail(), or call move()",
+}
+"""The advice for a log, with what replaces it in a test."""
+
 _TIME_FIELDS: Final = ("skew", "capture_delay", "pending_timeout")
 
 
@@ -38,24 +46,17 @@ class FallbackCluster(NamedTuple):
 def advice_for_a_test(why: str, *, is_watched: bool) -> str:
     """Return why a trace is undecided, without advice that only the author of a log can follow."""
     problem, _, advice = why.partition(_ADVICE)
+    if not advice:
+        for old, new in (_FOR_SAW | _FOR_WATCH if is_watched else _FOR_SAW).items():
+            why = why.replace(old, new)
+        return why
     # pytest has no option for the budget, and `watch` chooses what to record.
-    is_for_logs = advice and (is_watched or "--budget" in advice)
+    is_for_logs = is_watched or "--budget" in advice
     return f"{problem}{_ADVICE}{_SHORTER_TEST}" if is_for_logs else why
 
 
 def trace_notes(traces: Sequence[Trace]) -> Iterator[str]:
     """Yield the notes on all traces of one test."""
-    if keys := keys_if_all_outside(traces):
-        roots = dict.fromkeys(
-            root.key
-            for trace in traces
-            for resource in trace.header.cluster.resources
-            for root in resource.registry_checkpoints
-        )
-        yield (
-            f"the test wrote only outside every checkpoint: it wrote {listed(keys)}, and the "
-            f"checkpoints are {listed(roots)}; name your key with the checkpoint_cluster marker"
-        )
     for trace in traces:
         if all(line.at is None for line in trace.lines):
             for name in _TIME_FIELDS:
@@ -63,12 +64,49 @@ def trace_notes(traces: Sequence[Trace]) -> Iterator[str]:
                     yield f"the header's {quoted(name)} does not apply, because no event has a time"
 
 
-def keys_if_all_outside(traces: Sequence[Trace]) -> list[str]:
-    """Return the written keys if every write was outside every checkpoint, and otherwise none."""
-    if any(map(_writes_to_a_checkpoint, traces)):
-        return []
-    calls = (line.event for trace in traces for line in trace.lines)
-    return [*dict.fromkeys(call.key for call in calls if isinstance(call, events.RegistryWrite))]
+def why_no_write_had_to_survive(traces: Sequence[Writes], readings: Sequence[Reading]) -> str:
+    """Return the reason with its remedy, or "" if one had to, or none was under a checkpoint."""
+    changed = [writes for writes in traces if writes.has_change]
+    endings = {ending for writes in changed for ending in writes.endings}
+    # One reading that allows the loss is enough for a pass.
+    if any(all(_captures(reading, ending) for reading in readings) for ending in endings):
+        return ""
+    if endings and any(reading.may_skip_capture for reading in readings):
+        return "the reading never requires a capture; to test one, select another reading"
+    if endings:
+        return (
+            "the resource stopped before the write had to be captured; to test that it survives, "
+            "call wait() before crash() or another stop"
+        )
+    return _why_no_start_follows(traces, changed)
+
+
+def _why_no_start_follows(traces: Sequence[Writes], changed: Sequence[Writes]) -> str:
+    if any(writes.has_discarded_write for writes in changed):
+        return (
+            "its checkpoint, root or stored copy was removed or replaced; to test that it "
+            "survives, call move() before that, or wait() before back_up()"
+        )
+    if changed:
+        return (
+            "no start followed the write; to test that it survives, call move() to another node, "
+            "or offline() and online()"
+        )
+    if any(writes.has_counted_write for writes in traces):
+        return "the write changed nothing; to test that it survives, write a new value"
+    if any(writes.first_write and not writes.keys_if_all_outside for writes in traces):
+        return (
+            "the resource was offline or on another node; to test an online change, call online() "
+            "first, and write on its node"
+        )
+    return ""
+
+
+def _captures(reading: Reading, ending: str) -> bool:
+    """Return whether a change must be stored if one of `Writes.endings` follows it."""
+    if ending == "stop" and reading.saves_at_offline:
+        return True
+    return reading.captures_immediately or (ending == "wait" and not reading.may_skip_capture)
 
 
 def watch_notes(system: object, header: Header) -> Iterator[str]:
@@ -83,32 +121,3 @@ def watch_notes(system: object, header: Header) -> Iterator[str]:
         yield 'the header\'s "conform" does not apply to watch, which replaces it'
     if getattr(system, "excluded_inputs", None):
         yield "excluded_inputs does not apply to watch, which checks every call that the test makes"
-
-
-def _writes_to_a_checkpoint(trace: Trace) -> bool:
-    """Return whether a write can have changed a key container, or a root or something below it."""
-    roots = [*checkpoint_roots(trace)]
-    for line in trace.lines:
-        event = line.event
-        if isinstance(event, events.CryptGenKey):
-            return True
-        if isinstance(event, events.RegistryWrite):
-            key = key_path(event.key, event.view, trace.header.cluster.platform)
-            deletes_subkeys = isinstance(event, events.RegDeleteTree)
-            for root in roots:
-                if lies_under(root, key) or (deletes_subkeys and lies_under(key, root)):
-                    return True
-    return False
-
-
-def checkpoint_roots(trace: Trace) -> Iterator[FoldedPath]:
-    """Yield the roots in the header, and in both views every key that a control code names."""
-    cluster = trace.header.cluster
-    for resource in cluster.resources:
-        for root in resource.registry_checkpoints:
-            yield key_path(root.key, root.view, cluster.platform)
-    for line in trace.lines:
-        if isinstance(line.event, events.ClusterResourceControl) and line.event.input:
-            for view in get_args(View):
-                with suppress(InvalidPath):
-                    yield key_path(line.event.input, view, cluster.platform)

@@ -15,8 +15,6 @@ PROPERTY_NAME: Final = "clusckpt"
 MACHINE_PROPERTY: Final = "clusckpt_machine"
 """The name of the user property that holds what a run of a `CheckpointMachine` covered."""
 
-ASSUMPTION_PROPERTY: Final = "clusckpt_assumption"
-"""The name of the user property that holds one assumption under which a trace conforms."""
 
 NOTE_PROPERTY: Final = "clusckpt_note"
 """The name of the user property that holds one note on what a pass does not cover."""
@@ -28,10 +26,7 @@ Properties = Sequence[tuple[str, object]]
 """The user properties of one test."""
 
 _NO_SURVIVOR: Final = "no write had to survive"
-_ASSUMED: Final = "passed under an assumption"
 _KINDS: Final = {
-    "a read could not show a loss": "a read could not show a loss",
-    "wrote only outside every checkpoint": "wrote only outside every checkpoint",
     "extra subkeys were not checked": "extra subkeys were not checked",
     "counts as a helper": "an undeclared method was not checked",
     "key containers do not apply": "key containers were not checked",
@@ -41,7 +36,6 @@ _KINDS: Final = {
 """The short form of each kind of note, by a phrase in its text. Any other note is its own kind."""
 
 _VERBOSE_ADVICE: Final = "use -v for every test with its reason and remedy, and for the rule IDs"
-_STRICT_ADVICE: Final = "to fail a test that needs an assumption, use --clusckpt-strict"
 
 
 def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
@@ -101,11 +95,7 @@ def _verdict_lines(properties: Properties, *, verbose: bool) -> Iterator[str]:
     if not traces:
         return
     verdicts = Counter(verdict for verdict, _, _ in traces)
-    assumed = _values(properties, ASSUMPTION_PROPERTY)
-    but = {"conforms": f" (only under {counted(len(assumed), 'assumption')})"} if assumed else {}
-    counts = ", ".join(
-        f"{number} {verdict}{but.get(verdict, '')}" for verdict, number in sorted(verdicts.items())
-    )
+    counts = ", ".join(f"{number} {verdict}" for verdict, number in sorted(verdicts.items()))
     yield f"{counted(len(traces), 'trace')} checked: {counts}"
     rules = {rule for _, _, listed in traces for rule in listed.split(", ") if rule}
     names = f": {', '.join(sorted(rules))}" if rules and verbose else ""
@@ -126,8 +116,6 @@ def _note_lines(tests: Sequence[tuple[str, Properties]], *, verbose: bool) -> It
             continue
         for test, texts in by_test.items():
             yield from (f"{test}: {text}" for text in texts)
-        if kind == _ASSUMED:
-            yield _STRICT_ADVICE
     if is_shortened:
         yield _VERBOSE_ADVICE
 
@@ -139,5 +127,3 @@ def _notes(test: str, properties: Properties) -> Iterator[tuple[str, str]]:
         yield next((kind for phrase, kind in _KINDS.items() if phrase in text), text), text
     for note in _values(properties, SURVIVAL_PROPERTY):
         yield _NO_SURVIVOR, f"{_NO_SURVIVOR} a start: {note.partition(': ')[0]}"
-    for note in _values(properties, ASSUMPTION_PROPERTY):
-        yield _ASSUMED, note.removeprefix(f"{test}: ")

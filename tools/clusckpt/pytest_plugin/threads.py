@@ -9,6 +9,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
+from inspect import isfunction
 from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
 
@@ -27,7 +28,7 @@ def _start(start: Callable[[Thread], None], self: Thread) -> None:
 
 
 def _thread_class() -> type:
-    *_, real, _ = type(threading.main_thread()).__mro__
+    *_, real, _ = type(threading.enumerate()[0]).__mro__
     return real
 
 
@@ -44,11 +45,11 @@ def unmocked_threads() -> Iterator[None]:
 
 @contextmanager
 def _recording_starts() -> Iterator[None]:
-    """Record which thread starts which, unless the test has replaced `Thread.start`."""
+    """Record which thread starts which, unless the test has replaced `Thread.start` by a mock."""
     thread_class = _thread_class()
     start = vars(thread_class)["start"]
     with ExitStack() as undo:
-        if getattr(start, "__globals__", None) is vars(threading):
+        if isfunction(start):
             wrap_function(thread_class, "start", _start, undo)
         yield
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 import msgspec
 
 from clusckpt.oracle import Violation
+from clusckpt.oracle.doubts import Writes
 from clusckpt.pages.abbreviation import counted_runs, numbered_part
 from clusckpt.testkit.exclusions import is_plain, kinds_of
 from clusckpt.testkit.systems.methods import arguments_of, method_of
@@ -90,11 +91,24 @@ def regression_test(trace: Trace, factory: str) -> list[str]:
     for loop, (_, *arguments), (name, *_) in _loops(rows):
         call = f"system.{name}({', '.join(arguments)})"
         body += [f"{loop}:", f"    {call}"] if loop else [call]
+    if _may_show_nothing(trace):
+        first = literal(trace.header.cluster.resources[0].name)
+        body += [
+            "# No write above has to survive, so this start keeps a pass from being undecided.",
+            f"checkpoint_oracle.watch({factory}, cluster).online({first})",
+        ]
     body += ["checkpoint_oracle.check()", "checkpoint_oracle.warn(fail=True)  # if it is undecided"]
     if any("RawValue(" in line for line in body):
         body.insert(0, f"from {RawValue.__module__} import RawValue")
     head = "def test_regression(checkpoint_oracle, checkpoint_cluster):"
     return [head, *(f"    {line}" for line in body)]
+
+
+def _may_show_nothing(trace: Trace) -> bool:
+    """Return whether a correct system may lose every write of a trace, or need not copy any."""
+    writes = Writes(trace.header).follow_all(trace.lines)
+    may_lose = "failure" in writes.endings or (writes.has_faults and writes.has_counted_write)
+    return bool(trace.header.cluster.resources and (may_lose or writes.keys_if_all_outside))
 
 
 def _loops(rows: Sequence[Sequence[object]]) -> Iterator[tuple[str, list[str], Sequence[object]]]:

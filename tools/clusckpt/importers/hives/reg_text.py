@@ -186,7 +186,9 @@ def read_reg(raw: bytes, path: str) -> RegExport:
     if not exported:
         if lost := next((part for part in parser.unread if LOST_CHARACTER in part.reason), None):
             # A review goes on without this file.
-            raise NoUsableData(path, lost.line, LOST_CHARACTER, "UTF-8 or UTF-16", ENCODING_ADVICE)
+            error = NoUsableData(path, lost.line, LOST_CHARACTER, "Unicode", ENCODING_ADVICE)
+            error.unread = (lost,)
+            raise error
         raise _input_error(path, None, "no readable key")
     return RegExport(build_tree(parser.top), exported, tuple(parser.unread))
 

@@ -48,7 +48,6 @@ def report_of(result: FollowerResult) -> Report:
         result.explained,
         tuple(map(violation_of, result.rejections)),
         result.why_undecided,
-        result.assumed,
     )
     return report if result.run is None else report.of_run(result.run)
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from clusckpt.oracle.common.budget import spend
 from clusckpt_model.logs import moments
-from clusckpt_model.logs.moments import NEVER, Moment, Place, by_end
+from clusckpt_model.logs.moments import NEVER, Moment, Place
 from clusckpt_model.names import Folded, FoldedPath
 from clusckpt_spec.formats.events import InternalEvent, Observe
 from clusckpt_spec.formats.trace import TraceLine
@@ -148,37 +148,6 @@ class Ordering:
             for indexes, (count, left_out) in zip(self._chains, prefix, strict=True)
             for place in chain(left_out, range(count, len(indexes)))
         )
-
-
-def windows(steps: Sequence[Step]) -> Iterator[tuple[Step, ...]]:
-    """Split a possible order wherever every step before precedes every step after."""
-    if not steps:
-        return
-    # On each side of a cut, only the extreme steps of two clocks need to be compared.
-    ends = accumulate(([step] for step in steps), _latest_ends)
-    begins = [*accumulate(([step] for step in reversed(steps)), _earliest_begins)]
-    start = 0
-    for stop, (before, after) in enumerate(zip(ends, [*begins[-2::-1], []], strict=True), 1):
-        if all(precedes(first, second) for first in before for second in after):
-            yield tuple(steps[start:stop])
-            start = stop
-
-
-def _latest_ends(known: list[Step], new: list[Step]) -> list[Step]:
-    return _first_of_two_clocks(
-        sorted(known + new, key=lambda step: (by_end(step.moment), step.rank), reverse=True)
-    )
-
-
-def _earliest_begins(known: list[Step], new: list[Step]) -> list[Step]:
-    return _first_of_two_clocks(
-        sorted(known + new, key=lambda step: (step.moment.early, step.rank))
-    )
-
-
-def _first_of_two_clocks(steps: list[Step]) -> list[Step]:
-    """Return the first step, and the first one with another clock, to which the skew applies."""
-    return [steps[0], *[step for step in steps if step.moment.clock != steps[0].moment.clock][:1]]
 
 
 def reordered_stretches(numbers: Sequence[int]) -> Iterator[tuple[int, ...]]:

@@ -11,7 +11,7 @@ choices of such a system consistent over many traces.
 """
 
 from clusckpt.oracle.decision import causes
-from clusckpt.oracle.decision.advice import LOG_MISSING_EVENTS, crash_after_stop, longer_time
+from clusckpt.oracle.decision.advice import crash_after_stop, longer_time
 from clusckpt.oracle.decision.judgement import judge_prepared
 from clusckpt.oracle.decision.live import LiveCheck, Reconsider
 from clusckpt.oracle.decision.open_choices import (
@@ -26,7 +26,6 @@ from clusckpt.oracle.decision.result import Decision
 from clusckpt.oracle.decision.whole_trace import BudgetedLines, decide
 
 __all__ = [
-    "LOG_MISSING_EVENTS",
     "BudgetedLines",
     "ChoicesUntried",
     "Decision",

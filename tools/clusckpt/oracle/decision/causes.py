@@ -1,4 +1,4 @@
-"""Say what a conforming trace assumes, if the ordinary run does not explain it.
+"""Say what would explain a trace that the rules allow, if the ordinary run does not.
 
 There is always an assumption, and it gives the ordinary run's violation. Its cause is named only if
 the ordinary run with just that cause explains the whole trace, within a small budget.
@@ -6,7 +6,7 @@ the ordinary run with just that cause explains the whole trace, within a small b
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import groupby, islice, pairwise
@@ -18,7 +18,6 @@ from clusckpt.oracle.common.budget import BASE_UNITS, OutOfWork, spend, work_bud
 from clusckpt.oracle.decision.advice import NOTHING, Gaps
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.passes import Findings, ordinary_report
-from clusckpt.oracle.preparation.accepted_run import accepted_lines
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.preparation.resource_failures import is_failure
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
@@ -44,40 +43,13 @@ def finding(report: Report) -> str:
     return f"line {violation.line} violates {violation.rule} (got {violation.got})"
 
 
-def assumptions(
-    trace: PreparedTrace, ordinary: Report, accepted: Report, logged: Sequence[AssumptionRecord]
-) -> list[AssumptionRecord]:
-    """Return the assumptions under which a trace conforms, although it is no ordinary run.
-
-    Args:
-        trace: the lines and the rulebook.
-        ordinary: the report of its ordinary run, which does not conform.
-        accepted: the report of the full search, which does.
-        logged: the unlogged events that the full search assumed.
-    """
-    named = None
-    if ordinary.violation:
-        lines = accepted_lines(trace.lines, accepted)
-        named = _causes_within_budget(
-            trace, lines, ordinary, is_rewritten=bool(logged or accepted.run)
-        )
-    # The accepted run of an incomplete log can contain the unusual step itself, such as a late
-    # restart. It then needs neither a cause nor a missing event, but the log is still not ordinary.
-    has_explanation = bool(named or logged)
-    if named is None or ordinary.violation is None or not has_explanation:
-        return [*_with_advice(trace, logged), unnamed(trace, ordinary)]
-    if logged:
-        line = ordinary.violation.line
-        *earlier, last = [entry for entry in logged if entry.line <= line] or logged
-        named = [*earlier, _otherwise(last, ordinary), *logged[len(earlier) + 1 :], *named]
-    return _with_advice(trace, named)
-
-
-def _with_advice(
-    trace: PreparedTrace, records: Sequence[AssumptionRecord]
-) -> list[AssumptionRecord]:
-    advice = str(Gaps(trace)) if records else ""
-    return [structs.replace(record, decisive=advice) for record in records]
+def assumptions(trace: PreparedTrace, ordinary: Report) -> list[AssumptionRecord]:
+    """Return what would explain a trace that the rules allow, but its `ordinary` run does not."""
+    named = _causes_within_budget(trace, ordinary) if ordinary.violation else None
+    if not named:
+        return [unnamed(trace, ordinary)]
+    advice = str(Gaps(trace))
+    return [structs.replace(record, decisive=advice) for record in named]
 
 
 def unnamed(trace: PreparedTrace, ordinary: Report) -> AssumptionRecord:
@@ -107,9 +79,7 @@ def suggestion(found: Findings) -> str:
         lenient = replace(trace, header=structs.replace(trace.header, capture_delay=None))
         if GuardSearch(lenient, is_ordinary=False).refuted_line:
             return ""
-    named = _causes_within_budget(
-        trace, ordinary.run or trace.lines, ordinary, is_rewritten=bool(ordinary.run)
-    )
+    named = _causes_within_budget(trace, ordinary)
     if not named:
         return ""
     causes = ", and ".join(record.text.partition(_OTHERWISE)[0] for record in named)
@@ -119,17 +89,11 @@ def suggestion(found: Findings) -> str:
     )
 
 
-def _causes_within_budget(
-    trace: PreparedTrace, lines: Iterable[TraceLine], ordinary: Report, *, is_rewritten: bool
-) -> list[AssumptionRecord] | None:
-    first = list(islice(lines, MAX_LINES + 1))
+def _causes_within_budget(trace: PreparedTrace, ordinary: Report) -> list[AssumptionRecord] | None:
+    first = list(islice(trace.lines, MAX_LINES + 1))
     if len(first) <= MAX_LINES:
         with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
-            if not trace.header.missing:
-                return _assumed_causes(replace(trace, lines=list(trace.lines)), ordinary)
-            return _assumed_causes(
-                replace(trace, lines=first, history=None), None if is_rewritten else ordinary
-            )
+            return _assumed_causes(replace(trace, lines=first), ordinary)
     return None
 
 
@@ -145,14 +109,12 @@ class _Cause:
     record: AssumptionRecord
 
 
-def _assumed_causes(trace: PreparedTrace, report: Report | None) -> list[AssumptionRecord] | None:
+def _assumed_causes(trace: PreparedTrace, report: Report) -> list[AssumptionRecord] | None:
     """Assume one cause for each violation in turn, and return the records of those causes.
 
     For example, a late capture may explain line 5, and then a slow start line 9. The result is None
-    unless the trace conforms with all of them. `report` is the ordinary run's, if that is known.
+    unless the trace conforms with all of them. `report` is the ordinary run's.
     """
-    if report is None:
-        report = _report(trace)
     records = list[AssumptionRecord]()
     while report.violation is not None and len(records) < MAX_CAUSES:
         cause = next(_CauseFinder(trace, report.violation).causes(), None)
@@ -212,7 +174,7 @@ class _CauseFinder:
         if any(line.at is not None for line in self._earlier):
             yield self._cause(
                 "late capture",
-                f"a change was not captured in {_duration(self._shown_delay())}",
+                f"a change was not captured in {duration(self._shown_delay())}",
                 late_captures=True,
             )
 
@@ -301,10 +263,10 @@ class _CauseFinder:
         return _Cause(replace(self._trace, exceptions=replace(exceptions, slow=slow)), record)
 
 
-def _duration(seconds: float) -> str:
+def duration(seconds: float) -> str:
     """Return a time in round units.
 
-    >>> _duration(86399), _duration(60), _duration(0.5)
+    >>> duration(86399), duration(60), duration(0.5)
     ('24 hours', '60 seconds', '0.5 seconds')
     """
     for unit, size in (("hours", 3600), ("minutes", 60)):

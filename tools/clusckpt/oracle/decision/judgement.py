@@ -1,7 +1,7 @@
 """Check a trace under several readings in one pass, and combine their verdicts."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
@@ -55,13 +55,33 @@ class Judgement:
 
     `deciding` names the readings that determine the verdict. If none of them explains the trace,
     `open_choices` lists the choices with which one would, and `all_tried` is whether every
-    combination was tried.
+    combination was tried. `undoubted` is the judgement that `doubted` has made undecided.
     """
 
     reports: Mapping[str, Report]
     deciding: tuple[str, ...]
     open_choices: tuple[OpenChoice, ...] = ()
     all_tried: bool = True
+    undoubted: "Judgement | None" = field(default=None, compare=False, repr=False)
+
+    def doubted(self, reason: str) -> "Judgement":
+        """Return this judgement as undecided, unless the reason is empty. Violations are kept."""
+        if not reason:
+            return self
+        has_passed = any(self.reports[name].passed for name in self.deciding)
+        kind = VerdictKind.CONFORMS if has_passed else self.deciding_report.kind
+        reports = {
+            name: replace(report, kind=VerdictKind.UNDECIDED, decisive=reason)
+            if report.kind is kind
+            else report
+            for name, report in self.reports.items()
+        }
+        return replace(self, reports=reports, open_choices=(), undoubted=self)
+
+    @property
+    def by_the_rules(self) -> "Judgement":
+        """Whether the rules allow the trace, however little it shows."""
+        return self.undoubted or self
 
     @property
     def consistent(self) -> tuple[str, ...]:
@@ -137,7 +157,7 @@ def reports_by_reading(
     traces: Sequence[PreparedTrace], *, keep_going: bool = False
 ) -> dict[str, Report]:
     """Return the report on one trace under each of some readings. The lines are read once."""
-    if len(traces) <= 1 or _has_times(traces[0]):
+    if len(traces) <= 1 or _needs_whole_trace(traces[0]):
         return {trace.rules.reading.name: _report(trace, keep_going=keep_going) for trace in traces}
     followers = {
         trace.rules.reading.name: follower_for(trace.header, trace.rules, keep_going=keep_going)
@@ -157,13 +177,14 @@ def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Repor
     return with_causes(trace, _report(trace))
 
 
-def _has_times(trace: PreparedTrace) -> bool:
-    return bool(trace.history) or trace.header.capture_delay is not None
+def _needs_whole_trace(trace: PreparedTrace) -> bool:
+    header = trace.header
+    return bool(trace.history or header.missing) or header.capture_delay is not None
 
 
 def _report(trace: PreparedTrace, *, keep_going: bool = False) -> Report:
-    """Like `full_report`, but without times it reads the lines once, and counts every one."""
-    if _has_times(trace):
+    """Like `full_report`, but if it can, it reads the lines once, and counts every one."""
+    if _needs_whole_trace(trace):
         return full_report(trace, keep_going=keep_going)
     follower = follower_for_any_rules(trace.header, trace.rules, keep_going=keep_going)
     return report_of(follower.follow_all(trace.lines))

@@ -31,6 +31,7 @@ class LiveCheck:
     """A growing trace, with one follower of the full search for each rulebook of a policy.
 
     In a history, a later line can belong before an earlier one, so its lines are only collected.
+    So are those of a log with missing events, which no follower can reject.
     """
 
     def __init__(
@@ -52,7 +53,7 @@ class LiveCheck:
         self._reconsider = reconsider
         self.rulebooks = {rules.reading.name: rules for rules in policy.rulebooks}
         self.lines: list[TraceLine] = []
-        self.is_history = header.skew is not None
+        self.is_history = header.skew is not None or bool(header.missing)
         self._values = ValueNames(header)
         self._learnt = 0
         self._verdicts: dict[str, Report] = {}

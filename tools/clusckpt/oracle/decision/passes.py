@@ -24,15 +24,13 @@ from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.likely_order import (
     Attempt,
     CountedLines,
-    NewFollower,
     in_likely_order,
 )
+from clusckpt.oracle.decision.missing_events import with_missing_events
 from clusckpt.oracle.following.factory import FollowerFactory, follower_for, follower_for_any_rules
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt.oracle.following.ordinary.unfinished import unfinished_work
-from clusckpt.oracle.preparation.accepted_run import accepted_lines
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
-from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.logs.cluster import capture_seconds
@@ -94,8 +92,7 @@ class Findings:
         """The lines as the pass that gave the verdict followed them."""
         trace = self.trace
         report = self.report
-        lines = report.run or with_capture_delay(trace, trace.lines, is_ordinary=self.full is None)
-        return [*accepted_lines(lines, report)] if report.assumed else lines
+        return report.run or with_capture_delay(trace, trace.lines, is_ordinary=self.full is None)
 
 
 def _attempt(found: Findings, create: Callable[..., OrdinaryFollower]) -> Attempt:
@@ -230,23 +227,20 @@ def full_report(
     trace: PreparedTrace, *, keep_going: bool = False, search: GuardSearch | None = None
 ) -> Report:
     """Return the verdict on every run that the rules allow, in the current budget."""
+    report = _complete_report(trace, keep_going=keep_going, search=search)
+    return with_missing_events(trace, report) if trace.header.missing else report
+
+
+def _complete_report(
+    trace: PreparedTrace, *, keep_going: bool, search: GuardSearch | None
+) -> Report:
     new = partial(follower_for_any_rules, trace.header, trace.rules, keep_going=keep_going)
-    if trace.header.missing and trace.history:
-        return _with_missing_events(trace, trace.history, new)
     attempt = None
     if starts_with_followers(trace):
         attempt = in_likely_order(trace, new, is_ordinary=False)
         if not attempt.times_matter:
             return attempt.report
     return (search or GuardSearch(trace, is_ordinary=False)).report(new, attempt)
-
-
-def _with_missing_events(trace: PreparedTrace, history: History, create: NewFollower) -> Report:
-    """The guards cannot assume an event, so they can only show that none is needed."""
-    search = GuardSearch(trace, is_ordinary=False) if history.is_timed else None
-    if search and search.has_run and (result := search.result(create)) and not result.rejection:
-        return report_of(result)
-    return report_of(create().follow_incomplete(history.ways))
 
 
 _Pass = Callable[[Findings], None]

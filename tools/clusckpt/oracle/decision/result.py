@@ -22,7 +22,7 @@ class Decision:
         judgement: the report under each reading.
         findings: what the passes found under each deciding reading.
         assumptions: what a pass needs beyond the ordinary run. `decide` lists assumed failures,
-            and `checking.decision` describes the rest.
+            and `doubts` describes the rest.
         errors: the requests that are taken as refused, or as carried out despite their error.
     """
 
@@ -51,6 +51,12 @@ class Decision:
         if not passed:
             return ()
         return tuple(sorted((*min(passed, key=len), *self.errors), key=lambda found: found.before))
+
+    @property
+    def passing(self) -> Findings:
+        """The findings under a reading that passes the trace, preferably by its ordinary run."""
+        passed = [found for found in self.findings.values() if found.report.passed]
+        return max(passed, key=lambda found: found.ordinary.passed, default=self.deciding)
 
     @property
     def deciding(self) -> Findings:

@@ -5,8 +5,6 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
-from msgspec import structs
-
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import is_out_of_work
 from clusckpt.oracle.explanation.refutable import has_service_status
@@ -67,25 +65,20 @@ def verdict_basis(
     required: frozenset[RuleID] = frozenset(),
     *,
     excused: Mapping[int, frozenset[RuleID]] | None = None,
-    needs_values: bool = False,
 ) -> VerdictBasis | None:
     """Return what a conforming trace tested, within a cost limit, or None if it violates a rule.
 
     Args:
         header: the cluster at the start.
-        lines: the events with their statuses and observations, in the order that they happened,
-            including any that were assumed to be missing from the log.
+        lines: the events with their statuses and observations, in the order that they happened.
         rules: the rulebook of a reading that explains them.
         create: creates the follower that accepted them.
         required: until these rules are tested, only the work budget limits the cost.
         excused: by line, the rules that it violates without an assumption. It tests none of them.
-        needs_values: whether a key that only exists tests no rule.
     """
-    coverage = RuleCoverage(header, lines, needs_values=needs_values)
+    coverage = RuleCoverage(header, lines)
     watcher = _BasisWatcher(coverage, rules, required, excused or {})
-    report = report_of(
-        follow_watched(create(structs.replace(header, missing=()), rules), lines, [watcher])
-    )
+    report = report_of(follow_watched(create(header, rules), lines, [watcher]))
     # A follower can also be undecided at or after a logged capture that its rules do not allow.
     is_stuck = report.kind is VerdictKind.UNDECIDED and watcher.has_capture
     if report.violation or (is_stuck and not (rules.harmless_captures or is_out_of_work())):

@@ -13,7 +13,7 @@ with `follower`, which has the loop, and `explicit.line`, which applies a line t
 
 Despite its name, `FactoredFollower` is not in `factored`, which has only its base class.
 
-`missing` extends them to logs that omit events, and `factory` chooses one for a trace.
+`factory` chooses one for a trace, and `impossible` finds what no event at all can explain.
 `rejection` has what they return: the observed and the allowed values, but no rule.
 """
 

@@ -6,12 +6,9 @@ and after every event.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import partial
-from operator import attrgetter
-from typing import Final, Generic, Self, TypeVar, cast
+from typing import Final, Generic
 
 from msgspec.structs import replace
 
@@ -27,15 +24,6 @@ from clusckpt.oracle.common.candidates import (
 from clusckpt.oracle.common.partial_order import ONLINE
 from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.following.explicit.state_set import ExplicitStates, States
-from clusckpt.oracle.following.missing.backtracking import backtrack
-from clusckpt.oracle.following.missing.exhaustive import can_enumerate, shortest_run
-from clusckpt.oracle.following.missing.log import IncompleteLog
-from clusckpt.oracle.following.missing.run import (
-    ExplainedLine,
-    apply_lines,
-    apply_with_inference,
-    assumptions_of,
-)
 from clusckpt.oracle.following.rejection import FollowerResult, Rejection, broken_guard
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.initial import initial_state
@@ -51,17 +39,6 @@ MAX_VIOLATIONS: Final = 100
 """A follower stops after this many violations."""
 
 
-VARIANTS_WITH_MISSING: Final = (
-    "no missing events explain line {} if every call took effect at once; to get a verdict, log "
-    'the missing events and remove "missing" from the header'
-)
-
-_T = TypeVar("_T")
-
-RunSearch = Callable[[States], tuple[States, list[ExplainedLine]] | None]
-"""Takes the initial states, and returns a run with the states after it, if it finds one."""
-
-
 @dataclass
 class Progress(Generic[States]):
     """Everything about a follower that changes as it reads lines.
@@ -71,7 +48,6 @@ class Progress(Generic[States]):
     """
 
     states: States
-    log: IncompleteLog
     explained: int = 0
     rejections: tuple[Rejection, ...] = ()
     why_undecided: str = ""
@@ -143,9 +119,6 @@ class BaseFollower(ABC, Generic[States]):
     def _follow(self, line: TraceLine) -> None:
         if self._takes_shortcut(line) or self.has_ended:
             return
-        if self._header.missing:
-            self.follow_window((line,))
-            return
         try:
             states, rejection = self._apply(line)
         except UNDECIDED_ERRORS as reason:
@@ -181,124 +154,6 @@ class BaseFollower(ABC, Generic[States]):
         """How many lines were not accepted."""
         return len(self._now.rejections) + bool(self._now.why_undecided)
 
-    def follow_incomplete(self, ways: Mapping[int, Sequence[steps.Step]]) -> FollowerResult:
-        """Check a history with missing events. Each call takes effect, and does so at once."""
-        taken = [choice[0] for choice in ways.values()]
-        for window in steps.windows(taken):
-            self.follow_window(window)
-        if self._now.rejections and any(len(choice) > 1 for choice in ways.values()):
-            self._now.why_undecided = VARIANTS_WITH_MISSING.format(self._now.rejections[0].line)
-            self._now.rejections = ()
-        log = self._now.log
-        places = dict.fromkeys([*(step.index for step in log.run), *range(len(taken))])
-        return self.result().of_run([taken[place] for place in places])
-
-    def follow_window(self, window: Sequence[TraceLine]) -> None:
-        """Check lines of unknown order in a log with missing events; see `missing`."""
-        if self.has_ended:
-            return
-        log = self._now.log
-        first = len(self._now.log.lines)
-        log.lines += window
-        for index, line in enumerate(window, first):
-            try:
-                found = self._attempt(partial(self._next_step, index), [line])
-            except UNDECIDED_ERRORS as reason:
-                self._give_up(reason, line)
-                return
-            if found is not None:
-                self._now.states = found[0]
-                self._now.last_observation = line.observed
-                log.run.append(found[1])
-                self._now.explained += not self._now.rejections
-            elif self._recover(index) or self.has_ended:
-                return
-
-    def _next_step(self, index: int, states: States) -> tuple[States, ExplainedLine] | None:
-        line = self._now.log.lines[index]
-        if (after := apply_lines(states, [line])) is not None:
-            return after, ExplainedLine(index)
-        return apply_with_inference(states, index, line, self._header.missing)
-
-    def _recover(self, index: int) -> bool:
-        """Handle a line that the run rejects. Return whether another run explains every line."""
-        log = self._now.log
-        line = self._now.log.lines[index]
-        rejection = None
-        with suppress(*UNDECIDED_ERRORS):
-            # A subclass may have accepted lines on its own, and then the log is not whole.
-            if self._now.explained == index or self._now.rejections:
-                rejection = log.impossible_observation(log.lines[index:], self.rejection_if_next)
-            if not rejection and self._now.explained == index and not self._now.rejections:
-                is_explained, rejection = self._search(index)
-                if is_explained:
-                    return True
-        if rejection is not None:
-            self._now.rejections += (rejection,)
-            if rejection.line == line.number:
-                with suppress(*UNDECIDED_ERRORS):
-                    self._now.states = self._apply(line)[0]
-                    self._now.last_observation = line.observed
-                    log.run.append(ExplainedLine(index))
-                    return False
-        self._now.why_undecided = (
-            out_of_work_message(line.number) if is_out_of_work() else log.advice(index)
-        )
-        return False
-
-    def _search(self, index: int) -> tuple[bool, Rejection | None]:
-        """Search from the start. Return whether a run was found, or else a proven violation."""
-        log = self._now.log
-        header = self._header
-        if not log.start_search():
-            return False, None
-        if rejection := log.control_rejection(
-            lambda bare, lines: self._restarted(bare).follow_all(lines)
-        ):
-            return False, rejection
-        # Backtracking cannot show a violation, and would use up all its steps on one.
-        if log.has_no_run():
-            return False, self.rejection_if_next(log.lines[index])
-        if self._backtrack(lambda start: backtrack(start, header, log.lines, log.run, index)):
-            return True, None
-        return self._search_exhaustively(index)
-
-    def _search_exhaustively(self, index: int) -> tuple[bool, Rejection | None]:
-        """Like `_search`, but try every sequence of missing events, if they can be listed."""
-        log = self._now.log
-        header = self._header
-        if not can_enumerate(header, log.lines):
-            return False, None
-        run = shortest_run(header, log.lines, self._rules)
-        if run is None:
-            return False, self.rejection_if_next(log.lines[index])
-        return self._replace_run(lambda start: log.replayed(start, run)), None
-
-    def _backtrack(self, search: RunSearch[States]) -> bool:
-        """Look for another run. The search is incomplete, so a subclass may sample its states."""
-        return self._replace_run(search)
-
-    def _replace_run(self, search: RunSearch[States], fresh: Self | None = None) -> bool:
-        """Run a search on the initial states, and continue from the run that it finds, if any."""
-        fresh = fresh or self._restarted(self._header)
-        found = None
-        with suppress(*UNDECIDED_ERRORS):
-            found = fresh._attempt(search, ())  # noqa: SLF001
-        if found is not None:
-            self._now.states, self._now.log.run = found
-            self._now.explained = len(self._now.log.run)
-            self._now.last_observation = None
-        return found is not None
-
-    def _restarted(self, header: Header) -> Self:
-        """Return a follower of the same kind at the start of a trace."""
-        create = cast("Callable[..., Self]", type(self))
-        return create(header, self._rules, keep_going=self._max_rejections > 1)
-
-    def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
-        """Run an operation that applies some lines to the current states."""
-        return operation(self._now.states)
-
     def _give_up(self, reason: Exception, line: TraceLine) -> None:
         """Leave the verdict undecided. A search that ran out of work may give another reason."""
         self._now.why_undecided = (
@@ -320,11 +175,6 @@ class BaseFollower(ABC, Generic[States]):
             self._now.explained,
             self._now.rejections,
             "" if self._now.rejections else self._now.why_undecided,
-            tuple(
-                sorted(
-                    assumptions_of(self._now.log.run, self._now.log.lines), key=attrgetter("line")
-                )
-            ),
         )
 
 
@@ -335,7 +185,7 @@ class Follower(BaseFollower[ExplicitStates]):
         """Start with the cluster of the header."""
         start = Candidate(initial_state(header), NO_PROVENANCE)
         states = ExplicitStates([start], rules, is_settled(header))
-        now = Progress(states, IncompleteLog(header, rules))
+        now = Progress(states)
         super().__init__(header, rules, now, keep_going=keep_going)
 
     @property

@@ -10,7 +10,6 @@ from clusckpt.oracle.common.candidates import Candidate, changes_at
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.key_differences import comparable
 from clusckpt.oracle.verdict import (
-    Assumption,
     Mismatch,
     VerdictKind,
     distance,
@@ -72,7 +71,7 @@ class FollowerResult:
     """What a follower has found. `blame.report_of` turns it into a `Report`.
 
     `explained` counts the steps before the first rejection. For a history, `run` has the steps in
-    the order in which they were followed. `assumed` are the unlogged events that it needed.
+    the order in which they were followed.
     """
 
     reading: str
@@ -80,7 +79,6 @@ class FollowerResult:
     explained: int
     rejections: tuple[Rejection, ...] = ()
     why_undecided: str = ""
-    assumed: tuple[Assumption, ...] = ()
     run: Sequence[TraceLine] | None = field(default=None, compare=False, repr=False)
 
     @property

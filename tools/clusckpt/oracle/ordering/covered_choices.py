@@ -116,6 +116,10 @@ def _may_have_failed(log: Log) -> bool:
     return has_death or any(isinstance(m.line.event, events.Hindrance) for m in log.other_lines)
 
 
+def _has_log_entries(log: Log) -> bool:
+    return any(moment.line.observed and moment.line.observed.logged for moment in log.moments)
+
+
 def _deletes_resource(log: Log) -> bool:
     return _has(log, events.DeleteClusterResource)
 
@@ -179,7 +183,7 @@ AMBIGUITY_ROWS: Final[Mapping[A, Row]] = {
     A.A3: Row(("overwritten", "either", "captured"), loose=["captured"]),
     A.A24: Row(("not-recaptured", "either", "recaptured")),
     A.A25: Row(("fatal", "logged-and-survived"), loose=["fatal"]),
-    A.A26: Row(("independent", "all-or-nothing")),
+    A.A26: Row(("independent",), _has_log_entries),  # An entry excuses only its own root.
     A.A27: Row(("online-without-overwrite", "fatal"), loose=["fatal"]),
     A.A28: Row(("captured-over", "good-copy-kept")),
     A.A30: Row(("not-until-online", "at-move"), loose=["at-move"]),
@@ -206,7 +210,7 @@ AMBIGUITY_ROWS: Final[Mapping[A, Row]] = {
     A.A9: Row(("case-insensitive",), _has_two_spellings),
     A.A10: Row(("common-namespace",), _has_other_view),
     A.A12: Row(("union-of-kinds",), _has_other_view),
-    A.A13: Row(("server-default-view",), lambda _: False),  # No line with a `caller` is covered.
+    A.A13: Row(("server-default-view",), _adds),
     A.A20: Row(("distinct",), _changes_containers),
     A.A21: Row(("refused",), _changes_containers),
     A.A29: Row(("like-offline",), _may_have_failed),

@@ -8,10 +8,9 @@ what `request_results` finds in the other lines. Before all of that, each entry 
 `Alternatives` remove the "or" dependencies, which the model lacks.
 """
 
-from clusckpt.oracle.preparation.accepted_run import accepted_lines, exact_header
 from clusckpt.oracle.preparation.alternatives import Alternatives
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
-from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, exact_header, prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures, is_failure
 
@@ -20,7 +19,6 @@ __all__ = [
     "PreparedTrace",
     "WithCaptureDelay",
     "WithImpliedFailures",
-    "accepted_lines",
     "exact_header",
     "is_failure",
     "prepare",

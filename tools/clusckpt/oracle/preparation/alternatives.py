@@ -22,7 +22,7 @@ from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 class Alternatives:
     """Rewrites a trace for the model. `header` has the same placement and no dependency sets.
 
-    Every verdict on the rewritten lines must go through `idle`.
+    Every verdict on the rewritten lines must ask `idle` for its doubt.
     """
 
     def __init__(self, header: Header) -> None:

@@ -2,6 +2,9 @@
 
 The model starts an alternative on every node of its group, and so restores its checkpoints there.
 A real cluster does not. That can only matter if somebody else uses the key on such a node.
+
+An alternative may be idle on any node, unless its `Started` line, or a poll that also has the
+owner, shows it online there.
 """
 
 from collections.abc import Iterator
@@ -12,19 +15,18 @@ from typing import Final
 
 from clusckpt.files.messages import quoted
 from clusckpt.oracle.common.calls import input_text
-from clusckpt.oracle.preparation.seen_idle import SeenIdle
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.containers import container_id
-from clusckpt_model.hosts import NO_NODES
 from clusckpt_model.initial import initial_state
+from clusckpt_model.logs.cluster import ONLINE
 from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, overlap
-from clusckpt_model.placement import idle_members, sets_of_alternatives
+from clusckpt_model.placement import place_groups, sets_of_alternatives
 from clusckpt_model.registry import find, key_path
 from clusckpt_model.rules import Part
 from clusckpt_model.state import CheckpointName, ClusterState
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats.cluster import View
-from clusckpt_spec.formats.events import ClusterResourceControl, RecreateCheckpoints
+from clusckpt_spec.formats.events import ClusterResourceControl, RecreateCheckpoints, Started
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.register import RuleID
 
@@ -47,15 +49,14 @@ class IdleCheckpoints:
         cluster = header.cluster
         self._header = header
         self._platform = cluster.platform
-        idle = idle_members(cluster)
-        self._idle_nodes = {fold(resource.name): nodes for resource, nodes in idle.items()}
+        groups = place_groups(cluster) if any(map(sets_of_alternatives, cluster.resources)) else {}
+        self._groups = {name: own for own, group in groups.items() for name in group.optional}
+        self._idle_nodes = {name: {*map(fold, cluster.nodes)} for name in self._groups}
         self._names = {fold(resource.name): resource.name for resource in cluster.resources}
-        has_alternatives = any(map(sets_of_alternatives, cluster.resources))
-        self._seen_idle = SeenIdle(header) if has_alternatives else None
         self._listed: dict[_Checkpoint, str] = {}  # each as it is written
         self._used: set[tuple[Folded, FoldedPath]] = set()  # by node
         self._copied: set[_Checkpoint] = set()  # those stored again, from any owner's data
-        if not has_alternatives:
+        if not self._groups:
             return
         for resource in cluster.resources:
             for entry in resource.registry_checkpoints:
@@ -67,10 +68,11 @@ class IdleCheckpoints:
         return key_path(key, view, self._platform)
 
     def note(self, line: TraceLine) -> None:
-        """Record the keys that a line uses, a checkpoint that it may add, and what is idle."""
-        if not self._seen_idle:
+        """Record the keys that a line uses, a checkpoint that it may add, and what is online."""
+        if not self._groups:
             return
-        self._seen_idle.read(line)
+        for name, node in self._shown_online(line):
+            self._idle_nodes[name].discard(node)
         with suppress(InvalidPath):  # A control code may have any input.
             self._used.update(self._uses(line))
             event = line.event
@@ -78,6 +80,16 @@ class IdleCheckpoints:
                 self._copied.update(self._listed)
             elif isinstance(event, ClusterResourceControl):
                 self._note_addition(event)
+
+    def _shown_online(self, line: TraceLine) -> Iterator[tuple[Folded, Folded]]:
+        event = line.event
+        if isinstance(event, Started) and fold(event.resource) in self._groups:
+            yield fold(event.resource), fold(event.node)
+        if seen := line.observed:
+            owners = {fold(group): fold(node) for group, node in seen.owners.items()}
+            for name, state in seen.states.items():
+                if state == ONLINE and self._groups.get(fold(name)) in owners:
+                    yield fold(name), owners[self._groups[fold(name)]]
 
     def _note_addition(self, event: ClusterResourceControl) -> None:
         code = control_code(event.code).name
@@ -101,13 +113,8 @@ class IdleCheckpoints:
 
     def _doubtful(self, *, is_rejected: bool) -> Iterator[tuple[_Checkpoint, list[FoldedPath]]]:
         """Yield each doubtful checkpoint, with the roots whose data it may affect."""
-        idle = dict(self._idle_nodes)
-        for name, owners in self._seen_idle.sightings() if self._seen_idle and self._listed else ():
-            known = idle.get(name, NO_NODES)
-            if known.isdisjoint(owners):  # Otherwise the group may be where it is known to be idle.
-                idle[name] = known | owners
         for name, root in self._listed:
-            nodes = idle.get(name)
+            nodes = self._idle_nodes.get(name)
             if not nodes:
                 continue
             overlapping = [(other, path) for other, path in self._listed if overlap(root, path)]
@@ -122,7 +129,7 @@ class IdleCheckpoints:
     def _start(self) -> ClusterState:
         return initial_state(self._header)
 
-    def _has_idle_first_copy(self, name: Folded, root: FoldedPath, idle: frozenset[Folded]) -> bool:
+    def _has_idle_first_copy(self, name: Folded, root: FoldedPath, idle: set[Folded]) -> bool:
         """Return whether the model takes the first copy from an idle node that has its own data."""
         start = self._start
         if name not in start.resources or start.owner_of(name) not in idle:
@@ -134,21 +141,30 @@ class IdleCheckpoints:
         first = data[start.owner_of(name)]
         return first is not None and any(data[node] != first for node in data.keys() - idle)
 
-    def judged(self, report: Report) -> Report:
-        """Return the report, or an undecided one if a doubtful checkpoint can explain it."""
-        doubtful = dict(self._doubtful(is_rejected=bool(report.violations)))
-        if not doubtful or report.kind is VerdictKind.UNDECIDED:
-            return report
-        roots = [root for affected in doubtful.values() for root in affected]
-        if others := [found for found in report.violations if not _is_about(found, roots)]:
-            return replace(report, violations=tuple(others))
-        checkpoint = next(iter(doubtful))
-        reason = (
-            f"the model restores {quoted(self._listed[checkpoint])} of the alternative "
-            f"{quoted(self._names[checkpoint[0]])} even where that stays offline, and the key is "
-            "in use there or shared; check the log of each site with a header for that site alone"
+    def without_doubtful_violations(self, report: Report) -> Report:
+        """Keep only the violations that no idle alternative explains, if there are any."""
+        certain = self._certain_violations(report) if report.violations else ()
+        return replace(report, violations=certain) if certain else report
+
+    def _certain_violations(self, report: Report) -> tuple[Violation, ...]:
+        roots = [root for _, affected in self._doubtful(is_rejected=True) for root in affected]
+        return tuple(
+            found for found in report.violations if not (roots and _is_about(found, roots))
         )
-        return Report(report.reading, VerdictKind.UNDECIDED, report.explained, (), reason)
+
+    def doubt(self, report: Report) -> str:
+        """Return why a verdict is undecided, if it may rest on an idle alternative."""
+        first = next(self._doubtful(is_rejected=bool(report.violations)), None)
+        if not first or report.kind is VerdictKind.UNDECIDED or self._certain_violations(report):
+            return ""
+        checkpoint = first[0]
+        name = quoted(self._names[checkpoint[0]])
+        return (
+            f"the model restores {quoted(self._listed[checkpoint])} of the alternative {name} even "
+            "where that may stay offline, and the key is in use there or shared; to decide, poll "
+            f"{name} together with the owner on each node, or, if it does stay offline on some, "
+            "check the log of each site with a header for that site alone"
+        )
 
 
 def _container(given: str) -> FoldedPath:

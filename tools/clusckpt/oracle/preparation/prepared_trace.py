@@ -4,6 +4,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, Self
 
+from msgspec import structs
+
 from clusckpt.files.trace_line import is_extended
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.refused_writes import without_refused_write
@@ -68,6 +70,11 @@ class PreparedTrace:
         if is_ordinary:
             return None if self.exceptions.late_captures else capture_seconds(self.header)
         return None if self.header.missing else self.header.capture_delay
+
+
+def exact_header(header: Header) -> Header:
+    """Return the header for lines that are complete, and in the order in which they happened."""
+    return structs.replace(header, skew=None, missing=())
 
 
 def prepare(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> PreparedTrace:

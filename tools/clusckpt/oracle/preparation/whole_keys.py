@@ -106,7 +106,7 @@ class ValueNames:
             name: {root: copy and whole(copy, ["native", "32"]) for root, copy in copies.items()}
             for name, copies in seen.stored.items()
         }
-        seen = replace(seen, registry=registry, stored=stored, exact=False, whole_tree=False)
+        seen = replace(seen, registry=registry, stored=stored, exact=None, whole_tree=None)
         return replace(line, observed=seen)
 
     def _whole_tree(self, tree: ObservedTree, views: Sequence[View]) -> ObservedTree:
@@ -145,7 +145,7 @@ class ValueNames:
 
 
 def _is_whole(line: TraceLine) -> bool:
-    return line.observed is not None and (line.observed.exact or line.observed.whole_tree)
+    return line.observed is not None and bool(line.observed.exact or line.observed.whole_tree)
 
 
 def _with_ancestors(tree: ObservedTree) -> ObservedTree:

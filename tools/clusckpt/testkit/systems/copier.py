@@ -199,7 +199,11 @@ class Copier(ABC):
             self.online(resource)
 
     def crash(self, node: str) -> None:
-        """Stop a node without a capture, and fail its groups over."""
+        """Stop a node after a prompt capture, and fail its groups over."""
+        # The rules allow losing a recent write here. But that would hide a `capture` that is wrong.
+        for resource in self.__running:
+            if self.__node(resource) == node:
+                self.__save(resource, self.__roots[resource].values())
         self.__up.remove(node)
         self.__stranded += [name for name in self.__running if self.__node(name) == node]
         self.__running = [name for name in self.__running if name not in self.__stranded]

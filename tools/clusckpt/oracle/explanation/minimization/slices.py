@@ -18,9 +18,8 @@ from clusckpt.oracle.following.factory import follower_for
 from clusckpt.oracle.following.ordinary.follower import (
     OrdinaryFollower,
 )
-from clusckpt.oracle.preparation.accepted_run import exact_header
 from clusckpt.oracle.preparation.capture_delay import with_capture_delay
-from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
+from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, exact_header
 from clusckpt.oracle.verdict import Report, Slice, Violation
 from clusckpt_spec.formats.events import (
     Observe,

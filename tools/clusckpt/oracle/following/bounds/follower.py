@@ -29,8 +29,8 @@ from clusckpt.oracle.following.bounds.upper_bound import UpperBound
 from clusckpt.oracle.following.factored.component import MAX_PRODUCTS, Inexact
 from clusckpt.oracle.following.factored.follower import FactoredProgress, ProductFollower
 from clusckpt.oracle.following.factored.states import FactoredStates, LineApplier
-from clusckpt.oracle.following.follower import UNDECIDED_ERRORS, RunSearch
-from clusckpt.oracle.following.missing.impossible import TraceFacts
+from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
+from clusckpt.oracle.following.impossible import TraceFacts
 from clusckpt.oracle.following.rejection import FollowerResult, Rejection
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -43,8 +43,6 @@ _CONTROLS_AFTER_A_LOSS: Final = 256
 
 _THOROUGH_SHARE: Final = 0.75
 """The rest of the work budget is kept for later lines, which the upper bound may reject."""
-
-_REPLAY_SHARE: Final = 0.1
 
 
 @dataclass
@@ -81,9 +79,8 @@ class FactoredFollower(ProductFollower):
     ) -> None:
         """Start with the cluster of a header. `settled`: no resource is pending after a line."""
         super().__init__(header, rules, keep_going=keep_going, settled=settled)
-        # A view reads lines in one order, and assumes that none is missing.
-        self._has_bounds = not header.missing
-        self._now.is_thorough = thorough or not self._has_bounds
+        self._has_bounds = True
+        self._now.is_thorough = thorough
         if not self._now.is_thorough:
             self._now.states = replace(
                 self._now.states, max_controls=QUICK_CONTROLS, keeps_unfinished=False
@@ -187,18 +184,6 @@ class FactoredFollower(ProductFollower):
             other.follow(line)
         return other
 
-    def _backtrack(self, search: RunSearch[FactoredStates]) -> bool:
-        """Search with the low limit first: an assumed failure multiplies the control states."""
-        quick = self._restarted(self._header)
-        quick._now.states = replace(quick._now.states, max_controls=QUICK_CONTROLS)  # noqa: SLF001
-        if not self._replace_run(search, quick):
-            return bool(quick._now.lost_at) and self._replace_run(search)  # noqa: SLF001
-        if quick._now.lost_at:  # noqa: SLF001
-            # Exact states are needed to show a violation later.
-            with share_of_budget(_REPLAY_SHARE):
-                self._replace_run(lambda start: self._now.log.replayed(start, self._now.log.run))
-        return True
-
     def _continue_undecided(self, line: TraceLine) -> None:
         self._now.undecided = super().result()
         with suppress(*UNDECIDED_ERRORS):
@@ -240,8 +225,6 @@ class FactoredFollower(ProductFollower):
             if self._now.skips_snapshots:
                 self._now = self._followed_again()._now  # noqa: SLF001
                 return self._apply(line)
-            if self._header.missing:  # `missing` has its own arguments
-                raise
             bound = self._now.upper_bound
             earlier = self._earlier_lines()
             rejection = (

@@ -16,9 +16,8 @@ from clusckpt.oracle.following.factored.states import FactoredStates
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
 from clusckpt.oracle.following.ordinary.restarts import RestartDeadlines
 from clusckpt.oracle.following.rejection import Rejection
-from clusckpt.oracle.preparation.accepted_run import exact_header
 from clusckpt.oracle.preparation.capture_delay import IMPLIED_DELAY
-from clusckpt.oracle.preparation.prepared_trace import NO_EXCEPTIONS, Exceptions
+from clusckpt.oracle.preparation.prepared_trace import NO_EXCEPTIONS, Exceptions, exact_header
 from clusckpt_model.logs.cluster import PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook

@@ -1,4 +1,4 @@
-"""Say when something that no line shows could look like a violation.
+"""Find the violations that an event between two polls could explain.
 
 Nothing here searches for such an event, because one unseen failure also explains most real faults.
 """
@@ -6,10 +6,10 @@ Nothing here searches for such an event, because one unseen failure also explain
 from collections.abc import Iterator, Sequence
 
 from clusckpt.files.messages import escaped
-from clusckpt.oracle import Violation
 from clusckpt.oracle.common import is_from_system
 from clusckpt.oracle.explanation import has_existed
 from clusckpt.oracle.preparation import PreparedTrace
+from clusckpt.oracle.verdict import Violation
 from clusckpt_model.logs.cluster import (
     ONLINE,
     Group,
@@ -27,21 +27,27 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 
+def poll_doubt(trace: PreparedTrace, violations: Sequence[Violation]) -> str:
+    """Return why a log is undecided if polls are all that it has for each of its violations."""
+    groups = [*_polled_groups(trace, violations)]
+    if not (groups and all(groups)):
+        return ""
+    first = violations[0]
+    return (
+        f"line {first.line} shows {first.got}, which violates {first.rule} unless a failure, a "
+        f"request or a delay fell between two polls; to decide, log Started and Stopped for group "
+        f"{groups[0]}, or use --strict if nothing happened unseen"
+    )
+
+
 def unseen_event_advice(trace: PreparedTrace, violations: Sequence[Violation]) -> list[str]:
-    """Return at most one sentence. A test of a class or an adapter sees every call, so has none."""
+    """Return at most one sentence on a violation that stays the verdict."""
     if is_from_system(trace.header):
         return []
     if not (trace.history and trace.history.is_timed):
         return _missing_times(violations[0]) if trace.allows_failures else []
-    log = Log(trace.header, trace.history.moments, trace.rules, None)
-    polled = {group for group in log.groups.values() if not log.lines(events.Started, group)}
-    if not polled:
-        return []
-    for violation in violations:
-        lines = [moment.line for moment in log.moments if moment.line.number == violation.line]
-        groups = {group for line in lines for group in _groups(log, line, violation)}
-        names = ", ".join(sorted(group.name for group in polled & groups))
-        if names and all(has_existed(log, line, violation) for line in lines):
+    for violation, names in zip(violations, _polled_groups(trace, violations), strict=False):
+        if names:
             text = (
                 "polls cannot show what happens between them, so an unseen failure, request or "
                 f"delay could look the same as the violation at line {violation.line}; to tell "
@@ -49,6 +55,22 @@ def unseen_event_advice(trace: PreparedTrace, violations: Sequence[Violation]) -
             )
             return [escaped(text)]
     return []
+
+
+def _polled_groups(trace: PreparedTrace, violations: Sequence[Violation]) -> Iterator[str]:
+    """For each violation of a timed log, yield its groups, or "" if no unseen event can explain it.
+
+    That is so if one of the groups logs `Started`, or if no node has ever had the wrong data.
+    """
+    if is_from_system(trace.header) or not (trace.history and trace.history.is_timed):
+        return
+    log = Log(trace.header, trace.history.moments, trace.rules, None)
+    polled = {group for group in log.groups.values() if not log.lines(events.Started, group)}
+    for violation in violations if polled else ():
+        lines = [moment.line for moment in log.moments if moment.line.number == violation.line]
+        groups = {group for line in lines for group in _groups(log, line, violation) if group}
+        can_explain = groups <= polled and all(has_existed(log, line, violation) for line in lines)
+        yield ", ".join(sorted(group.name for group in groups)) if can_explain else ""
 
 
 def _missing_times(violation: Violation) -> list[str]:

@@ -9,8 +9,6 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import get_args
 
-from msgspec.structs import replace
-
 from clusckpt.oracle.common.calls import resource_of
 from clusckpt_model.components import connected_components
 from clusckpt_model.containers import container_id
@@ -54,25 +52,6 @@ class TraceFacts:
     def _can_change(self, *effects: events.Effect, besides: tuple[type, ...] = ()) -> bool:
         """Return whether a logged or missing event, of another type than these, has an effect."""
         return any(call.traits.can_change(*effects) for call in self._calls.difference(besides))
-
-    def is_never_enabled(self, event: events.AnyEvent) -> bool:
-        """Return whether the reading has no state in which the Cluster service takes this step."""
-        rules = self._rules
-        reading = self._rules.reading
-        if isinstance(event, events.RestoreCheckpoint):
-            is_continuous = reading.product.restore_when == "continuous"
-            return is_continuous and not self._can_change(*_CHECKPOINTS)
-        # A capture is a step of its own only if it can be delayed or is optional.
-        return isinstance(event, events.CaptureCheckpoint) and not (
-            not reading.captures_immediately
-            or reading.may_capture_pending_changes
-            or reading.restore_may_trigger_capture
-            or rules.reading.may_monitor_recreated_root
-            or rules.of_product
-            or rules.captures_any_time
-            or rules.harmless_captures
-            or self._can_change("copies", "quorum", besides=(events.RestoreClusterDatabase,))
-        )
 
     def impossible_part(self, line: TraceLine) -> Observation | None:
         """Return a part of a line's observation that no missing event can explain, if any."""
@@ -167,53 +146,3 @@ class TraceFacts:
         return self._can_change("registry", besides=keeps_keys) or any(
             find(node.registry, checkpoint.root) is None for node in nodes
         )
-
-    def without_data(self) -> tuple[Header, list[TraceLine]] | None:
-        """Return the trace about states and owners alone, if writes cannot affect those.
-
-        Writes affect them only through a restore that fails. If none can, a violation of this
-        trace, which has no missing writes, is a violation of the whole trace.
-        """
-        start = self._start
-        header = self._header
-        lacks_copy = any(
-            (name, checkpoint) not in start.copies
-            for name in start.resources
-            for checkpoint in self._rules.restores(start, name)
-        )
-        # The result of such an event may depend on the data.
-        is_mixed = any(
-            call.traits.reach in {"key", "container", "checkpoint"}
-            or call.traits.can_change("registry", "containers")
-            for call in self._calls - {events.DeleteClusterResource}
-            if _is_control(call)
-        )
-        if lacks_copy or is_mixed or self._can_change("access", *_CHECKPOINTS):
-            return None
-        resources = tuple(
-            replace(resource, registry_checkpoints=(), crypto_checkpoints=())
-            for resource in header.cluster.resources
-        )
-        bare = Header(
-            header.format,
-            replace(header.cluster, resources=resources),
-            missing=tuple(kind for kind in header.missing if kind != "registry"),
-            skew=0,  # The lines may be steps, which bring their own order.
-        )
-        return bare, [_control_line(line) for line in self._lines]
-
-
-def _is_control(call: type[events.Event]) -> bool:
-    """Return whether an event type affects states or owners when no restore fails."""
-    return call is not events.RestoreCheckpoint and (
-        call.traits.starts != "none"
-        or call.traits.can_change("resources", "states", "owners", "nodes")
-    )
-
-
-def _control_line(line: TraceLine) -> TraceLine:
-    if (seen := line.observed) is not None:
-        seen = Observation(states=seen.states, owners=seen.owners, groups=seen.groups)
-    if _is_control(type(line.event)):
-        return replace(line, observed=seen)
-    return replace(line, event=events.CaptureDelayPasses(), returned=None, observed=seen)

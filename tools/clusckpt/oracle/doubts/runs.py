@@ -1,0 +1,225 @@
+"""Where each resource runs according to the lines themselves, without a search of the model."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from typing import Final, Literal
+
+from clusckpt.oracle.common.calls import call_failed, may_be_pending, resource_of
+from clusckpt_model.initial import initial_state
+from clusckpt_model.logs.cluster import FAILED, OFFLINE, ONLINE, STARTING
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.placement import reachable
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import Header, Observation, TraceLine
+
+Ending = Literal["stop", "failure"]
+
+_STARTS: Final = (events.OnlineClusterResource, events.BringOnline, events.DllOnline)
+_STOPS: Final = (events.OfflineClusterResource, events.TakeOffline, events.DllOffline)
+_FAILURES: Final = (events.FailClusterResource, events.Died, events.DllTerminate)
+_MOVES: Final = (events.MoveClusterGroup, events.FailoverClusterGroup, events.FailbackClusterGroup)
+
+
+@dataclass(eq=False, slots=True)
+class Run:
+    """The time from a start that was requested or shown until the next stop or failure.
+
+    Attributes:
+        first, last: the lines that begin and end it.
+        is_pending: whether no line has shown that the start has finished.
+        has_started_line: whether the application has logged `Started`.
+        left: the node that the group is leaving, which a poll may still show as the owner.
+    """
+
+    first: TraceLine
+    is_pending: bool
+    left: Folded | None = None
+    has_started_line: bool = False
+    last: TraceLine | None = None
+    ending: Ending | None = None
+
+
+@dataclass(eq=False, slots=True)
+class Resource:
+    """A resource with its present run. If it `should_run`, a move starts it after a failure."""
+
+    name: Folded
+    group: Folded
+    run: Run | None = None
+    should_run: bool = False
+
+
+@dataclass(slots=True)
+class _Group:
+    """`owners` has several nodes if the lines do not say which one it is."""
+
+    owners: frozenset[Folded]
+    members: list[Resource] = field(default_factory=list)
+
+
+class Runs:
+    """Follows the requests, failures and polls of a trace."""
+
+    def __init__(self, header: Header) -> None:
+        """Start with every resource offline."""
+        state = initial_state(header)
+        self._nodes = frozenset(state.nodes)
+        self._groups = {
+            name: _Group(frozenset({group.owner})) for name, group in state.groups.items()
+        }
+        self._providers = {
+            fold(resource.name): [*map(fold, resource.dependencies)]
+            for resource in header.cluster.resources
+        }
+        self._started: list[Resource] = []
+        self.resources: dict[Folded, Resource] = {}
+        for name, resource in state.resources.items():
+            self._add(name, resource.group)
+
+    def _add(self, name: Folded, group: Folded) -> None:
+        if group in self._groups:
+            self.resources[name] = Resource(name, group)
+            self._groups[group].members.append(self.resources[name])
+
+    def runs_on(self, resource: Resource, node: Folded) -> bool:
+        """Return whether a resource has a run, and a node may be its owner."""
+        return resource.run is not None and node in self.owners(resource)
+
+    def owners(self, resource: Resource) -> frozenset[Folded]:
+        """Return the nodes that may own a resource."""
+        return self._groups[resource.group].owners
+
+    def follow(self, line: TraceLine) -> list[Resource]:
+        """Take the call and the poll of a line, and return the resources that have started."""
+        self._started = []
+        if not call_failed(line):
+            self._call(line)
+        if line.observed:
+            self._poll(line, line.observed)
+        return self._started
+
+    def _call(self, line: TraceLine) -> None:
+        event = line.event
+        node = fold(getattr(event, "node", None) or "")
+        if isinstance(event, events.CreateClusterResource):
+            self._providers[fold(event.resource)] = []
+            self._add(fold(event.resource), fold(event.group))
+        elif resource := self.resources.get(resource_of(event)):
+            self._call_on_resource(line, resource, node)
+        elif isinstance(event, _MOVES) and (group := self._groups.get(fold(event.group))):
+            targets = frozenset({node}) if node else self._other_nodes(group.owners)
+            self._move(line, group, targets, "stop", is_pending=may_be_pending(line))
+        elif isinstance(event, events.NodeCrash):
+            for group in self._groups.values():
+                if node in group.owners:
+                    self._move(line, group, self._nodes - {node}, "failure", is_pending=True)
+        elif isinstance(event, events.RestoreClusterDatabase):
+            for group in self._groups.values():
+                group.owners = frozenset({node})
+                self._end(line, group.members, "failure")
+
+    def _other_nodes(self, owners: frozenset[Folded]) -> frozenset[Folded]:
+        return self._nodes - owners if len(owners) == 1 else self._nodes
+
+    def _call_on_resource(self, line: TraceLine, resource: Resource, node: Folded) -> None:
+        event = line.event
+        members = self._groups[resource.group].members
+        if isinstance(event, events.Started):
+            self._application_started(line, resource, node)
+        elif isinstance(event, events.Stopped):
+            if node in self.owners(resource):  # Otherwise a request has moved the group already.
+                self._end(line, [resource], "stop")
+        elif isinstance(event, _STARTS):
+            needed = self._with_providers(resource)
+            is_pending = may_be_pending(line) or isinstance(event, events.BringOnline)
+            for member in members:
+                if member.name in needed:
+                    self._start(line, member, is_pending=is_pending)
+        elif isinstance(event, (*_STOPS, events.DeleteClusterResource)):
+            self._stop(line, [own for own in members if resource.name in self._with_providers(own)])
+        elif isinstance(event, _FAILURES):
+            self._end(line, [resource], "failure")
+
+    def _stop(self, line: TraceLine, resources: list[Resource]) -> None:
+        self._end(line, resources, "stop")
+        if line.event.traits.origin != "service":  # A step of a move is followed by a start.
+            for resource in resources:
+                resource.should_run = False
+
+    def _with_providers(self, resource: Resource) -> set[Folded]:
+        return reachable([resource.name], self._providers)
+
+    def _application_started(self, line: TraceLine, resource: Resource, node: Folded) -> None:
+        self._show_owner(line, self._groups[resource.group], node)
+        if resource.run and resource.run.has_started_line:
+            self._end(line, [resource], "failure")
+        self._start(line, resource, is_pending=False).has_started_line = True
+
+    def _start(self, line: TraceLine, resource: Resource, *, is_pending: bool) -> Run:
+        resource.should_run = True
+        if resource.run is None:
+            resource.run = Run(line, is_pending)
+            self._started.append(resource)
+        resource.run.is_pending &= is_pending
+        return resource.run
+
+    def _end(self, line: TraceLine, resources: Iterable[Resource], ending: Ending) -> None:
+        for resource in resources:
+            if resource.run:
+                resource.run.last = line
+                resource.run.ending = ending
+                resource.run = None
+
+    def _move(
+        self,
+        line: TraceLine,
+        group: _Group,
+        targets: frozenset[Folded],
+        ending: Ending,
+        *,
+        is_pending: bool,
+    ) -> None:
+        if targets == group.owners and len(targets) == 1:
+            return
+        left = next(iter(group.owners)) if len(group.owners) == 1 else None
+        group.owners = targets
+        self._end(line, group.members, ending)
+        for member in group.members:
+            if member.should_run:
+                self._start(line, member, is_pending=is_pending).left = left
+
+    def _show_owner(self, line: TraceLine, group: _Group, node: Folded) -> None:
+        if node not in group.owners:
+            self._move(line, group, frozenset({node}), "failure", is_pending=True)
+        group.owners = frozenset({node})
+
+    def _poll(self, line: TraceLine, seen: Observation) -> None:
+        owners = {fold(name): fold(node) for name, node in seen.owners.items()}
+        for name, node in [*owners.items()]:
+            group = self._groups.get(name)
+            if group is None or any(_is_leaving(member) == node for member in group.members):
+                del owners[name]
+            else:
+                self._show_owner(line, group, node)
+        for label, state in seen.groups.items():
+            if state == ONLINE and fold(label) in self._groups:
+                for member in self._groups[fold(label)].members:
+                    self._polled(line, member, state, has_owner=member.group in owners)
+        for label, state in seen.states.items():
+            if resource := self.resources.get(fold(label)):
+                self._polled(line, resource, state, has_owner=resource.group in owners)
+
+    def _polled(self, line: TraceLine, resource: Resource, state: str, *, has_owner: bool) -> None:
+        is_pending = resource.run is not None and resource.run.is_pending
+        if state == FAILED or (state in {OFFLINE, STARTING} and not is_pending):
+            self._end(line, [resource], "failure")
+        if state == STARTING:
+            self._start(line, resource, is_pending=True)
+        elif state == ONLINE and (has_owner or not _is_leaving(resource)):
+            self._start(line, resource, is_pending=False)
+
+
+def _is_leaving(resource: Resource) -> Folded | None:
+    """Return the former owner, if a poll may still show the time before a move."""
+    run = resource.run
+    return run.left if run and run.is_pending else None

@@ -1,0 +1,475 @@
+"""Follow each written value of a passing trace to the reads that show it, lose it or leave it out.
+
+A write *counts* if it is on the owner, after a start was requested or shown and before a stop. The
+oracle has already accepted the trace, so nothing here needs to know when a capture is required.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
+
+from clusckpt.files.trace_line import is_refused_write
+from clusckpt.oracle.common.calls import call_failed, input_text, may_be_pending, resource_of
+from clusckpt.oracle.doubts.runs import Resource, Run, Runs
+from clusckpt.oracle.explanation.named_roots import added_root, named_root
+from clusckpt_model.logs.cluster import PENDING, Write, container_path
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.registry import key_path, value_of
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
+from clusckpt_spec.formats.values import WrittenValue
+
+Data = WrittenValue | None
+"""A value as a line has it, or None if it does not exist."""
+
+_KEY: Final = Folded("\0")
+"""The name under which the existence of a key is followed. Its data is 1."""
+
+_Values = Mapping[str, Data] | None
+_Keys = dict[FoldedPath, _Values]
+
+
+class Change(NamedTuple):
+    """A write that counts. It `may_be_early` if the start of its run may not have finished."""
+
+    line: TraceLine
+    data: Data
+    run: Run
+    may_be_early: bool
+
+
+class Loss(NamedTuple):
+    """The first change of a value that a read shows as lost."""
+
+    change: Change
+    read: TraceLine
+
+
+class Omission(NamedTuple):
+    """A read that leaves out a written value. `old` is its data before the writes."""
+
+    write: TraceLine
+    read: TraceLine
+    node: Folded
+    old: Data
+
+
+@dataclass(eq=False, slots=True)
+class _Value:
+    """One value of one resource.
+
+    Attributes:
+        old: its data before the `changes`.
+        changes: those that no read after a start has shown yet.
+        is_disturbed: whether something else may have replaced the last change: a write that does
+            not count, another instance or a backup. A read then shows no loss.
+    """
+
+    path: FoldedPath
+    name: Folded
+    old: Data
+    changes: list[Change] = field(default_factory=list)
+    is_disturbed: bool = False
+
+
+@dataclass(eq=False, slots=True)
+class _Data:
+    """The checkpoints of one resource, and the values that were written below them.
+
+    Attributes:
+        paths: for each key, those at or below it that are in `values`.
+        has_first_values: whether `values` includes those of the header.
+        recent: the values that were changed since the last start.
+        due: those that were changed before a start, and whose checkpoint was not read since.
+        unsaved: the runs of the `recent` changes, each with whether the capture delay has passed.
+    """
+
+    roots: set[FoldedPath] = field(default_factory=set)
+    values: dict[FoldedPath, dict[Folded, _Value]] = field(default_factory=dict)
+    paths: dict[FoldedPath, list[FoldedPath]] = field(default_factory=dict)
+    has_first_values: bool = False
+    recent: dict[_Value, None] = field(default_factory=dict)
+    due: dict[_Value, None] = field(default_factory=dict)
+    unsaved: dict[Run, bool] = field(default_factory=dict)
+
+    def below(self, root: FoldedPath) -> Iterator[_Value]:
+        for path in self.paths.get(root, ()):
+            yield from self.values[path].values()
+
+    def of_key(self, path: FoldedPath) -> dict[Folded, _Value]:
+        if path not in self.values:
+            self.values[path] = {}
+            for length in range(len(path) + 1):
+                self.paths.setdefault(path[:length], []).append(path)
+        return self.values[path]
+
+
+class Writes:
+    """What the reads of one trace show of its writes. Call `follow` for each line, in order.
+
+    Attributes:
+        first_write: the first write that may have succeeded.
+        refused: the numbers of the first line whose write failed, and how many did.
+        has_read: whether a line reads data since `first_write`, or at all if there is none.
+        has_survivor: whether a read shows a change that has survived a start.
+        first_loss: the first loss that a read shows.
+        losses: in a timed log, each loss that a finished start has made final.
+        omissions: by the line of a write, the first read that left it out, unless a later one
+            shows it.
+        has_change: whether a write that counts has changed anything.
+        has_counted_write, has_discarded_write: whether a write counts, and whether one was removed
+            with its checkpoint or root, or replaced by a backup or another instance.
+        endings: what came between such a write and the next start: "wait", "stop" or "failure".
+        has_faults: whether a line shows a reason to lose even an old write: a deleted root, an
+            entry of the event log, or a fault of the quorum.
+        has_stored_copies, has_pending_work: whether a line shows a stored copy, or unfinished work.
+    """
+
+    def __init__(self, header: Header, *, is_timed: bool = False) -> None:
+        """Start before the first line. Only a timed log needs every change of a value."""
+        self._platform = header.cluster.platform
+        self._is_timed = is_timed
+        self._runs = Runs(header)
+        self._data = defaultdict[Folded, _Data](_Data)
+        self._every_root: set[FoldedPath] = set()
+        self._written: dict[FoldedPath, str] = {}
+        self._covering: dict[FoldedPath, list[Resource]] = {}
+        self._initial = _initial_data(header)
+        self._first_owners = {
+            name: min(self._runs.owners(resource))
+            for name, resource in self._runs.resources.items()
+        }
+        for resource in header.cluster.resources:
+            for root in resource.registry_checkpoints:
+                self._add_root(fold(resource.name), key_path(root.key, root.view, self._platform))
+            for container in resource.crypto_checkpoints:
+                self._add_root(fold(resource.name), container_path(container))
+        self.first_write: TraceLine | None = None
+        self.refused = 0, 0
+        self.has_read = False
+        self.has_survivor = False
+        self.first_loss: Loss | None = None
+        self.losses: list[Loss] = []
+        self.omissions: dict[int, Omission] = {}
+        self.has_change = False
+        self.has_counted_write = False
+        self.has_discarded_write = False
+        self.endings: set[str] = set()
+        self.has_faults = False
+        self.has_stored_copies = False
+        self.has_pending_work = False
+
+    def follow_all(self, lines: Iterable[TraceLine]) -> "Writes":
+        """Follow some lines, and return this object."""
+        for line in lines:
+            self.follow(line)
+        return self
+
+    @property
+    def keys_if_all_outside(self) -> list[str]:
+        """The written keys, if none was under a checkpoint at any time. Otherwise it is empty."""
+        is_inside = any(lies_under(root, key) for key in self._written for root in self._every_root)
+        return [] if is_inside else [*self._written.values()]
+
+    def follow(self, line: TraceLine) -> None:
+        """Take the call of a line, and then what it observes."""
+        event = line.event
+        if isinstance(event, Write):
+            self._write(line, event)
+            if line.observed is None:
+                return
+        elif not call_failed(line):
+            self._call(line)
+        self.has_pending_work |= may_be_pending(line) or event.traits.origin == "service"
+        for resource in self._runs.follow(line):
+            self._start(resource)
+        if line.observed:
+            self._observe(line, line.observed)
+
+    def _add_root(self, resource: Folded, root: FoldedPath) -> None:
+        self._data[resource].roots.add(root)
+        self._every_root.add(root)
+        self._covering.clear()
+
+    def _call(self, line: TraceLine) -> None:
+        event = line.event
+        name = resource_of(event)
+        if isinstance(event, events.CaptureDelayPasses):
+            for data in self._data.values():
+                data.unsaved |= {run: True for run in data.unsaved if run.last is None}
+        elif isinstance(event, events.ClusterResourceControl):
+            self._control(name, event)
+        elif isinstance(event, events.DeleteClusterResource):
+            self._remove_roots(name, [*self._data[name].roots])
+        elif isinstance(event, events.RestoreClusterDatabase):
+            for data in self._data.values():
+                self._discard(data, ())
+        elif isinstance(event, events.QuorumEvent):
+            self.has_faults = True
+
+    def _control(self, resource: Folded, event: events.ClusterResourceControl) -> None:
+        code = control_code(event.code).name
+        given = input_text(event) or ""
+        if "CRYPTO" in code:
+            roots = [container_path(given)]
+        elif code.startswith("ADD"):
+            roots = [added_root(event, self._platform) or named_root(given)]
+            # Under A13, the root may be in the view of a 32-bit caller.
+            self._every_root.add(named_root(given, "32", self._platform) or roots[0] or (_KEY,))
+        else:
+            roots = [named_root(given), named_root(given, "32", self._platform)]
+        if code.startswith("ADD") and roots[0]:
+            self._add_root(resource, roots[0])
+        elif code.startswith("DELETE"):
+            self._remove_roots(resource, roots)
+
+    def _remove_roots(self, resource: Folded, roots: Sequence[FoldedPath]) -> None:
+        data = self._data[resource]
+        for root in data.roots.intersection(roots):
+            self._discard(data, root)
+            data.roots.remove(root)
+        self._covering.clear()
+
+    def _discard(self, data: _Data, root: FoldedPath) -> None:
+        """Expect nothing of the changes below a key."""
+        for value in data.below(root):
+            self.has_discarded_write |= bool(value.changes)
+            value.is_disturbed = True
+        if all(value.is_disturbed for value in data.recent):
+            data.unsaved.clear()
+
+    def _write(self, line: TraceLine, event: Write) -> None:
+        if line.returned and call_failed(line):
+            if is_refused_write(line):
+                self.refused = self.refused[0] or line.number, self.refused[1] + 1
+            return
+        if self.first_write is None:
+            self.first_write = line
+            self.has_read = False
+        node = fold(event.node)
+        new: Data
+        if isinstance(event, events.CryptGenKey):
+            path, name, new = container_path(event.container), Folded(""), event.keys
+            self._written.setdefault(path, event.container)
+        else:
+            path = key_path(event.key, event.view, self._platform)
+            self._written.setdefault(path, event.key)
+            if isinstance(event, events.RegDeleteTree):
+                self._delete_tree(line, node, path)
+                return
+            is_creation = isinstance(event, events.RegCreateKeyEx)
+            name = _KEY if is_creation else fold(getattr(event, "name", ""))
+            new = 1 if is_creation else getattr(event, "value", None)
+        covering = self._resources_covering(path)
+        if not covering:  # A checkpoint that is added later begins with this data.
+            self._initial[node].setdefault(path, {})[name] = new
+        for resource in covering:
+            self._change(line, node, resource, self._value(resource, path, name), new)
+
+    def _resources_covering(self, path: FoldedPath) -> list[Resource]:
+        if path not in self._covering:
+            self._covering[path] = [
+                resource
+                for name, resource in self._runs.resources.items()
+                if any(lies_under(root, path) for root in self._data[name].roots)
+            ]
+        return self._covering[path]
+
+    def _first_data(self, resource: Resource) -> Mapping[FoldedPath, Mapping[Folded, Data]]:
+        return self._initial[self._first_owners.get(resource.name, Folded(""))]
+
+    def _value(self, resource: Resource, path: FoldedPath, name: Folded) -> _Value:
+        values = self._data[resource.name].of_key(path)
+        if name not in values:
+            values[name] = _Value(path, name, self._first_data(resource).get(path, {}).get(name))
+        return values[name]
+
+    def _change(
+        self, line: TraceLine, node: Folded, resource: Resource, value: _Value, new: Data
+    ) -> None:
+        run = resource.run
+        is_owner = node in self._runs.owners(resource)
+        if run is None or not is_owner or line.returned == UNKNOWN:
+            # During a move, the resource may still be running on the node of its last write.
+            value.is_disturbed |= is_owner or bool(run and run.is_pending)
+            return
+        if value.is_disturbed or (not self._is_timed and len(value.changes) > 1):
+            del value.changes[0 if value.is_disturbed else 1 :]
+        value.is_disturbed = False
+        value.changes.append(Change(line, new, run, run.is_pending))
+        data = self._data[resource.name]
+        data.recent[value] = None
+        data.due.pop(value, None)
+        self.has_counted_write = True
+        self.has_change = self.has_change or not _is_same(new, value.old)
+        data.unsaved.setdefault(run, False)
+
+    def _delete_tree(self, line: TraceLine, node: Folded, top: FoldedPath) -> None:
+        for data in self._data.values():
+            for root in [root for root in data.roots if lies_under(top, root)]:
+                self._written.setdefault(root, self._written[top])
+                self._discard(data, root)  # The stored copy outlives its root.
+                self.has_faults = True
+        for resource in self._resources_covering(top[:-1]):
+            data = self._data[resource.name]
+            if not data.has_first_values:
+                data.has_first_values = True
+                for path, names in self._first_data(resource).items():
+                    for name in names:
+                        self._value(resource, path, name)
+            for value in data.below(top):
+                self._change(line, node, resource, value, None)
+                # A later write of a value creates its key again, without a line for that.
+                value.is_disturbed |= value.name == _KEY
+
+    def _start(self, resource: Resource) -> None:
+        data = self._data[resource.name]
+        data.due |= data.recent
+        data.recent.clear()
+        for run, has_waited in data.unsaved.items():
+            self.endings.add("wait" if has_waited else run.ending or "failure")
+        data.unsaved.clear()
+        for name, other in self._data.items() if data.roots else ():
+            if other.values and other is not data and self._can_meet(resource, name):
+                for root in data.roots:
+                    if any(overlap(root, own) for own in other.roots):
+                        self._discard(other, root)
+
+    def _can_meet(self, resource: Resource, name: Folded) -> bool:
+        other = self._runs.resources.get(name)
+        return bool(other and self._runs.owners(resource) & self._runs.owners(other))
+
+    def _observe(self, line: TraceLine, seen: Observation) -> None:
+        self.has_read |= bool(seen.registry or seen.containers or seen.stored)
+        self.has_stored_copies |= bool(seen.stored)
+        self.has_faults |= bool(seen.logged)
+        for state in (*seen.states.values(), *seen.groups.values()):
+            self.has_pending_work |= state.endswith(PENDING)
+        for node, tree in seen.registry.items():
+            keys: _Keys = {key_path(key): values for key, values in tree.items()}
+            self._read(line, fold(node), keys, seen)
+        for node, containers in seen.containers.items():
+            keys = {container_path(name): {"": own} for name, own in containers.items()}
+            if keys:
+                self._read(line, fold(node), keys, Observation(exact=False))
+
+    def _read(self, line: TraceLine, node: Folded, keys: _Keys, seen: Observation) -> None:
+        for name, data in self._data.items():
+            resource = self._runs.resources.get(name)
+            if not (data.values and resource and resource.run):
+                continue
+            if self._runs.runs_on(resource, node):
+                unlisted = self._read_values(line, resource.run, data, keys, seen)
+                for value in unlisted:
+                    self._leave_out(line, node, value, keys, seen)
+
+    def _read_values(
+        self, line: TraceLine, run: Run, data: _Data, keys: _Keys, seen: Observation
+    ) -> list[_Value]:
+        """Compare what a read shows, and return the due values of which it says nothing."""
+        for path in keys.keys() & data.values.keys():
+            values = data.values[path]
+            found = keys[path]
+            listed = {fold(name): value for name, value in (found or {}).items()}
+            listed[_KEY] = None if found is None else 1
+            is_complete = found is None or seen.exact or seen.whole_tree
+            for name in values.keys() if is_complete else listed.keys() & values.keys():
+                self._compare(line, run, values[name], listed.get(name))
+                data.due.pop(values[name], None)
+        read_roots = [
+            root for root in data.roots if not keys or any(_shows(key, root, seen) for key in keys)
+        ]
+        due = [own for own in data.due if any(lies_under(root, own.path) for root in read_roots)]
+        unlisted = []
+        for value in due:
+            if _is_absent(value.path, keys, seen) and value.name != _KEY:
+                self._compare(line, run, value, None)
+            elif keys and seen.whole_tree:
+                continue  # The read is complete, but of other subkeys.
+            else:
+                unlisted.append(value)
+            del data.due[value]
+        return unlisted
+
+    def _leave_out(
+        self, line: TraceLine, node: Folded, value: _Value, keys: _Keys, seen: Observation
+    ) -> None:
+        is_partial = seen.exact is False or (seen.whole_tree is False and value.path not in keys)
+        for write in [change.line for change in value.changes[-1:]]:
+            if isinstance(write.event, events.RegSetValueEx) and not is_partial:
+                self.omissions.setdefault(write.number, Omission(write, line, node, value.old))
+
+    def _compare(self, line: TraceLine, run: Run, value: _Value, shown: Data) -> None:
+        changes = value.changes
+        if not changes:
+            value.old = value.old if value.is_disturbed else shown
+            return
+        self.omissions.pop(changes[-1].line.number, None)
+        kept = len(changes)
+        while kept and not _is_same(changes[kept - 1].data, shown):
+            kept -= 1
+        is_latest = kept == len(changes)
+        # Of a trace without times, only the first and the last changes are known.
+        is_written = is_latest or not value.is_disturbed
+        if is_written and changes[max(kept - 1, 0)].run is not run:
+            self.has_survivor |= not _is_same(shown, value.old)
+        if not (is_latest or value.is_disturbed):
+            loss = Loss(changes[kept], line)
+            self.first_loss = self.first_loss or loss
+            if self._is_timed and not run.is_pending:
+                self.losses.append(loss)
+        if changes[-1].run is not run and (is_latest or not run.is_pending):
+            value.old = shown
+            changes.clear()
+
+
+def _is_same(first: Data, second: Data) -> bool:
+    if first is None or second is None:
+        return first is second
+    return first == second or value_of("", first) == value_of("", second)
+
+
+def _shows(key: FoldedPath, root: FoldedPath, seen: Observation) -> bool:
+    """Return whether the read of a key is a read of a checkpoint."""
+    return overlap(root, key) if seen.whole_tree else lies_under(root, key)
+
+
+def _is_absent(path: FoldedPath, keys: _Keys, seen: Observation) -> bool:
+    """Return whether a read shows that a key which it does not list has no values."""
+    ancestors = [path[:length] for length in range(len(path)) if path[:length] in keys]
+    return any(seen.whole_tree or keys[ancestor] is None for ancestor in ancestors)
+
+
+def _initial_data(header: Header) -> dict[Folded, dict[FoldedPath, dict[Folded, Data]]]:
+    data = defaultdict[Folded, dict[FoldedPath, dict[Folded, Data]]](dict)
+    for node, tree in header.registry.items():
+        for key, values in tree.items():
+            named: dict[Folded, Data] = {fold(name): value for name, value in values.items()}
+            data[fold(node)][key_path(key)] = named | {_KEY: 1}
+    for node, containers in header.containers.items():
+        for name, keys in containers.items():
+            data[fold(node)][container_path(name)] = {Folded(""): keys}
+    return data
+
+
+class TrackedLines:
+    """The lines of a streamed file. They are followed as they are checked, to parse them once."""
+
+    def __init__(self, header: Header, lines: Iterable[TraceLine]) -> None:
+        """Read nothing yet."""
+        self._header = header
+        self._lines = lines
+        self.writes: Writes | None = None
+
+    def __iter__(self) -> Iterator[TraceLine]:
+        """Yield the lines. The first pass that reaches the end sets `writes`."""
+        return iter(self._lines) if self.writes else self._tracked()
+
+    def _tracked(self) -> Iterator[TraceLine]:
+        writes = Writes(self._header)
+        for line in self._lines:
+            writes.follow(line)
+            yield line
+        self.writes = writes
