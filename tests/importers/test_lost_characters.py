@@ -149,10 +149,8 @@ def test_a_trace_keeps_a_replacement_character_that_is_data():
 def test_an_export_whose_only_key_is_garbled_names_the_cause(write):
     export = write("a.reg", in_1252("REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\Software\\Büro]\n"))
 
-    (part,) = clusckpt.review([write("design.yaml", DESIGN.encode()), export]).unreadable
-
-    assert part.line == 3
-    assert "encoding" in part.reason
+    with pytest.raises(UnusableInput, match=r":3: .*encoding"):
+        clusckpt.review(export)
 
 
 @pytest.mark.parametrize(

@@ -185,10 +185,8 @@ def read_reg(raw: bytes, path: str) -> RegExport:
     exported = parser.top.topmost(parser.listed)
     if not exported:
         if lost := next((part for part in parser.unread if LOST_CHARACTER in part.reason), None):
-            # A review goes on without this file.
-            error = NoUsableData(path, lost.line, LOST_CHARACTER, "Unicode", ENCODING_ADVICE)
-            error.unread = (lost,)
-            raise error
+            # This class of error lets a review report the findings in its other files.
+            raise NoUsableData(path, lost.line, LOST_CHARACTER, "Unicode", ENCODING_ADVICE)
         raise _input_error(path, None, "no readable key")
     return RegExport(build_tree(parser.top), exported, tuple(parser.unread))
 

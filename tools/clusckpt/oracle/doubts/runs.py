@@ -25,7 +25,7 @@ class Run:
     """The time from a start that was requested or shown until the next stop or failure.
 
     Attributes:
-        first, last: the lines that begin and end it.
+        first, last: the line that begins it, and the first that shows its end or a failed group.
         is_pending: whether no line has shown that the start has finished.
         has_started_line: whether the application has logged `Started`.
         left: the node that the group is leaving, which a poll may still show as the owner.
@@ -166,7 +166,7 @@ class Runs:
     def _end(self, line: TraceLine, resources: Iterable[Resource], ending: Ending) -> None:
         for resource in resources:
             if resource.run:
-                resource.run.last = line
+                resource.run.last = resource.run.last or line
                 resource.run.ending = ending
                 resource.run = None
 
@@ -202,12 +202,17 @@ class Runs:
             else:
                 self._show_owner(line, group, node)
         for label, state in seen.groups.items():
-            if state == ONLINE and fold(label) in self._groups:
-                for member in self._groups[fold(label)].members:
-                    self._polled(line, member, state, has_owner=member.group in owners)
+            self._polled_group(line, fold(label), state, has_owner=fold(label) in owners)
         for label, state in seen.states.items():
             if resource := self.resources.get(fold(label)):
                 self._polled(line, resource, state, has_owner=resource.group in owners)
+
+    def _polled_group(self, line: TraceLine, name: Folded, state: str, *, has_owner: bool) -> None:
+        for member in self._groups[name].members if name in self._groups else ():
+            if state == ONLINE:
+                self._polled(line, member, state, has_owner=has_owner)
+            elif state == FAILED and member.run:  # Another member may be the one that has failed.
+                member.run.last = member.run.last or line
 
     def _polled(self, line: TraceLine, resource: Resource, state: str, *, has_owner: bool) -> None:
         is_pending = resource.run is not None and resource.run.is_pending

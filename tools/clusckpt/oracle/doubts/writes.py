@@ -418,7 +418,9 @@ class Writes:
         if not (is_latest or value.is_disturbed):
             loss = Loss(changes[kept], line)
             self.first_loss = self.first_loss or loss
-            if self._is_timed and not run.is_pending:
+            # A timed log may hide the move with which another instance overwrites the value.
+            is_shared = sum(own.should_run for own in self._resources_covering(value.path)) > 1
+            if self._is_timed and not (run.is_pending or is_shared):
                 self.losses.append(loss)
         if changes[-1].run is not run and (is_latest or not run.is_pending):
             value.old = shown
