@@ -18,7 +18,7 @@ from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path, join_path, parse_path
 from clusckpt_model.placement import place_groups
 from clusckpt_proofs.queries.bounded import MAX_SIZE
-from clusckpt_proofs.queries.design_file import read_cluster, with_native_view
+from clusckpt_proofs.queries.design_file import doubtful_keys, read_cluster, with_native_view
 from clusckpt_proofs.queries.names import Name
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 
@@ -98,6 +98,8 @@ class Design:
     selected: int
     assumed_native: tuple[str, ...] = ()
     """The resources whose registry view the file does not give."""
+    doubts: tuple[str, ...] = ()
+    """The collisions of selected resources that appear if a doubtful key is corrected."""
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -223,7 +225,9 @@ class Design:
         names = ", ".join(chosen) if len(chosen) <= MAX_SIZE else abbreviated_list(chosen)
         groups = place_groups(self.cluster)
         inexact = [member for member in self.members if not member.hosts.known]
-        unclear = dict.fromkeys(m.group for m in inexact if groups[fold(m.group)].unclear_addresses)
+        unclear = dict.fromkeys(
+            m.group for m in inexact if groups[fold(m.group)].has_unclear_alternatives
+        )
         unlisted = {r.name for r in self.cluster.resources if not possible_owners(r).known}
         unknown = abbreviated_list(
             [m.name for m in inexact if m.group not in unclear or m.name in unlisted]
@@ -297,7 +301,8 @@ def load_design(path: str | Path, resources: str | Iterable[str] = ()) -> Design
     if chosen.roots:
         advice = "with --resource NAME, select resources that have fewer checkpoints"
         _require_size(source, "checkpointed keys", len(chosen.roots), advice)
-    return Design(source, written, cluster, members, len(selected), assumed_native)
+    doubts = tuple(doubtful_keys(path, names))
+    return Design(source, written, cluster, members, len(selected), assumed_native, doubts)
 
 
 def _select(source: str, cluster: Cluster, names: Iterable[str]) -> Sequence[Resource]:

@@ -1,9 +1,13 @@
 """Read the cluster that `prove --design` is about, from a design or from the collector's JSON."""
 
+from collections.abc import Iterator
+from collections.abc import Set as AbstractSet
+from contextlib import suppress
 from pathlib import Path
 
 from msgspec.structs import replace
 
+from clusckpt.design.collisions import TooManyOverlaps
 from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
@@ -35,6 +39,14 @@ def read_cluster(path: str | Path) -> Cluster:
         allowed = f"a {CLUSTER_FORMAT} file, or the collector's JSON"
         advice = f"convert it, with any other files of the cluster: {shell_command(export)}"
         raise UnusableInput(str(path), None, came, allowed, advice) from error
+
+
+def doubtful_keys(path: str | Path, selected: AbstractSet[str]) -> Iterator[str]:
+    """Describe each key that may be mistyped, and that would then collide, as a review does."""
+    with suppress(TooManyOverlaps):
+        for doubt in read_design([path]).if_corrected:
+            if not (doubt.replicated or selected.isdisjoint((*doubt.resources, *doubt.others))):
+                yield doubt.description
 
 
 def _as_output(path: Path) -> ReviewInput | None:

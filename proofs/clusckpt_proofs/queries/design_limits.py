@@ -41,13 +41,15 @@ def with_limits(
     is_about_keys = any(
         name == "alone" or "key" in SYMBOLS[name].domain for name in state_symbols(formula)
     )
-    if result.verdict == "proved" and is_about_keys and (doubt := _without_a_host(design, reading)):
+    if result.verdict == "proved" and is_about_keys and (doubt := _doubt(design, reading)):
         result = replace(result, verdict=QueryVerdict.UNKNOWN, summary=doubt)
     return replace(result, assumptions=tuple(assumptions), warnings=tuple(warnings))
 
 
-def _without_a_host(design: Design, reading: Reading) -> str:
-    """Return why a proof is no pass, if a resource that shares a selected key can run nowhere."""
+def _doubt(design: Design, reading: Reading) -> str:
+    """Return why a proof is no pass: a key is doubtful, or a resource can run nowhere."""
+    if design.doubts:
+        return f"It holds as written, but the design leaves open {design.doubts[0]}."
     selected = {member.name for member in design.members[: design.selected]}
     with suppress(TooManyOverlaps):  # `_review_limits` warns of that.
         for pair in pairs_without_a_host(design.cluster, replicates=replicates(reading)):

@@ -19,12 +19,21 @@ _TIMES: Final = {
 """The words in the name of a state that suggest an earlier or a later one."""
 
 
-def formula_warnings(
-    formula: Term, evaluation: Evaluation, *, asks_reachable: bool = False
-) -> Iterator[str]:
-    """Yield a warning for each sign."""
+def evident_mistake(formula: Term, evaluation: Evaluation, *, asks_reachable: bool) -> str:
+    """Return why the truth of a formula says nothing about what its author meant, or ""."""
     if asks_reachable and _is_implication(evaluation.term):
-        yield "an implication is true wherever its premise is false; to reach both parts, use And"
+        return "An implication is true wherever its premise is false. To reach both parts, use And."
+    if evaluation.unused and (values := constants(formula)):
+        return (
+            f"The formula has the constant {' and '.join(sorted(values))} in place of "
+            f"{', '.join(evaluation.unused)}. A Python test, such as `is not None`, cannot see a "
+            "term's value. Use the term itself, or compare it with ==."
+        )
+    return ""
+
+
+def formula_warnings(formula: Term, evaluation: Evaluation) -> Iterator[str]:
+    """Yield a warning for each sign."""
     if len(evaluation.arguments.states) > 1:
         yield from _swapped_states(evaluation.function)
     for name in sorted(_rebound(formula, frozenset())):
