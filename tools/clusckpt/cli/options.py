@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from clusckpt.files.atomic_write import write_file
+from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.messages import quoted
 from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
 from clusckpt.files.reading_file import READING_SUFFIX, is_reading_path, load_reading
@@ -104,4 +104,5 @@ def save_pseudonyms(pseudonyms: Pseudonyms | None, path: Path | None) -> None:
         UnusableInput: The file cannot be written.
     """
     if pseudonyms is not None and path is not None:
-        write_file(path, dump_pseudonyms(pseudonyms).encode(), "--stand-ins")
+        with atomic_writer(path, "--stand-ins", is_private=True) as stream:
+            stream.write(dump_pseudonyms(pseudonyms).encode())

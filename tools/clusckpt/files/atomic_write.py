@@ -17,7 +17,9 @@ from clusckpt.files.errors import UnusableInput
 
 
 @contextmanager
-def atomic_writer(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
+def atomic_writer(
+    path: Path, option: str = "--output", *, is_private: bool = False
+) -> Iterator[BinaryIO]:
     """Yield a stream whose contents replace a file when the block ends without an error.
 
     For a symbolic link, the target is replaced and the link is kept. Devices, pipes and the files
@@ -26,6 +28,7 @@ def atomic_writer(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
     Args:
         path: The file. It need not exist, but its folder must.
         option: The option that named the file, for the error message.
+        is_private: Whether only its owner may read the file.
 
     Raises:
         UnusableInput: The file cannot be written.
@@ -38,10 +41,13 @@ def atomic_writer(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
             return
         part = _temporary_path(target, old)
         try:
-            with part.open("xb") as stream:
+            part.touch(0o600 if is_private else 0o666, exist_ok=False)
+            with part.open("wb") as stream:
                 yield stream
             if old is not None:
                 _copy_permissions(part, old)
+            if is_private:
+                part.chmod(0o600)
             part.replace(target)
         finally:
             part.unlink(missing_ok=True)
