@@ -5,10 +5,11 @@ group needs. Of alternatives, as in `[IP 1] or [IP 2]`, it needs only one, so th
 of their nodes. No source states that rule. We infer it from two pages about addresses: SQL Server
 multi-subnet clustering; Azure Premium Storage with SQL Server.
 
-The result has a lower and an upper bound, which differ for three reasons:
+The result has a lower and an upper bound, which differ for four reasons:
 
 - The possible owners of a member are unknown.
 - The group has several addresses, and the design does not say whether it needs one or all.
+- The dependencies of a member are not known, and the group has several members of one type.
 - SQL Server rewrites the list of an availability group (SQL Server manages possible owners).
 """
 
@@ -138,10 +139,37 @@ class GroupPlacement:
             unclear |= self.unused_addresses
         return unclear
 
+    @cached_property
+    def unclear_members(self) -> dict[Folded, set[Folded]]:
+        """The members that an unknown expression may have as alternatives, each with the others.
+
+        They have one type, or no type, and different possible owners. All addresses count as one
+        type. Two disks with the owners {A} and {A, B} may thus let their group run on B.
+        """
+        if not any("dependencies" in member.not_known for member in self.members.values()):
+            return {}
+        by_type = defaultdict[str | None, set[Folded]](set)
+        for name, member in self.members.items():
+            by_type[None if name in self.addresses else fold(member.type)].add(name)
+            if name in self.addresses and not member.type:  # Only its name suggests that.
+                by_type[""].add(name)
+        used = set[Folded]().union(*self.providers.values())
+        unclear = defaultdict[Folded, set[Folded]](set)
+        for names in by_type.values():
+            if len({self.owners[name] for name in names}) > 1:
+                for name in names - used:
+                    unclear[name] |= names
+        return dict(unclear)
+
+    @property
+    def has_unclear_alternatives(self) -> bool:
+        """Whether an "or" that the design does not state could give the group further nodes."""
+        return bool(self.unclear_addresses or self.unclear_members)
+
     @property
     def may_exceed_lists(self) -> bool:
         """Whether complete lists of possible owners can still leave the group's nodes open."""
-        return self.has_availability_group or bool(self.unclear_addresses)
+        return self.has_availability_group or self.has_unclear_alternatives
 
     @cached_property
     def optional(self) -> set[Folded]:
@@ -158,8 +186,9 @@ class GroupPlacement:
 
     @cached_property
     def maybe_optional(self) -> set[Folded]:
-        """The optional members, and those that are optional if the unclear addresses are."""
-        return self.optional | reachable(self.unclear_addresses, self.providers)
+        """The optional members, and those that are optional if the unclear ones are."""
+        unclear = (*self.unclear_addresses, *self.unclear_members)
+        return self.optional | reachable(unclear, self.providers)
 
     def dependency_sets(self, name: Folded) -> list[list[Folded]]:
         """Return the sets of which a member needs one name each. A flat list counts as "and"."""
@@ -205,13 +234,19 @@ class GroupPlacement:
     def targets(self) -> Hosts:
         """The nodes to which the group can move."""
         indirect = self.maybe_optional
-        if not indirect or indirect == self.members.keys():  # The latter needs a cycle.
+        is_cycle = indirect == self.members.keys() and not self.unclear_members
+        if not indirect or is_cycle:
             return reduce(common_hosts, set(self.owners.values()))
         # The `indirect` members limit the group only through those that depend on them.
         limits = [self._starts[name] for name in self.members.keys() - indirect]
         union = all_hosts(self._starts[address] for address in self.addresses)
-        unused = (self._starts[address] for address in self.unused_addresses)
+        unused = (
+            self._starts[address] for address in self.unused_addresses - self.unclear_members.keys()
+        )
         limits += (Hosts(hosts.at_least, union.at_most) for hosts in unused)
+        for name, others in self.unclear_members.items():
+            either = all_hosts(self._starts[other] for other in others)
+            limits.append(Hosts(self._starts[name].at_least, either.at_most))
         return reduce(common_hosts, limits)
 
     def hosts(self, name: Folded) -> Hosts:

@@ -29,7 +29,9 @@ class RegistryCheckpoint(
     view: View = "native"
 
 
-UnknownOfResource = Literal["possible_owners", "registry_checkpoints", "crypto_checkpoints", "view"]
+UnknownOfResource = Literal[
+    "possible_owners", "registry_checkpoints", "crypto_checkpoints", "view", "dependencies"
+]
 """A list of a resource that may be incomplete, or the view if native paths may be in another."""
 
 UnknownOfCluster = Literal["nodes", "resources"]

@@ -142,10 +142,14 @@ class Repair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
 
 class Acceptance(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """The baseline's reason for accepting a finding, and the expiry date (YYYY-MM-DD)."""
+    """The baseline's reason for accepting a finding, and the expiry date (YYYY-MM-DD).
+
+    `severity` is the worst that a collision may have.
+    """
 
     reason: str
     until: str
+    severity: Severity = "one-failure"
 
 
 class Hosted(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -239,7 +243,8 @@ class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     """A configuration that field reports advise against, or a fault found in logs or exports.
 
     Advice is not a collision and is not based on a proof. It describes a reported problem and cites
-    the source. A `note` never fails a review. `scope` has a sentence for the places that only the
+    the source. A `note` never fails a review, and a warning with `is_loss` does.
+    `scope` has a sentence for the places that only the
     cluster has, or only the design.
     """
 
@@ -253,6 +258,7 @@ class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     accepted: Acceptance | None = None
     level: AdviceLevel = "warning"
     scope: tuple[str, ...] = ()
+    is_loss: bool = False
 
 
 class Move(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -407,11 +413,15 @@ class Earlier(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Since(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A comparison with an earlier review: the `new` fingerprints and all `earlier` findings."""
+    """A comparison with an earlier review: the `new` fingerprints and all `earlier` findings.
+
+    `removed` has the checkpoints that the earlier side had, and that the new files rule out.
+    """
 
     file: str
     new: tuple[str, ...] = ()
     earlier: tuple[Earlier, ...] = ()
+    removed: tuple[Root, ...] = ()
 
 
 class ReviewDocument(Result, frozen=True):

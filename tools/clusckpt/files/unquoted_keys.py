@@ -31,6 +31,10 @@ _MAX_BREAKS: Final = 4
 """Commas or comments in one key. It keeps the number of spellings linear."""
 
 _LINE_BREAK: Final = re.compile(r"\r\n|[\r\n]")
+_MIN_LEVELS: Final = 3
+_NEXT_KEY: Final = re.compile(
+    r"(?<![,\s]) ++(?=(?:SOFTWARE|SYSTEM|HKLM:?|HKEY_LOCAL_MACHINE)\\)", re.IGNORECASE
+)
 _NUMBER_SIGN: Final = re.compile(r" #\S")
 _CUT_OFF: Final = re.compile(r" ++#\S(?:[^\r\n#]|(?<![ \t])#)*+")
 """A comment with no space after its sign, up to the next comment or the end of the line."""
@@ -66,6 +70,7 @@ def source_doubts(document: Document) -> Iterator[SourceDoubt]:
         key_list = _KeyList(text, str(resource), str(location[-1]))
         for index, token in enumerate(tokens):
             yield from _joined(key_list, token)
+            yield from _without_comma(key_list, token)
             yield from _split(key_list, tokens[index : index + _MAX_BREAKS + 1])
 
 
@@ -155,6 +160,25 @@ def _split(key_list: _KeyList, tokens: Sequence[Token]) -> Iterator[SourceDoubt]
             meant=(read_key(whole).key,),
             advice=_quote_advice(whole, tokens[0].line),
             is_likely=is_likely,
+        )
+
+
+def _without_comma(key_list: _KeyList, token: Token) -> Iterator[SourceDoubt]:
+    r"""Yield the doubt about two keys on one line, as in `[Software\A\Log Software\A\Core]`.
+
+    The first must have three components, because `Software\Acme Software\App` is a usual key.
+    """
+    text = key_list.text[token.start : token.end]
+    keys = _NEXT_KEY.split(text, _MAX_BREAKS)
+    is_whole = all(len(read_key(key).key.split(SEPARATOR)) >= _MIN_LEVELS for key in keys[:-1])
+    if len(keys) > 1 and is_whole and not _LINE_BREAK.search(text):
+        yield SourceDoubt(
+            key_list.resource,
+            key_list.field,
+            written=(read_key(text).key,),
+            meant=tuple(read_key(key).key for key in keys),
+            advice=f"add a comma between the keys on line {token.line}, or quote a single key",
+            is_likely=False,
         )
 
 

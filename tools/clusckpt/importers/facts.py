@@ -69,6 +69,7 @@ class Unread:
     kinds and `resource` their resource (empty if unknown). Other output that shows its `row` in
     full can make up for it. `effect` is what a command can change, or what a row would have shown.
     If the type of a resource is lost with it, `type_start` is the beginning that is still visible.
+    For a damaged row of dependencies, `lost_expression` has its resource, if known, and its text.
     """
 
     line: int | None
@@ -82,6 +83,7 @@ class Unread:
     row: DamagedRow | None = field(default=None, compare=False)
     dependency_edits: tuple[DependencyEdit, ...] = field(default=(), compare=False)
     type_start: str | None = field(default=None, compare=False)
+    lost_expression: tuple[str, str] | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +113,8 @@ class ResourceFacts:
     and they are recorded as native. `crypto_checkpoints` are `Type\Name\Key` strings. `whole` holds
     the checkpoint kinds for which the lists are complete. `checkpoint_numbers` are the value names
     of the registry checkpoints in the cluster database, in the same order; the tuple is empty for
-    other files.
+    other files. If the file `shows_dependencies`, they are complete, even if there are none.
+    `expression` is their text as the cluster prints it.
     """
 
     name: str = ""
@@ -129,6 +132,8 @@ class ResourceFacts:
     online: bool = False
     required_keys: tuple[RegistryCheckpoint, ...] = ()
     dependency_sets: DependencySets | None = None
+    shows_dependencies: bool = field(default=False, compare=False)
+    expression: str = field(default="", compare=False)
 
     def with_dependencies_renamed(self, rename: Callable[[str], str]) -> "ResourceFacts":
         """Return the facts with a function applied to the name of each dependency."""
@@ -234,12 +239,15 @@ class EarlyEdit:
     """A key that a script edits before it starts a `resource` or a `group`; the other is empty.
 
     If the script deletes or recreates the key, `recreated` is true and both may be empty.
+    The last two fields have what the script has stopped before the edit, and not started again.
     """
 
     key: str
     resource: str = ""
     group: str = ""
     recreated: bool = False
+    stopped_resources: tuple[str, ...] = ()
+    stopped_groups: tuple[str, ...] = ()
 
 
 class Action(Enum):

@@ -66,6 +66,7 @@ def _resource_facts(resource: Resource) -> ResourceFacts:
         # An omitted list must not contradict an export that is reviewed with the design.
         dependencies=resource.dependencies or None,
         dependency_sets=resource.dependency_sets,
+        shows_dependencies="dependencies" not in resource.not_known,
         registry_checkpoints=resource.registry_checkpoints,
         crypto_checkpoints=resource.crypto_checkpoints,
         views_known="view" not in resource.not_known,

@@ -209,11 +209,13 @@ class PairClassifier:
     ) -> Undecided:
         """Describe what leaves a pair open although every list of possible owners is known."""
         groups = {entry.group: self._groups[fold(entry.group)] for entry in (first, second)}
-        unclear = [quoted(name) for name, group in groups.items() if group.unclear_addresses]
+        unclear = [quoted(name) for name, group in groups.items() if group.has_unclear_alternatives]
         if not unclear:
             return Undecided(first, second, AVAILABILITY_GROUP)
+        are_addresses = all(g.unclear_members.keys() <= g.addresses for g in groups.values())
+        members = "the addresses" if are_addresses else "similar resources"
         reason = (
-            f"the addresses of {' and '.join(unclear)} have different possible owners, and the "
+            f"{members} of {' and '.join(unclear)} have different possible owners, and the "
             'input does not show whether a group needs one of them ("or") or all ("and")'
         )
         return Undecided(first, second, reason, "dependency_sets")

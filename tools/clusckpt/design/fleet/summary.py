@@ -84,8 +84,14 @@ def summarize(folder: str, results: Results, baseline: Baseline | None = None) -
 
 def _expiry_notes(baseline: Baseline, rows: Iterable[FindingRow]) -> tuple[str, ...]:
     entries = {entry.fingerprint: entry for entry in baseline.accepted}
-    expired = {row.fingerprint for row in rows if row.fingerprint in entries and not row.accepted}
-    return tuple(expiry_note(entries[fingerprint]) for fingerprint in sorted(expired))
+    expired = {
+        (row.fingerprint, row.severity)
+        for row in rows
+        if row.fingerprint in entries and not row.accepted
+    }
+    return tuple(
+        dict.fromkeys(expiry_note(entries[name], grade) for name, grade in sorted(expired))
+    )
 
 
 def severities(rows: Iterable[ClusterRow]) -> tuple[SeverityCount, ...]:

@@ -37,7 +37,7 @@ class Task:
         False
         """
         accepted = sorted(
-            (fingerprint, acceptance.reason, acceptance.until)
+            (fingerprint, acceptance.reason, acceptance.until, acceptance.severity)
             for fingerprint, acceptance in self.accepted.items()
         )
         inputs = self.version, self.strategy, self.fail_on, accepted, read

@@ -88,6 +88,9 @@ FIXED_KEYS: Final = (
         "Windows or another Microsoft product",
         r"assumed for every key under SOFTWARE\Microsoft",
     ),
+    FixedKey(
+        r"SOFTWARE\ODBC", "the ODBC driver manager", r"assumed for every key under SOFTWARE\ODBC"
+    ),
     *(
         FixedKey(rf"SOFTWARE\{name}", "Windows", "win32 WinProg64/shared-registry-keys")
         for name in ("Classes", "Clients", "Policies", "RegisteredApplications")

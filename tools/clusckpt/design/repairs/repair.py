@@ -246,7 +246,7 @@ def _why_inseparable(cause: Cause, groups: Mapping[Folded, GroupPlacement], *, a
         return f"{fixed}, and no other change of possible owners was found"
     if not all(map(has_known_owners, involved)):
         return OWNERS_NOT_KNOWN
-    if any(group.unclear_addresses for group in involved):
+    if any(group.has_unclear_alternatives for group in involved):
         return EXPRESSION_NOT_KNOWN
     if alone or any(too_few_nodes(groups, conflict) for conflict in cause.conflicts):
         return NO_OWNERS

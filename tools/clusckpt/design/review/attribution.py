@@ -82,7 +82,9 @@ class Attribution:
             )
             if whole is not None:
                 parts[whole.fingerprint].append(part)
-            accepted = part.accepted or (whole.accepted if whole else None)
+            accepted = part.accepted
+            if whole is not None and accepted is None:
+                accepted = self._options.acceptance(whole.fingerprint, part.severity)
             for_script.append(replace(part, accepted=accepted))
         findings = [self._attributed(finding, parts[finding.fingerprint]) for finding in union]
         return most_severe_first(self._with_design_repairs(findings)), tuple(for_script)
@@ -128,7 +130,8 @@ class Attribution:
         designed = self._designed.fewest_failures(checkpoints)
         alone = self._alone.fewest_failures(checkpoints)
         worst = _fewest((finding.conflicts[0][0], today, designed, alone)) or 0
-        finding = replace(finding, severity=SEVERITIES[worst])
+        accepted = self._options.acceptance(finding.fingerprint, SEVERITIES[worst])
+        finding = replace(finding, severity=SEVERITIES[worst], accepted=accepted)
         if today == worst:
             return finding
         conditions: dict[Condition, int | None] = {

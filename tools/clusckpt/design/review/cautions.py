@@ -24,15 +24,12 @@ def unknown_owners(undecided: Iterable[Undecided], opening: str = "") -> Iterato
     )
 
 
-def ended_by_script(findings: Sequence[Finding], real: Sequence[Finding]) -> Iterator[str]:
-    """Yield the findings of the real cluster that are no part of any in the report."""
-    reported = {part.fingerprint for finding in findings for part in finding.real_parts}
-    for finding in real:
-        if finding.conflicts and finding.fingerprint not in reported:
-            yield (
-                f"Until the script has run, {abbreviated_list(finding.cause.resources)} still "
-                f"collide, and the cluster {SEVERITY_TEXT[finding.severity]}."
-            )
+def ended_by_script(finding: Finding) -> str:
+    """Return the sentence for a collision of the real cluster that a script would end."""
+    return (
+        f"The script ends the collision of {abbreviated_list(finding.cause.resources)}. Until it "
+        f"has run, the cluster {SEVERITY_TEXT[finding.severity]}."
+    )
 
 
 def decided_by_script(

@@ -22,7 +22,8 @@ from clusckpt.files.documents import document_in
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed
 from clusckpt.files.source_text import contains_text, read_source
-from clusckpt_model.names import Folded, fold
+from clusckpt_model.names import SEPARATOR, Folded, fold
+from clusckpt_model.registry import key_path
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import (
     REVIEW_FORMAT,
@@ -30,6 +31,7 @@ from clusckpt_spec.formats.review import (
     Finding,
     PairOfRoots,
     ReviewDocument,
+    Root,
     Since,
 )
 
@@ -51,7 +53,7 @@ def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -
     Raises:
         UnusableInput: the file cannot be used, or is about another cluster.
     """
-    before = _load_earlier(path, review)
+    before, checkpoints = _load_earlier(path, review)
     if before.nodes and document.nodes and not _folded(before.nodes) & _folded(document.nodes):
         came = f"a review of a different cluster, with the nodes {listed(before.nodes)}"
         allowed = f"a review of the cluster with the nodes {listed(document.nodes)}"
@@ -70,15 +72,48 @@ def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -
             and not _is_remainder(finding, shown)
         ),
         tuple(_outcomes(before.findings, review.given.cluster, document)),
+        tuple(_removed(checkpoints, review.given.with_open_lists())),
     )
 
 
-def _load_earlier(path: Path, review: Review) -> ReviewDocument:
+def _load_earlier(path: Path, review: Review) -> tuple[ReviewDocument, list[Root]]:
+    """Return the earlier review and its checkpoints. A report has only those of its findings."""
     raw = b"" if path.is_dir() else read_source(path)
     if not contains_text(raw, REVIEW_FORMAT):
-        return document_of(review_design(read_design([path]), review.options))
+        given = read_design([path])
+        checkpoints = [root for own in given.cluster.resources for root in _checkpoints(own)]
+        return document_of(review_design(given, review.options)), checkpoints
     document = document_in(raw, str(path))
-    return to_struct(document.content, ReviewDocument, document)
+    before = to_struct(document.content, ReviewDocument, document)
+    pairs = (pair for own in before.findings for pair in (*own.conflicts, *own.apart))
+    return before, [*dict.fromkeys(root for pair in pairs for root in pair.roots)]
+
+
+def _checkpoints(resource: Resource) -> Iterator[Root]:
+    for entry in resource.registry_checkpoints:
+        yield Root(resource.name, resource.group, "registry", entry.key, entry.key, entry.view)
+    for given in resource.crypto_checkpoints:
+        yield Root(resource.name, resource.group, "crypto", given, given)
+
+
+def _removed(before: Iterable[Root], cluster: Cluster) -> Iterator[Root]:
+    """Yield the earlier checkpoints that a complete list of the new files lacks."""
+    resources = {fold(resource.name): resource for resource in cluster.resources}
+    present = {_identity(root) for own in cluster.resources for root in _checkpoints(own)}
+    for root in before:
+        resource = resources.get(fold(root.resource))
+        is_complete = "resources" not in cluster.not_known
+        if resource is not None:
+            is_complete = f"{root.kind}_checkpoints" not in resource.not_known
+        if is_complete and _identity(root) not in present:
+            yield root
+
+
+def _identity(root: Root) -> tuple[Folded, object]:
+    """Leave out the view, and the provider of a container, because not every file shows them."""
+    if root.kind == "crypto":
+        return fold(root.resource), fold(root.given.rpartition(SEPARATOR)[2])
+    return fold(root.resource), key_path(root.given)
 
 
 def _was_undecided(finding: Finding, before: ReviewDocument) -> bool:
@@ -201,6 +236,11 @@ def comparison_sections(review: ReviewDocument) -> Iterator[tuple[str, list[str]
     yield (
         f"New since {file}",
         [f"{_describe(finding)}: {risk_text(finding)}" for finding in new],
+    )
+    removed = [f"{root.resource}: {root.given}" for root in review.since.removed]
+    yield (
+        f"Checkpoints removed since {file} (to forbid a removal, list the key in required_keys)",
+        removed,
     )
     for became, title in TITLES.items():
         findings = [finding for finding in review.since.earlier if finding.became == became]

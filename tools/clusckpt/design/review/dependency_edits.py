@@ -5,9 +5,8 @@ different owners, or if the edit may add alternatives. Each member then still ke
 possible owners. So the edit matters only if those lists alone do not keep a pair apart.
 """
 
-import dataclasses
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from collections.abc import Set as AbstractSet
 
 from msgspec.structs import replace
@@ -15,49 +14,13 @@ from msgspec.structs import replace
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.corrections import possible_collisions
 from clusckpt.design.collisions.overlaps import has_32bit_keys
-from clusckpt.design.review.partial_objects import PartialResource
 from clusckpt.files.doubtful_keys import SourceDoubt
-from clusckpt.importers.effects import Effect
 from clusckpt.importers.facts import DependencyEdit, Unread
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import GroupPlacement, place_groups, sets_of_alternatives
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Group, Resource
 
 _NOT_SHOWN = (DependencyEdit("", may_add_or=True),)
-
-
-class LostExpressions:
-    """The dependency expressions that no output shows, and that a damaged row may hold."""
-
-    def __init__(
-        self, resources: Mapping[Folded, PartialResource], group_of: Mapping[Folded, str]
-    ) -> None:
-        """Prepare an unknown edit of each resource whose dependencies are not reported."""
-        self._edit_of = {
-            name: DependencyEdit(resource.name, may_add_or=True)
-            for name, resource in resources.items()
-            if not resource.is_reported("dependencies")
-        }
-        # An edit affects the whole group, so a row without a name needs only one for each group.
-        by_group = {group_of[name]: edit for name, edit in self._edit_of.items()}
-        self._edits_of_any = tuple(by_group.values())
-
-    def as_edit(self, row: Unread) -> Unread | None:
-        """Return a damaged row as an unknown edit of each resource whose expression it may hold."""
-        if not row.dependency_edits:
-            return None
-        (lost,) = row.dependency_edits
-        edits = self._edits_of_any
-        if lost.resource:
-            own = self._edit_of.get(fold(lost.resource))
-            edits = (own,) if own else ()
-        if not edits:
-            return None
-        if not lost.may_add_or:
-            edits = tuple(dataclasses.replace(edit, may_add_or=False) for edit in edits)
-        return dataclasses.replace(
-            row, decides=True, effect=Effect.DEPENDENCIES, dependency_edits=edits
-        )
 
 
 def may_join_a_pair(

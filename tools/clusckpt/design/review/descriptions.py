@@ -40,6 +40,10 @@ NOT_CAPTURED: Final = (
 """Why a node can have changes that the stored copy lacks, and what to do (A45)."""
 
 
+TO_ACCEPT: Final = "If a loss is harmless, add its entry to the list `accepted` of a --baseline"
+ACCEPT_AFTER_A_MOVE: Final = (
+    "A move can put both resources on one node. To accept that too, write severity: now."
+)
 NO_COLLISION: Final = "No key collision"
 NO_COLLISION_MEANS: Final = (
     "No other resource checkpoints the same keys on a node that can host these resources. A "
@@ -87,6 +91,20 @@ def possible_readers(review: ReviewDocument, cluster: Cluster | None) -> list[st
         if resource.name in free
         and fold(resource.group) in groups
         and fold(resource.type) not in _WITHOUT_SETTINGS
+    ]
+
+
+def baseline_entries(review: ReviewDocument) -> list[str]:
+    """Return the entries that would accept the collisions and losses of a failed review."""
+    failing = [
+        (f.fingerprint, f", severity: {f.severity}")
+        for f in review.findings
+        if f.conflicts and not f.accepted
+    ]
+    failing += ((own.fingerprint, "") for own in review.advice if own.is_loss and not own.accepted)
+    return [
+        f'- {{fingerprint: "{fingerprint}"{severity}, reason: WHY, until: "YYYY-MM-DD"}}'
+        for fingerprint, severity in failing
     ]
 
 

@@ -115,7 +115,8 @@ def _findings(review: Review, witnesses: int) -> Iterator[written.Finding]:
     witnessed = {finding.fingerprint: finding.conflicts[0][1] for finding in live[:witnesses]}
     for finding in review.findings:
         nearest = witnessed.get(finding.fingerprint)
-        yield _finding(finding, review, None if nearest is None else _witness(review, nearest))
+        version = (review.real or review) if finding.is_ended else review
+        yield _finding(finding, review, None if nearest is None else _witness(version, nearest))
 
 
 def _finding(finding: Finding, review: Review, witness: written.Witness | None) -> written.Finding:
@@ -306,7 +307,9 @@ def _advice(match: FoundAdvice) -> written.Advice:
     advice = match.advice
     places = match.places
     fields = advice.id, advice.title, places, advice.reason, advice.advice, advice.source
-    return written.Advice(match.fingerprint, *fields, match.accepted, advice.level, match.scope)
+    return written.Advice(
+        match.fingerprint, *fields, match.accepted, advice.level, match.scope, match.is_loss
+    )
 
 
 def _failure(

@@ -108,7 +108,7 @@ ALERTS: Final[dict[str, str]] = {
     KEY_RECREATED.id: "a script recreates a checkpointed key",
     TEMPORARY_COLLISION.id: "keys can collide while a script runs",
     Gap.MISSING: "a checkpoint is missing",
-    Gap.SIBLING: "a checkpoint is missing",
+    Gap.SIBLING: "two instances checkpoint different keys",
     "uncovered-key": "a checkpoint is missing",
     Gap.OTHER_GROUP: "a checkpoint is in the wrong group",
     Gap.VERSIONS: "keys of two versions are checkpointed",
@@ -116,10 +116,28 @@ ALERTS: Final[dict[str, str]] = {
 """The warnings that belong in the headline, by advice ID, most urgent first."""
 
 
+_ALWAYS_LOSSES: Final = frozenset(
+    {Gap.MISSING, "uncovered-key", Gap.OTHER_GROUP, FAILOVER_CHANGE.id, KEY_RECREATED.id}
+)
+
+
+def losses(given: ReviewInput) -> frozenset[str]:
+    """Return the IDs of the warnings that fail a review, because they announce a loss.
+
+    An edit before a start is lost only if the resource was stopped. Scripts often start a resource
+    that is running already.
+    """
+    is_lost = any(_overwritten_edits(given, only_after_stop=True))
+    return _ALWAYS_LOSSES | {EDIT_BEFORE_START.id} if is_lost else _ALWAYS_LOSSES
+
+
 def alerts(review: ReviewDocument) -> tuple[str, ...]:
     """Return the headline phrases for the warnings that no baseline accepts."""
-    found = {advice.id for advice in review.advice if advice.accepted is None}
-    return tuple(dict.fromkeys(phrase for name, phrase in ALERTS.items() if name in found))
+    found = {advice.id: advice for advice in review.advice if advice.accepted is None}
+    phrases = dict(ALERTS)
+    if EDIT_BEFORE_START.id in found and not found[EDIT_BEFORE_START.id].is_loss:
+        phrases[EDIT_BEFORE_START.id] = "a start overwrites an edit if the resource is offline"
+    return tuple(dict.fromkeys(phrase for name, phrase in phrases.items() if name in found))
 
 
 def evidence_warnings(
@@ -155,13 +173,16 @@ def _place(sighting: Sighting) -> str:
     return f"{sighting.resource or 'a resource'}: {sighting.about or 'a checkpoint'}{node}"
 
 
-def _overwritten_edits(given: ReviewInput) -> Iterator[str]:
+def _overwritten_edits(given: ReviewInput, *, only_after_stop: bool = False) -> Iterator[str]:
     """Yield the checkpoints that a script restores over its own edits."""
     for edit in (edit for facts in given.facts for edit in facts.early_edits):
         for resource in given.cluster.resources:
-            if fold(resource.name) == fold(edit.resource) or fold(resource.group) == fold(
-                edit.group
-            ):
+            name = fold(resource.name)
+            group = fold(resource.group)
+            is_started = name == fold(edit.resource) or group == fold(edit.group)
+            is_stopped = name in map(fold, edit.stopped_resources)
+            is_stopped |= group in map(fold, edit.stopped_groups)
+            if is_started and (is_stopped or not only_after_stop):
                 roots = (entry.key for entry in resource.registry_checkpoints)
                 yield from (f"{resource.name}: {key}" for key in roots if is_under(key, edit.key))
 

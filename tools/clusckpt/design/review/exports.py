@@ -4,6 +4,8 @@ A design has no field for some doubts, such as a collision in the middle of a sc
 also hide a doubtful spelling, and the name that marks an address.
 """
 
+import dataclasses
+
 from msgspec.structs import replace
 
 from clusckpt.design.collisions import TooManyOverlaps
@@ -40,7 +42,7 @@ def _why_no_pass(given: ReviewInput) -> str:
         review = review_design(given, ReviewOptions(with_repairs=False))
     except (UnusableInput, TooManyOverlaps) as error:
         return str(error)
-    if review.status == 0:
+    if dataclasses.replace(review, advice=()).status == 0:  # A loss leaves every list known.
         return ""
     reasons = (
         *(f"{listed(f.cause.resources)} collide" for f in review.findings if f.conflicts),

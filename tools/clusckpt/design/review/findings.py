@@ -59,6 +59,7 @@ class Finding:
 
     Beside the cluster's output, `real_parts` are the findings of the real cluster within this one,
     and `repair` is theirs. The other conflicts are `proposed`, and have the `design_repair`.
+    A collision of the real cluster `is_ended` if a script would end it.
     """
 
     fingerprint: str
@@ -77,6 +78,7 @@ class Finding:
     real_parts: tuple["Finding", ...] = ()
     proposed: frozenset[Conflict] = frozenset()
     design_repair: Repair | None = None
+    is_ended: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,10 +93,13 @@ class FoundAdvice:
     places: tuple[str, ...]
     accepted: Acceptance | None = None
     scope: tuple[str, ...] = ()
+    is_loss: bool = False
 
     @property
-    def severity(self) -> Literal["advice", "note"]:
-        """The grade used for `--fail-on`: below every finding, with notes below warnings."""
+    def severity(self) -> Literal["loss", "advice", "note"]:
+        """The grade for `--fail-on`. A loss is above every finding, and other advice is below."""
+        if self.is_loss:
+            return "loss"
         return "note" if self.advice.level == "note" else "advice"
 
 
@@ -209,7 +214,7 @@ def _places_of_hidden_keys(cluster: Cluster, keys: Container[ListedKey]) -> Iter
 
 
 def find_advice(
-    real: AdvicePlaces, designed: AdvicePlaces, options: ReviewOptions
+    real: AdvicePlaces, designed: AdvicePlaces, options: ReviewOptions, losses: Container[str]
 ) -> Iterator[FoundAdvice]:
     """Yield the advice for either cluster, first that from evidence. One source is both."""
     for advice in (*EVIDENCE_ADVICE, *ALL_ADVICE):
@@ -230,7 +235,7 @@ def find_advice(
         fingerprint = fingerprint_of(advice.id, sorted(name for name, _ in places))
         where = tuple(text for _, text in places)
         accepted = options.accepted.get(fingerprint)
-        yield FoundAdvice(fingerprint, advice, where, accepted, scope)
+        yield FoundAdvice(fingerprint, advice, where, accepted, scope, advice.id in losses)
 
 
 def _scope(sentence: str, places: Sequence[str], total: int) -> Iterator[str]:
@@ -250,7 +255,7 @@ def _finding(
     entries = [entry for pair in pairs for entry in (pair.first, pair.second)]
     roots = sorted({(str(entry.root.kind), *entry.root.folded) for entry in entries})
     fingerprint = fingerprint_of(RuleID.INSTANCES, sorted(map(fold, cause.resources)), roots)
-    accepted = options.accepted.get(fingerprint)
+    accepted = options.acceptance(fingerprint, severity)
     hosts = {entry.resource: owners.get(fold(entry.group)) for entry in entries}
     return Finding(fingerprint, severity, cause, tuple(ranked), repair, accepted, hosts)
 

@@ -12,7 +12,7 @@ from itertools import compress, groupby
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.review.changes import ChangeApplier, Uncounted
 from clusckpt.design.review.damaged_rows import ClusterOutput
-from clusckpt.design.review.dependency_edits import LostExpressions, may_join_a_pair, widened_groups
+from clusckpt.design.review.dependency_edits import may_join_a_pair, widened_groups
 from clusckpt.design.review.dependency_sets import (
     restricted_to,
     without_redundant_sets,
@@ -25,6 +25,10 @@ from clusckpt.design.review.partial_objects import (
     Source,
 )
 from clusckpt.design.review.sources import is_output, lists_every_resource, short_name
+from clusckpt.design.review.unknown_dependencies import (
+    with_unknown_dependencies,
+    without_known_dependencies,
+)
 from clusckpt.files.messages import quoted
 from clusckpt.files.registry_links import with_links_resolved
 from clusckpt.importers.effects import Effect
@@ -125,6 +129,7 @@ class DesignMerger:
         self.group_names = dict(_names_by_id(group for facts in named_by for group in facts.groups))
         self._reported_name = next((f.cluster for f in all_facts if f.cluster and is_output(f)), "")
         self._design: Cluster | None = None
+        self._unknown_expressions = without_known_dependencies(named_by)
         self.cluster = PartialObject("the cluster")
         self.groups: dict[Folded, PartialGroup] = {}
         self.resources: dict[Folded, PartialResource] = {}
@@ -168,18 +173,15 @@ class DesignMerger:
             self._apply_changes(files)
         self.unreadable += self._unknown_owners()
         self.open_groups: set[Folded] = set()
-        edits = self._dependency_edits()
-        repeated = set(edits)  # A row of dependencies is already listed, as one that cannot matter.
-        self.unreadable = [*(part for part in self.unreadable if part not in repeated), *edits]
+        self.unreadable += self._dependency_edits()
 
     def _dependency_edits(self) -> list[Unreadable]:
         """Return the edits of dependencies, if they can bring a pair of resources together."""
-        lost = LostExpressions(self.resources, self.group_of)
         edits = [
-            (path, edit)
+            (path, part)
             for path, facts in self._files.items()
             for part in facts.unread
-            if (edit := part if part.effect is Effect.DEPENDENCIES else lost.as_edit(part))
+            if part.effect is Effect.DEPENDENCIES
         ]
         if not edits:
             return []
@@ -316,7 +318,7 @@ class DesignMerger:
             platform="x86" if platform == "x86" else "x64",
             not_known=tuple(self._not_known()),
         )
-        return without_redundant_sets(cluster)
+        return without_redundant_sets(with_unknown_dependencies(cluster, self._unknown_expressions))
 
     def listed(self) -> frozenset[ListedKey]:
         """Return the keys whose registry view no file shows."""

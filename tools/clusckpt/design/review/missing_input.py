@@ -198,7 +198,7 @@ def with_hints(given: ReviewInput, pairs: tuple[Undecided, ...]) -> tuple[Undeci
         "owner": f"; add the field to the group, for example owner: {nodes[0]}",
         "dependency_sets": (
             '; give the resource that needs them dependency_sets: [[IP 1, IP 2]] for "or", or '
-            '[[IP 1], [IP 2]] for "and"'
+            '[[IP 1], [IP 2]] for "and", and remove dependencies from any not_known'
         ),
         PROVIDER_LEFT_OUT: r"; name the provider, for example 1\Acme Provider\Payroll",
     }

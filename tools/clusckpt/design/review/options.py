@@ -9,7 +9,12 @@ from clusckpt.design.repairs import RepairStrategy
 from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Severity
 
-_GRADES: Final = (*SEVERITIES, "advice", "note")
+_GRADES: Final = ("loss", *SEVERITIES, "advice", "note")
+
+
+def is_worse(severity: Severity, limit: Severity) -> bool:
+    """Return whether a collision needs fewer failures than those of another severity."""
+    return SEVERITIES.index(severity) < SEVERITIES.index(limit)
 
 
 class FailOn(StrEnum):
@@ -28,7 +33,8 @@ class ReviewOptions:
     """The options of a review.
 
     `rules` selects the reading, and `strategy` the kind of repair to try first. A
-    finding at least as severe as `fail_on` fails the review, unless `accepted` has its fingerprint.
+    finding at least as severe as `fail_on` fails the review, unless `accepted` covers it. A loss
+    fails it at every level.
     `failed` names nodes whose simultaneous failure is simulated; if it is empty, every node and
     every pair of nodes is tried. `with_repairs=False` skips the slow search for repairs.
     """
@@ -40,8 +46,13 @@ class ReviewOptions:
     failed: tuple[str, ...] = ()
     with_repairs: bool = True
 
+    def acceptance(self, fingerprint: str, severity: Severity) -> Acceptance | None:
+        """Return the entry that accepts a collision, unless the collision is more severe."""
+        entry = self.accepted.get(fingerprint)
+        return entry if entry and not is_worse(severity, entry.severity) else None
+
     def fails(
-        self, severity: Severity | Literal["advice", "note"], accepted: Acceptance | None
+        self, severity: Severity | Literal["loss", "advice", "note"], accepted: Acceptance | None
     ) -> bool:
         """Return whether a finding or advice of this severity fails the review.
 

@@ -240,6 +240,8 @@ class _Pseudonyms:
             self.stand_ins.of("resources", edit.resource),
             self.stand_ins.group(edit.group),
             edit.recreated,
+            tuple(self.stand_ins.of("resources", name) for name in edit.stopped_resources),
+            tuple(map(self.stand_ins.group, edit.stopped_groups)),
         )
 
     def restore(self, restore: Restore) -> Restore:
@@ -269,7 +271,7 @@ class _Pseudonyms:
         )
 
     def _path(self, path: Path) -> Path:
-        """Hide a key. Subkeys of Microsoft's keys can be named after servers or databases."""
+        """Hide a key, and even a well-known name that the design does not have."""
         path = canonical(path)
         instance = instance_key(path)
         levels = self.stand_ins.key(join_path(path)).split(SEPARATOR)

@@ -24,12 +24,14 @@ from clusckpt.design.coverage.failover import simulate_failovers
 from clusckpt.design.review.attribution import Attribution
 from clusckpt.design.review.cautions import decided_by_script, ended_by_script, unknown_owners
 from clusckpt.design.review.descriptions import MAX_NAMES, abbreviated_list
+from clusckpt.design.review.evidence import losses
 from clusckpt.design.review.findings import (
     Finding,
     FoundAdvice,
     advice_places,
     find_advice,
     find_findings,
+    most_severe_first,
     with_uncounted,
 )
 from clusckpt.design.review.inputs import ReviewInput
@@ -45,7 +47,7 @@ from clusckpt.design.review.missing_input import (
     view_dependent_pairs,
     with_hints,
 )
-from clusckpt.design.review.options import FailOn, ReviewOptions
+from clusckpt.design.review.options import FailOn, ReviewOptions, is_worse
 from clusckpt.design.review.reading_notes import ignored_settings
 from clusckpt.design.review.version_notes import version_notes
 from clusckpt.design.review.versions import Versions
@@ -57,7 +59,7 @@ from clusckpt_model.names import fold
 from clusckpt_model.placement import sets_of_alternatives
 from clusckpt_spec.formats.baseline import Accepted, Baseline
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import Acceptance, Failover, NotKnown
+from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Failover, NotKnown
 
 MAX_CONFLICTS = 10_000
 """Limit on the conflicts included in the simulation of node failures."""
@@ -258,7 +260,7 @@ def _with_advice(review: Review, real: ReviewInput, designed: ReviewInput | None
         planned = advice_places(designed, options, moves)
     return replace(
         review,
-        advice=tuple(find_advice(today, planned, options)),
+        advice=tuple(find_advice(today, planned, options, losses(designed or real))),
         failovers=failovers,
         assumptions=(*review.assumptions, *assumed),
     )
@@ -275,16 +277,33 @@ def _with_versions(union: Review, given: ReviewInput, versions: Versions) -> Rev
         findings, real_findings = attribution.related(findings, real_findings)
     designed_input = given.of_designed_cluster(versions)
     review = _with_advice(union, real_input.for_advice(), designed_input.for_advice())
-    before_script = [*ended_by_script(findings, real_findings)]
+    ended = _ended_by_script(findings, real_findings)
+    before_script = [*map(ended_by_script, ended)]
+    fingerprints = {finding.fingerprint for finding in ended}
+    findings = most_severe_first(
+        (*ended, *(f for f in findings if f.fingerprint not in fingerprints))
+    )
+    colliding = {name for finding in ended for name in finding.cause.resources}
     if real.undecided:
         before_script += decided_by_script(findings, union.undecided, real.undecided)
     return replace(
         review,
         findings=findings,
+        free=tuple(name for name in review.free if name not in colliding),
         assumptions=(*version_notes(versions, findings), *before_script, *review.assumptions),
         cautions=(*before_script[:MAX_NAMES], *review.cautions),
         real=replace(real, findings=real_findings, failovers=review.failovers),
     )
+
+
+def _ended_by_script(findings: Iterable[Finding], real: Iterable[Finding]) -> list[Finding]:
+    """Return the collisions of the real cluster that are no part of any after the script."""
+    reported = {part.fingerprint for finding in findings for part in finding.real_parts}
+    return [
+        replace(finding, real_parts=(finding,), is_ended=True)
+        for finding in real
+        if finding.conflicts and finding.fingerprint not in reported
+    ]
 
 
 def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Unreadable]:
@@ -351,7 +370,7 @@ def accepted_on(baseline: Baseline, today: date) -> Mapping[str, Acceptance]:
     [0]
     """
     return {
-        entry.fingerprint: Acceptance(entry.reason, entry.until)
+        entry.fingerprint: Acceptance(entry.reason, entry.until, entry.severity)
         for entry in baseline.accepted
         if date.fromisoformat(entry.until) >= today
     }
@@ -360,14 +379,20 @@ def accepted_on(baseline: Baseline, today: date) -> Mapping[str, Acceptance]:
 def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
     """Yield a note for each baseline entry that has expired or matches no finding."""
     findings = (*(review.real or review).every_finding(), *review.every_finding())
-    acceptances = {finding.fingerprint: finding.accepted for finding in findings}
+    by_fingerprint = {finding.fingerprint: finding for finding in findings}
     for entry in baseline.accepted:
-        if entry.fingerprint not in acceptances:
+        if entry.fingerprint not in by_fingerprint:
             yield f"{entry.fingerprint} is accepted but was not found: remove it from the baseline"
-        elif acceptances[entry.fingerprint] is None:
-            yield expiry_note(entry)
+        elif (found := by_fingerprint[entry.fingerprint]).accepted is None:
+            yield expiry_note(entry, found.severity)
 
 
-def expiry_note(entry: Accepted) -> str:
+def expiry_note(entry: Accepted, grade: str) -> str:
     """Return the note for a baseline entry that no longer accepts its finding."""
+    for severity in SEVERITIES:
+        if severity == grade and is_worse(severity, entry.severity):
+            return (
+                f"{entry.fingerprint} is accepted only up to {entry.severity}, but its severity is "
+                f"{severity}; if that is harmless too, give the entry severity: {severity}"
+            )
     return f"the acceptance of {entry.fingerprint} expired after {entry.until}: {entry.reason}"

@@ -11,12 +11,15 @@ from rich.console import Console, Group, RenderableType
 
 from clusckpt.design.review.comparison import comparison_sections
 from clusckpt.design.review.descriptions import (
+    ACCEPT_AFTER_A_MOVE,
     MAX_NAMES,
     MAY_READ,
     NEXT_FAILOVER,
     NO_COLLISION,
     NOT_CAPTURED,
+    TO_ACCEPT,
     abbreviated_list,
+    baseline_entries,
     change_sentence,
     checkpoint_lines,
     collection_commands,
@@ -338,7 +341,7 @@ def _advice(review: ReviewDocument) -> Iterator[RenderableType]:
     for advice in review.advice:
         if advice.accepted is None:
             yield ""
-            level = "WARNING" if advice.level == "warning" else "NOTE"
+            level = "LOSS" if advice.is_loss else advice.level.upper()
             yield plain(f"{level}  {advice.fingerprint}  {advice.title}", "bold blue")
             yield from section("Applies to", advice.places, indent=2)
             yield from map(indented, map(plain, advice.scope))
@@ -493,3 +496,9 @@ def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
         yield from (command_line(line, indent=0) for line in COMPLETE_DESIGN.split("\n"))
     yield from section("Assumptions", review.assumptions)
     yield from section("Baseline", review.notes)
+    may_rise = any(f.conflicts and f.severity != "now" and not f.accepted for f in review.findings)
+    entries = baseline_entries(review) if review.status == 1 else []
+    if entries:
+        yield from ("", plain(f"{TO_ACCEPT}:", "bold"))
+        yield from map(command_line, entries[:MAX_LINES])
+        yield from [indented(plain(ACCEPT_AFTER_A_MOVE))] if may_rise else []

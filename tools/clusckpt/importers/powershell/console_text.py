@@ -18,7 +18,6 @@ from clusckpt.importers.effects import named_effects
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import ELLIPSES, PROMPT, is_structured, strip_colours
 from clusckpt.importers.powershell.columns import (
-    LIST_DEPENDENCIES,
     PRINT_IN_FULL,
     Columns,
     is_dashed,
@@ -48,8 +47,6 @@ from clusckpt.importers.powershell.damaged_cells import (
     FRAGMENTS,
     NO_HEADER,
     kind_of_stray_row,
-    looks_like_expression,
-    shown_text,
 )
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.list_format import ListEntry, is_property
@@ -81,7 +78,6 @@ _EQUIVALENT_CMDLET = {
 _ONLY_PUNCTUATION = re.compile(r"^(?! *+-{2,3}+ ++-(?!-))[-:| ]++(?=\r*+$)", re.MULTILINE)
 """A line for `is_dashed` to decide. One such as "-- -" is too short to show a table by itself."""
 _NO_TABLE = "the line is not part of a table or list"
-_STRAY_EXPRESSION = f"the line may hold a dependency expression; run {LIST_DEPENDENCIES}"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
 _TABBED = re.compile(r"^ *+-{2,}+(?:\t-{2,}+)++[ \t\r]*+$", re.MULTILINE)
 """The dashed line of a table that was copied through a spreadsheet or word processor."""
@@ -114,8 +110,6 @@ _TITLE_LINES = 3
 _MAX_HEADER_LINES = 20
 _DOUBLE_SPACED = 2
 _CODE = re.compile(r"\s*+(?:[$(&]|\.[ \\]|\S*cluster(?:\.exe)? |\w++-\w++ )", re.IGNORECASE)
-_LISTS_DEPENDENCIES = re.compile("get-clusterresourcedep|resource dependency expr", re.IGNORECASE)
-"""The cmdlet, or the heading that cluster.exe prints."""
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
@@ -204,7 +198,6 @@ class _ConsoleParser:
         unread: the lines to report as unreadable, each with the reason.
         skipped: the numbers of the lines that were not understood, for the backstop.
         _lines: all lines, in which a new table looks ahead to choose its padding.
-        _dependencies_from: the first line that asks for dependencies, or else the last line.
         _prose: the number and text of the latest line of prose. It is (0, "") if there is none, or
             if that line only named a command that was understood.
         _command_lines: the line numbers of the command that is being read, until it ends.
@@ -232,8 +225,6 @@ class _ConsoleParser:
 
     def __init__(self, lines: Sequence[str]) -> None:
         self._lines = lines
-        naming = (n for n, line in enumerate(lines, 1) if _LISTS_DEPENDENCIES.search(line))
-        self._dependencies_from = next(naming, len(lines))
         self.outputs = [CommandOutput()]
         self.unread: list[Unread] = []
         self.skipped: set[int] = set()
@@ -489,17 +480,6 @@ class _ConsoleParser:
         groups = {obj.properties.get("ownergroup") for obj in every}
         for table in self._tables:
             table.finish(groups)
-        for output in self.outputs:
-            output.objects += [*filter(None, map(self._stray_expression, output.objects))]
-
-    def _stray_expression(self, obj: CmdletObject) -> CmdletObject | None:
-        """Return a damaged row of dependencies if another kind of object has an expression."""
-        columns = DEFAULT_COLUMNS["dependencies"]
-        if (obj.line or 0) <= self._dependencies_from or obj.properties.keys() >= {*columns}:
-            return None
-        if not any(looks_like_expression(shown_text(obj, name)) for name in obj.properties):
-            return None
-        return CmdletObject(dict.fromkeys(columns), obj.line, obj.text, _STRAY_EXPRESSION)
 
     def _read_row(self, columns: Columns, number: int, line: str) -> None:
         if columns.pushes:
@@ -530,8 +510,6 @@ class _ConsoleParser:
             self._begin_command(number, line, prompted=False)
         elif "  " in line.strip() and names_a_key(line):
             self._report(number, line, _NO_TABLE)
-        elif number > self._dependencies_from and looks_like_expression(line):
-            self._add_headerless(number, line, "dependencies", _STRAY_EXPRESSION)
         elif kind := kind_of_stray_row(line):
             self._add_headerless(number, line, kind, _NO_TABLE)
         elif names_a_key(line):

@@ -25,19 +25,6 @@ _CELL_END = re.compile(
 )
 """A review does not keep the states, so they only end a cell."""
 
-_ONLY_AND = re.compile(r"(?:(?i:and)?\(*+\[[^\]]*+\]\)*+)*+")
-
-_FROM_FIRST_NAME = re.compile(rf"\(*\[.*|{ELLIPSIS}$")
-_FURTHER_ALTERNATIVE = re.compile(r"(?:^|\]\)*)or\(*\[", re.IGNORECASE)
-_WHOLE_END = re.compile(r"\]\)*$")
-_BROKEN_END = re.compile(
-    r"\(\[[^)]*+$"  # wrapped within parentheses
-    r"|\]\)* or?$"  # wrapped at an "or"
-    r"|(?:^|\]\)* )or \(*\[[^\]]*+$"  # wrapped after one
-    rf"|(?:\[[^\]]*|  \(+){ELLIPSIS}$"  # cut within or before a name
-    rf"|\]\)*(?: (?:a|an|and|o|or)? ?\(*)?{ELLIPSIS}$",  # cut after one
-    re.IGNORECASE,
-)
 
 _MORE_ITEMS = re.compile(rf"{ELLIPSIS}\}}")
 
@@ -75,18 +62,6 @@ def kind_of_stray_row(line: str) -> ObjectKind | None:
     """
     text = line.strip()[:_MAX_ROW]
     return next((kind for kind, row in _STRAY_ROWS.items() if row.search(text)), None)
-
-
-def looks_like_expression(text: str) -> bool:
-    """Return whether a text looks like a dependency expression that is cut, wrapped or has "or".
-
-    >>> looks_like_expression("App  [Disk A] o..."), looks_like_expression("[INFO] Wait...")
-    (True, False)
-    """
-    text = text.strip(' ",')[-_MAX_ROW:]  # CSV and JSON have quotes.
-    squeezed = "".join(text.split())  # A line can break anywhere.
-    is_no_prose = "([" in squeezed or _WHOLE_END.search(squeezed)
-    return bool((is_no_prose and _FURTHER_ALTERNATIVE.search(squeezed)) or _BROKEN_END.search(text))
 
 
 def damaged_row(obj: CmdletObject, kind: ObjectKind) -> DamagedRow:
@@ -131,17 +106,6 @@ def visible_type(obj: CmdletObject, *, may_wrap: bool = True) -> str | None:
 def _is_wrapped(obj: CmdletObject, column: str) -> bool:
     shown = shown_text(obj, column)
     return isinstance(obj.properties.get(column), LostValue) and shown == cell_value(shown)
-
-
-def may_hide_or(obj: CmdletObject) -> bool:
-    """Return whether a damaged row of dependencies may have alternatives."""
-    text = shown_text(obj, "dependencyexpression")
-    if obj.unclear == NO_HEADER and not looks_like_expression(obj.text):
-        text = "".join(_FROM_FIRST_NAME.findall(obj.text.strip()))
-    elif obj.unclear:
-        return True
-    text = "".join(text.split())  # A line can break inside a word.
-    return text.count("(") != text.count(")") or not _ONLY_AND.fullmatch(text)
 
 
 def _unclear_cells(text: str, reason: str) -> tuple[str, ...]:

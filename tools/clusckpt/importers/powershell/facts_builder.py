@@ -25,7 +25,6 @@ from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, dependency_e
 from clusckpt.importers.effects import NOT_KNOWN, Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
-    DependencyEdit,
     Facts,
     ResourceFacts,
     TableEnd,
@@ -38,7 +37,6 @@ from clusckpt.importers.powershell.commands import ParsedCommand, unapplied_comm
 from clusckpt.importers.powershell.damaged_cells import (
     FRAGMENTS,
     damaged_row,
-    may_hide_or,
     shown_text,
     visible_type,
 )
@@ -421,8 +419,8 @@ class _FactsBuilder:
             row = row._replace(may_be_new_resource=is_resource and not name)
             self._inventory.report(obj, reason, name, row=row)
         if kind == "dependencies" and (obj.unclear or shown_text(obj, "dependencyexpression")):
-            edit = DependencyEdit(name, may_add_or=may_hide_or(obj))
-            self._inventory.extend_report(dependency_edits=(edit,))
+            text = obj.text if obj.unclear else shown_text(obj, "dependencyexpression")
+            self._inventory.extend_report(lost_expression=(name, text))
         elif kind == "resource":
             may_wrap = self._output.formats_with("wrap")
             self._inventory.extend_report(type_start=visible_type(obj, may_wrap=may_wrap))

@@ -83,7 +83,10 @@ class Inventory:
                 expression = text_of(obj, "DependencyExpression")
                 named = parse_dependencies(expression)
                 sets = parse_dependency_sets(expression)
-                self.resources.append(ResourceFacts(name, dependencies=named, dependency_sets=sets))
+                facts = ResourceFacts(name, dependencies=named, dependency_sets=sets)
+                self.resources.append(
+                    replace(facts, shows_dependencies=True, expression=expression)
+                )
             case "checkpoint":
                 self.checkpoints.add(name)  # the resource exists even if the rest is unreadable
                 self.checkpoints.add(name, checkpoint_of(obj))

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from clusckpt.files.written_keys import read_key
@@ -53,6 +54,7 @@ def early_edits(
     """
     written: list[tuple[int, str]] = []
     recreated: list[str] = []
+    stops: dict[tuple[str, str], int] = {}
     since: dict[tuple[str, str], int] = {}
     for command in script.commands:
         name = name_of(command)
@@ -76,11 +78,22 @@ def early_edits(
             if action[1] == "start":
                 for place, key in written:
                     if place > max(since.get(subject, -1), since.get((action[2], ""), -1)):
-                        yield EarlyEdit(key, resource, group)
+                        yield _after_stops(EarlyEdit(key, resource, group), stops, place)
+                stops.pop(subject, None)
             since[subject] = command.start_byte
             if action[1] == "stop":  # the script does not show which resource is in which group
+                stops[subject] = command.start_byte
                 since["group" if resource else "resource", ""] = command.start_byte
     yield from (EarlyEdit(key, recreated=True) for key in recreated)
+
+
+def _after_stops(edit: EarlyEdit, stops: Mapping[tuple[str, str], int], place: int) -> EarlyEdit:
+    stopped = [subject for subject, stop in stops.items() if stop < place]
+    return replace(
+        edit,
+        stopped_resources=tuple(name for kind, name in stopped if kind == "resource"),
+        stopped_groups=tuple(name for kind, name in stopped if kind == "group"),
+    )
 
 
 def _recreates(command: Node) -> bool:

@@ -185,6 +185,7 @@ class _LogBuilder:
         return result | {"codeFlows": [*_code_flows(finding, places[0])]}
 
     def _advice(self, advice: Advice) -> JsonObject:
+        level = "error" if advice.is_loss else advice.level
         evidence = [*islice(self._evidence(advice), MAX_LOCATIONS)]
         details = [*advice.scope, *(text for _, text in evidence[:MAX_NAMES])]
         message = f"{advice.title}: {abbreviated_list(advice.places)}.", *details, advice.advice
@@ -192,7 +193,7 @@ class _LogBuilder:
             self._location(self.places.get(fold(place), self._default_origin()), place)
             for place in advice.places[:MAX_LOCATIONS]
         ]
-        result = self._result(advice.id, advice.level, message, places, advice.fingerprint)
+        result = self._result(advice.id, level, message, places, advice.fingerprint)
         result["partialFingerprints"][FINGERPRINT] = advice.fingerprint
         return result
 
