@@ -62,7 +62,8 @@ class Rulebook:
         harmless_captures: allows two captures for an online resource, which lose nothing: that of
             a registry root without a copy, and a logged one of a tree that equals its copy.
         may_skip_early_restores: makes each restore at a move (A30) and each eager replication
-            (A31) optional, as an open choice is. A shared tree is still always replicated.
+            (A31) optional, as an open choice is. A shared tree is still always replicated. See
+            also `spares_running_instances`.
 
     >>> from dataclasses import replace
     >>> MSCS_PAGE_RULES, replace(MSCS_PAGE_RULES, of_product=True)
@@ -137,6 +138,15 @@ class Rulebook:
         """Whether a captured tree is also written to the other nodes (A31, live replication)."""
         live = self.reading.product.restore_when == "continuous"
         return live or self.reading.replicates_eagerly
+
+    @property
+    def spares_running_instances(self) -> bool:
+        """Whether no copy is sent to a node where a resource with an overlapping root is online.
+
+        No source forbids a standby copy (A31). But one that overwrites a running instance loses
+        data, so only a reading that chooses A31 itself allows that.
+        """
+        return self.may_skip_early_restores and self.reading.product.restore_when != "continuous"
 
     @property
     def restores_at_move(self) -> bool:

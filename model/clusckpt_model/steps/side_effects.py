@@ -122,12 +122,25 @@ def _replicate(
     """Write a stored copy to another node. A product may skip a node on which it is blocked."""
     state = transition.state
     entry = state.resources[name].checkpoints[checkpoint]
+    if rules.spares_running_instances and _is_in_use(state, node, entry):
+        yield transition
+        return
     written = write_stored_copy(transition, node, name, entry, rules.replacing(state, name, entry))
     if rules.may_skip_early_restores or (
         rules.of_product and restore_blocker(rules, state, name, node, entry) is not None
     ):
         yield transition
     yield written.to(written.state, move=Move("replicate", (name, checkpoint, node)))
+
+
+def _is_in_use(state: ClusterState, node: Folded, entry: Checkpoint) -> bool:
+    """Return whether a resource that is online on a node covers some data of a checkpoint."""
+    return any(
+        touches(other, entry)
+        for name, resource in state.resources.items()
+        if resource.state is ResourceState.ONLINE and state.owner_of(name) == node
+        for other in resource.checkpoints.values()
+    )
 
 
 _Restore = tuple[Folded, Checkpoint]

@@ -43,6 +43,8 @@ class FindingRecord(_Part, frozen=True):
     one, if the observations do not show which. `partly_shrunk` is true if shrinking was stopped.
     `case` names the case of a fixed suite. `regression_test` is Python source, for a class.
     The first line of `cause` says what was seen, and any others what may have caused it.
+    `rule` is that of the likeliest cause. If the search found and shrank the violation under
+    another rule, that is `found_as`.
     """
 
     rule: str
@@ -59,6 +61,7 @@ class FindingRecord(_Part, frozen=True):
     case: str = ""
     regression_test: tuple[str, ...] = ()
     cause: str = ""
+    found_as: str = ""
 
 
 class DamagedValue(_Part, frozen=True):

@@ -80,8 +80,8 @@ class ConformOptions:
         typer.Option(
             "--rules",
             metavar="RULE",
-            help="Choose the programs for this rule; violations of other rules are still reported. "
-            "Repeatable.",
+            help="Choose the programs for this rule, and require it. Violations of other rules are "
+            "still reported. Repeatable.",
         ),
     ] = None
     require: Annotated[

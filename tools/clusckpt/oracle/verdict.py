@@ -121,6 +121,7 @@ class Violation:
 
     `nearest` is the state that the mismatch compares with. `suspects` are the rules that last
     changed the wrong part of it. The `cause` can clear them, and then `rule` is another one.
+    If `rule` was renamed after the likeliest cause, `original` is the violation before that.
     """
 
     line: int
@@ -135,13 +136,32 @@ class Violation:
     nearest: ClusterState | None = field(default=None, compare=False, repr=False)
     suspects: tuple[RuleID, ...] = field(default=(), compare=False, repr=False)
     cause: Cause | None = field(default=None, compare=False, repr=False)
+    original: Violation | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def as_found(self) -> Violation:
+        """The violation before it was renamed. Shrinking must keep this rule, and not the name.
+
+        The likeliest cause in a long run is often wrong. Shrinking by its rule would keep the very
+        calls that suggest it.
+        """
+        return self.original or self
+
+    def named_after_cause(self) -> Violation:
+        """Return the violation under the first rule of its likeliest cause."""
+        if self.first_cause_rules[:1] in {(), (self.rule,)}:
+            return self
+        name = self.first_cause_rules[0]
+        other = self.or_else
+        if other and other.rule is name:
+            other = replace(other, rule=self.rule)
+        return replace(self, rule=name, or_else=other, original=self)
 
     @property
     def rules(self) -> frozenset[RuleID]:
         """The rules that a verdict may name for this violation."""
-        return frozenset(
-            (self.rule, *self.suspects, *([self.or_else.rule] if self.or_else else []))
-        )
+        other = [self.or_else.rule] if self.or_else else []
+        return frozenset((self.rule, self.as_found.rule, *self.suspects, *other))
 
     @property
     def is_about_data(self) -> bool:
@@ -165,7 +185,9 @@ class Violation:
         """
         if other is None:
             return False
-        if self.suspects and self.suspects[0] in other.suspects[:1]:  # A trial looks for no cause.
+        # A trial looks for no cause.
+        has_same_suspect = self.suspects and self.suspects[0] in other.suspects[:1]
+        if has_same_suspect or other.as_found.rule is self.as_found.rule:
             other = replace(other, rule=self.rule)
         if not self.has_unlisted:
             return other == self

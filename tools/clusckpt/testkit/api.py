@@ -38,6 +38,7 @@ from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
 from clusckpt_spec.formats.conformance import ConformanceReport
 from clusckpt_spec.readings import Reading
+from clusckpt_spec.register.record import PREMISES
 
 Suite = Literal["random", "quick"]
 Disruption = Literal["crashes", "quorum-loss", "database-restore"]
@@ -214,16 +215,17 @@ def plan_for(  # noqa: PLR0913 - the options of the command
         UnusableInput: if the readings, the key prefix, an exclusion or a rule ID cannot be used.
     """
     require_distinct_names("conform", readings)
+    selected = frozenset(named_rule("conform", name) for name in rules)
     return Plan(
         readings or PRODUCT_READINGS,
         budget,
         seed,
-        rules=frozenset(named_rule("conform", name) for name in rules),
+        rules=selected,
         database=database,
         keep_going=keep_going,
         by_hand=by_hand,
         sandbox=Sandbox.under(key_prefix),
-        required=frozenset(named_rule("conform", name) for name in require),
+        required=(selected - PREMISES).union(named_rule("conform", name) for name in require),
         shrink=shrink is not False,
         max_shrinks=MAX_SHRINKS if max_shrinks is None else max_shrinks,
         excluded_inputs=(*input_kinds(exclude, exclude_place), *predicates_in(exclude)),

@@ -4,6 +4,7 @@ A shrunk failure has one value, which does not show how far a defect reaches. Th
 program has the others, so the list needs no further call.
 """
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
@@ -126,18 +127,34 @@ def _narrowest_kind(below: str, name: str, value: WrittenValue) -> str:
 
 
 def in_report_order(values: Iterable[DamagedValue]) -> list[DamagedValue]:
-    """Group values by symptom, with different types first, and then different kinds and errors.
+    """Group values by symptom. In each group, every defect has a value before any has a second.
 
-    Malformed data comes last in each type, because few real registries have it.
+    Then come different types, and different kinds. Malformed data comes last among equals, because
+    few real registries have it.
     """
-    earlier = Counter[tuple[str, ...]]()
+    earlier = Counter[tuple[object, ...]]()
     ranks = {}
     for value in sorted(dict.fromkeys(values), key=_is_malformed):
         of_type = value.symptom, value.type
         alike = *of_type, value.kind, value.error.partition(":")[0]
-        ranks[value] = get_args(Symptom).index(value.symptom), earlier[of_type] > 0, earlier[alike]
-        earlier.update((of_type, alike))
+        change = value.symptom, "change", _kind_of_change(value)
+        # A message may quote the value, so only its beginning tells two defects apart.
+        message = *change, re.split(r"[\d'\"]", value.error)[0]
+        repeats = [earlier[group] > 0 for group in (change, message, of_type)]
+        ranks[value] = get_args(Symptom).index(value.symptom), repeats, earlier[alike]
+        earlier.update((change, message, of_type, alike))
     return sorted(ranks, key=ranks.__getitem__)
+
+
+def _kind_of_change(value: DamagedValue) -> object:
+    """Return what the values of one defect are likely to have in common."""
+    if value.written is None or value.arrived is None:
+        return value.error.partition(":")[0] or value.kind
+    if value.symptom == "changed type":
+        return value.type, _type_of(value.arrived)
+    old, new = (value_of("", data).content for data in (value.written, value.arrived))
+    short, long = sorted((old.rstrip(b"\0"), new.rstrip(b"\0")), key=len)
+    return len(new) < len(old), len(new) > len(old), long.startswith(short), long.endswith(short)
 
 
 def _is_malformed(value: DamagedValue) -> bool:

@@ -29,8 +29,6 @@ MAX_SHOWN_TEST = 1200
 _MAX_SUSPECTS = 3
 """With more unusual values than this, a failure is not shrunk far enough to show its cause."""
 
-_MAX_PREDICATE_LENGTH = 120
-
 _AWKWARD_RESOURCE = re.compile(r"\bR[\W_]1$")
 """A name such as R/1, which one of the short fixed programs gives to a resource."""
 
@@ -49,7 +47,7 @@ def exclusion_advice(
     values += [(c.key, getattr(c, "name", "v"), getattr(c, "value", 1)) for c in writes]
     own = {name for key in own_keys for name in key.split(SEPARATOR)}
     suspects = [
-        (kinds, value)
+        kinds
         for key, name, value in dict.fromkeys(values)
         if (
             kinds := kinds_of(
@@ -59,16 +57,13 @@ def exclusion_advice(
         or not (is_plain(value) or value in range(2 * len(values)))  # shrinking counts from 1
     ]
     if any(_AWKWARD_RESOURCE.search(resource.name) for resource in start.cluster.resources):
-        suspects.insert(0, ({"punctuation-in-names"}, 1))
+        suspects.insert(0, {"punctuation-in-names"})
     if not 0 < len(suspects) <= _MAX_SUSPECTS:
         return []
-    options = [f'"{kind}"' for kind in sorted({kind for kinds, _ in suspects for kind in kinds})]
-    value = suspects[-1][1]
-    test = f"value == {literal(value)}"
-    if isinstance(value, RawValue):
-        test = f"{value.hex!r} in getattr(value, 'hex', '')"
-    predicate = f"lambda key, name, value: {test if len(test) < _MAX_PREDICATE_LENGTH else '...'}"
-    return [f"   exclude  to get past a known defect, exclude {' or '.join(options) or predicate}"]
+    options = [f'"{kind}"' for kind in sorted({kind for kinds in suspects for kind in kinds})]
+    # One value does not show which others have the defect, so no predicate is suggested.
+    function = "a function of (key, name, value) that matches all such values"
+    return [f"   exclude  to get past a known defect, exclude {' or '.join(options) or function}"]
 
 
 def first_copy_notes(trace: Trace, violation: Violation) -> list[str]:

@@ -1,7 +1,8 @@
 /* Runs a clusckpt-vectors/1 file against a C implementation. Define the three functions below:
      cc runner.c yours.c -o run -lcjson                  (cJSON; on Debian, install libcjson-dev)
      ./run VECTORS.json READING
-   Prints pass, fail or left (took another allowed path) per case. Exits with 1 on a failure. */
+   Prints pass, fail or left (took another allowed path) per case. Exits with 1 on a failure,
+   and with 3 if no case passed. `observe` must return every watched part. */
 #include <cjson/cJSON.h>
 #include <stdio.h>
 #include <string.h>
@@ -72,5 +73,6 @@ int main(int count, char **given) {
         }
     fprintf(stderr, "pass %d, fail %d, left %d\n", passed, failed, left);
     if (passed + failed + left == 0) return fputs("no cases for this reading\n", stderr), 2;
+    if (passed + failed == 0) return fputs("undecided: no case passed\n", stderr), 3;
     return failed > 0;
 }

@@ -1,7 +1,8 @@
 // Runs a clusckpt-vectors/1 file against a clusckpt-adapter/1 adapter.
 // Usage: node runner.mjs VECTORS.json READING COMMAND [ARGUMENT...]
-// Prints one line per case: pass, fail, left (the adapter took another allowed path) or skip (the
-// adapter refused, or lacks a call). Exit status: 1 if a case failed, 2 for a usage error.
+// Prints one line per case: pass, fail, left (the adapter took another allowed path, or does not
+// show which) or skip (it refused, or lacks a call). Exit status: 1 if a case failed, 2 for a usage
+// error, 3 if no case passed or nothing was observed.
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -52,7 +53,8 @@ function reduceEach(answers, watched, reduce = reduceTree) {
   }
   return reduced;
 }
-async function observe(watch) {
+async function observe(wanted) {
+  const watch = Object.fromEntries(Object.entries(wanted).filter(([part]) => observes.includes(part)));
   const seen = (await ask("observe", watch)).result;
   if (!isObject(seen)) return seen;
   if (about.result.whole_trees) {
@@ -77,26 +79,40 @@ function listedAs(output, ranks) {
   const isNext = (rank) => same(strings.splice(0, rank.length).sort(), [...rank].sort());
   return !ranks || output == null || (ranks.every(isNext) && strings.length === 0);
 }
-// After any error but a refusal, the effect of a declared call is unknown.
-function afterError({ code, message }, where, isDeclared = true) {
-  const isRefusal = [-32601, -32602, -32000].includes(code) || !isDeclared;
+// An adapter that cannot show a pending state must finish each call before it returns.
+function canBeShown({ observed }) {
+  const states = Object.values(file.observations[observed].states ?? {});
+  return observes.includes("states") || !states.some((state) => state.endsWith("Pending"));
+}
+// After any error but a refusal, the effect of a call is unknown.
+function afterError({ code, message }, where) {
+  const isRefusal = [-32601, -32602, -32000].includes(code);
   return [isRefusal ? "skip" : "fail", `${where}: error ${code}: ${JSON.stringify(message)}`];
 }
 async function run({ start, steps }) {
   const { watch, ...cluster } = file.starts[start];
   const reset = await ask("reset", cluster);
   if (reset.error) return afterError(reset.error, "reset");
-  for (const [number, { event: { call, ...params }, allowed, chosen }] of steps.entries()) {
+  for (const [number, step] of steps.entries()) {
+    const { call, ...params } = step.event;
+    const where = `step ${number + 1}: ${call}`;
+    if (!declared.includes(call)) return ["skip", `${where}: the adapter does not declare it`];
+    const allowed = step.allowed.filter(canBeShown);
+    if (allowed.length === 0) return ["skip", `${where}: this needs a pending state`];
     const { result, error } = await ask(call, params);
-    if (error) return afterError(error, `step ${number + 1}: ${call}`, declared.includes(call));
+    if (error) return afterError(error, where);
     const lists = allowed.some((one) => one.listed || one.sizes); // `checkpoints` may echo the list
     const seen = await observe(lists ? { ...watch, checkpoints: [] } : watch);
     const right = allowed.filter((one) => returnedAs(result.returned, one.returned)
       && listedAs(result.output, one.listed) && agrees(seen, file.observations[one.observed]));
-    const got = `step ${number + 1}: ${call}: ${result.returned}, ${JSON.stringify(seen)}`;
+    hasObserved ||= isObject(seen) && Object.keys(seen).length > 0;
+    const got = `${where}: ${result.returned}, ${JSON.stringify(seen)}`;
     const told = (one) => `${one.returned}, ${JSON.stringify(file.observations[one.observed])}`;
     if (right.length === 0) return ["fail", `${got}; allowed: ${allowed.map(told).join(" or ")}`];
-    if (right.every((one) => one.observed !== allowed[chosen].observed)) return ["left", got];
+    // The later steps hold only for the chosen result, so the answers must rule out every other.
+    const isOther = (one) => one.observed !== step.allowed[step.chosen].observed;
+    const isLast = number === steps.length - 1;
+    if (isLast ? right.every(isOther) : right.some(isOther)) return ["left", got];
   }
   return ["pass", "all steps matched"];
 }
@@ -105,12 +121,19 @@ const counts = { pass: 0, fail: 0, left: 0, skip: 0 };
 const about = await ask("initialize", { protocol: "clusckpt-adapter/1", kit: "runner.mjs" });
 if (about.error) throw new Error(`initialize failed: ${JSON.stringify(about.error)}`);
 const declared = about.result?.calls ?? [];
+const observes = about.result?.observes ?? [];
+let hasObserved = false;
 for (const test of file.cases.filter((one) => one.readings.includes(reading))) {
   const [verdict, detail] = await run(test);
   console.log(verdict, test.id, detail);
   counts[verdict] += 1;
-  if (verdict === "fail") process.exitCode = 1;
 }
 await ask("shutdown", {});
 console.error(Object.entries(counts).map(([verdict, number]) => `${verdict} ${number}`).join(", "));
+if (counts.fail > 0) {
+  process.exitCode = 1;
+} else if (counts.pass === 0 || !hasObserved) {
+  console.error(`undecided: ${counts.pass === 0 ? "no case passed" : "nothing was observed"}`);
+  process.exitCode = 3;
+}
 adapter.stdin.end();

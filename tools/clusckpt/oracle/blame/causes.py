@@ -88,7 +88,7 @@ def _with_causes(trace: PreparedTrace, report: Report) -> Iterator[Violation]:
         failures.apply(line)
         if is_due and _shows(line, waiting[0]):
             reached.append(waiting.pop(0))
-            yield _with_cause(trace, database, failures, line, reached)
+            yield _with_cause(trace, database, failures, line, reached).named_after_cause()
         if not waiting:
             return
         database.accept(line)
@@ -125,7 +125,7 @@ def _with_cause(
     else gets a general sentence. So does a trace with `missing`, because its earlier trees are not
     known.
     """
-    violation = reached[-1]
+    violation = reached[-1].as_found
     wrong = violation.mismatch
     nearest = violation.nearest
     if not (wrong and nearest and violation.is_about_data) or trace.header.missing:
@@ -179,7 +179,7 @@ def _with_failures(violation: Violation, line: TraceLine, failed: Sequence[Suspe
 def _on_former_owner(
     violation: Violation, data: WrongTree, names: Fields, calls: Sequence[Suspect]
 ) -> Violation:
-    """Name the node that was left, and list our inference first. The verdict's rules stay."""
+    """Name the node that was left, and list our inference first."""
     old = violation.cause or Cause("", {})
     writes = [cause for cause in old.possible if cause in {DAMAGED_BY_WRITE, DAMAGED_BY_WRITES}]
     possible = [NOT_KEPT_BY_FORMER_OWNER, *writes, *(call.cause for call in calls)]
@@ -195,7 +195,7 @@ def _on_former_owner(
 def _with_explanations(
     violation: Violation, data: WrongTree, tree: ClassifiedTree | None
 ) -> Violation:
-    """Append the faults that explain the data and are not listed yet. The verdict's rules stay."""
+    """Append the faults that explain the data and are not listed yet."""
     cause = violation.cause
     explanations = data.explanations()
     if cause is None or all(_is_listed(fault, cause.possible) for fault, _ in explanations):
@@ -253,7 +253,7 @@ def _behind_entry(
 
 
 def _with_suspects(violation: Violation, line: TraceLine, suspects: Sequence[Suspect]) -> Violation:
-    """Put some calls before the other causes. The rule of the verdict stays."""
+    """Put some calls before the other causes."""
     cause = violation.cause
     if not (cause and suspects):
         return violation
@@ -312,7 +312,7 @@ def _as_suspected(cause: PossibleCause, violation: Violation) -> PossibleCause:
 def _with_rule_of(
     suspects: Sequence[PossibleCause], violation: Violation, tree: ClassifiedTree
 ) -> Violation:
-    """Choose the rule of the verdict. Programs read it, so it stays if it fits.
+    """Choose the rule by which a failure is shrunk. It stays if it fits.
 
     There is one exception. If the restore is the likeliest cause, it replaces a capture rule.
     """

@@ -30,6 +30,8 @@ def mixed_versions(root: FoldedPath, versions: Sequence[TreeVersion], seen: Slot
     before, *later = versions[-1 - ages[oldest] :]
     newer = [slot for slot in ages if data_at(before.tree, slot) != seen[slot]]
     missed = later[0].line
+    # A part of one change is no mix of two.
+    newer = [slot for slot in newer if data_at(later[0].tree, slot) != seen[slot]]
     # One capture cannot span two lifetimes of the resource.
     for version in takewhile(lambda version: version.kind != "start", later):
         for slot in newer:

@@ -17,8 +17,8 @@ from typing import Final
 
 from clusckpt_model.logs.actions import Action, Effect, Option, Var
 from clusckpt_model.logs.checkpoint_rules import written_back
-from clusckpt_model.logs.cluster import AT_ONCE, DEADLINES, Checkpoint, Item, Log, down
-from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_model.logs.cluster import AT_ONCE, DEADLINES, ONLINE, Checkpoint, Item, Log, down
+from clusckpt_model.names import Folded, fold, lies_under, overlap
 from clusckpt_spec.formats import events
 
 _MAX_COMPARED_VALUES: Final = 200
@@ -60,7 +60,7 @@ class EarlyRestores:
         ):
             for checkpoint in resource.checkpoints:  # To add one is to capture it.
                 if Effect(checkpoint.has_copy, value=True) in cause.effects:
-                    cause.includes(_sent(checkpoint))
+                    cause.includes(self._sent(checkpoint))
         is_capture = isinstance(event, events.CaptureCheckpoint | events.StoreSnapshot)
         if is_capture and resource and log.rules.spreads_copies:
             given = getattr(event, "checkpoint", "")
@@ -76,7 +76,7 @@ class EarlyRestores:
     def _captures(self, capture: Action, checkpoint: Checkpoint) -> Iterator[Action]:
         """Yield a capture that changes the copy and is sent, and one that changes nothing."""
         log = self._log
-        sent = Action(capture.event).includes(capture).includes(_sent(checkpoint))
+        sent = Action(capture.event).includes(capture).includes(self._sent(checkpoint))
         if self._is_optional:
             yield sent
             return
@@ -105,14 +105,23 @@ class EarlyRestores:
             if self._is_optional:
                 yield skipped
 
-
-def _sent(checkpoint: Checkpoint) -> Action:
-    action = Action()
-    resource = checkpoint.resource
-    for node in resource.hosts:
-        is_peer = resource.group.owner.is_not(node), down(node).is_unset
-        action.sets(_due(checkpoint, node), AT_ONCE, when=is_peer)
-    return action
+    def _sent(self, checkpoint: Checkpoint) -> Action:
+        log = self._log
+        action = Action()
+        resource = checkpoint.resource
+        spared = [
+            other.resource
+            for other in log.checkpoints
+            if log.rules.spares_running_instances and overlap(checkpoint.path, other.path)
+            if other.resource.group is not resource.group
+        ]
+        for node in resource.hosts:
+            is_peer = resource.group.owner.is_not(node), down(node).is_unset
+            action.sets(_due(checkpoint, node), AT_ONCE, when=is_peer)
+            for other in spared:
+                is_in_use = other.group.owner.is_(node), other.state.is_(ONLINE)
+                action.clears(_due(checkpoint, node), when=(*is_peer, *is_in_use))
+        return action
 
 
 def _due(checkpoint: Checkpoint, node: Folded) -> Var:

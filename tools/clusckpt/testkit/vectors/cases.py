@@ -18,7 +18,7 @@ from clusckpt.testkit.vectors.mutants import (
     other_choices,
     replay_bug,
 )
-from clusckpt.testkit.vectors.paths import Paths, PathStep
+from clusckpt.testkit.vectors.paths import Paths, PathStep, with_harmless_captures
 from clusckpt.testkit.vectors.script import Script, Topic
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.api.status import Status
@@ -138,7 +138,9 @@ class CaseGenerator:
         for ambiguity in self._topic.ambiguities:
             books = other_choices(READINGS[reading], ambiguity)
             rivals = [
-                self._mutant(Model(book), script, reading, ambiguity, number)
+                self._mutant(
+                    with_harmless_captures(Model(book)), script, reading, ambiguity, number
+                )
                 for number, book in enumerate(books)
             ]
             if any(differs(rival, steps) for rival in rivals):

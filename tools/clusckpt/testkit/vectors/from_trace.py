@@ -236,7 +236,7 @@ def _with_near_miss(file: VectorFile, found: Slice, path_step: PathStep) -> Vect
     ):
         message = "no vector: a test vector cannot express the last observation"
         raise NoVector(message)
-    rule = found.violation.rule.value
+    rule = found.violation.as_found.rule.value
     miss = NearMiss(returned, len(file.observations), rule, f"line {found.lines[-1]}")
     last = msgspec.structs.replace(step, forbidden=(miss,))
     rules = tuple(dict.fromkeys((*case.rules, rule)))

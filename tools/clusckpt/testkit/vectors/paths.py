@@ -4,7 +4,7 @@ The choice depends only on the events so far. Programs with a common prefix ther
 same path, which is computed once.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
 
 import msgspec
@@ -37,18 +37,26 @@ class PathStep:
         return self.chosen.observed
 
 
+def with_harmless_captures(model: Model) -> Model:
+    """Allow the first copy of a root at any time while it is online, as `conform` does."""
+    return replace(model, rules=replace(model.rules, harmless_captures=True))
+
+
 class Paths:
-    """Computes and caches the paths of one model from one initial state."""
+    """Computes and caches the paths of one model from one initial state.
+
+    A harmless capture is allowed, but no path goes on from one, because few systems make it.
+    """
 
     def __init__(self, model: Model, start: Start) -> None:
         """Start with an empty cache."""
-        self._explorer = Explorer(model, start)
-        self._known: dict[Program, tuple[PathStep, States] | None] = {}
+        self._explorers = Explorer(model, start), Explorer(with_harmless_captures(model), start)
+        self._known: dict[Program, tuple[PathStep, list[States]] | None] = {}
 
     def along(self, program: Program) -> tuple[PathStep, ...]:
         """Return the path of a program, up to an impossible event or too many possible states."""
         steps: list[PathStep] = []
-        states = self._explorer.initial
+        states = [explorer.initial for explorer in self._explorers]
         for number in range(1, len(program) + 1):
             prefix = program[:number]
             if prefix not in self._known:
@@ -60,15 +68,19 @@ class Paths:
             states = found[1]
         return tuple(steps)
 
-    def _leg(self, states: States, prefix: Program) -> tuple[PathStep, States] | None:
+    def _leg(self, states: list[States], prefix: Program) -> tuple[PathStep, list[States]] | None:
         try:
-            found = self._explorer.results(states, prefix[-1].event)
+            usual, allowed = (
+                explorer.results(own, prefix[-1].event)
+                for explorer, own in zip(self._explorers, states, strict=True)
+            )
         except TooManyStates:
             return None
-        if not found:
+        if not usual:
             return None
-        chosen = _chosen(found, prefix)
-        return PathStep(prefix[-1], found, chosen), states_observed_as(found, chosen.observed)
+        chosen = _chosen(usual, prefix)
+        after = [states_observed_as(found, chosen.observed) for found in (usual, allowed)]
+        return PathStep(prefix[-1], allowed, chosen), after
 
 
 def states_observed_as(found: Results, observed: bytes) -> States:

@@ -10,7 +10,8 @@ against a mock cluster. Review it, and rehearse it in a lab on a disposable clus
 The adapter reads JSON-RPC 2.0 requests from standard input, one per line, and writes responses to
 standard output. It changes only groups that it created (identified by their description) and
 registry keys at or below AllowedRoots. Every node must accept PowerShell remoting and must be up.
-The adapter starts only nodes that it crashed, and never crashes one whose service is disabled.
+The adapter crashes no node without -AllowNodeCrash, and none whose service is disabled. It starts
+only nodes that it crashed.
 
 On shutdown or end of input, the adapter cleans up: it restarts the nodes that it crashed, removes
 its groups, deletes the AllowedRoots, and moves back the groups that failed over. If the adapter
@@ -28,8 +29,12 @@ the ten keys that clusckpt conform --dry-run lists. The adapter refuses calls on
 Each reset deletes these keys on every node. The adapter therefore refuses a key that already exists,
 unless its journal in Software\ClusckptSaved shows that an earlier run created it.
 
+.PARAMETER AllowNodeCrash
+Declares NodeCrash, which kills the cluster service of a node. A cluster that needs that node for a
+majority loses its quorum. Without this switch, no test shows what survives the crash of a node.
+
 .PARAMETER AllowRoleFailover
-Allows NodeCrash on a node that owns groups that the adapter did not create, including the core
+With -AllowNodeCrash, also crashes a node that owns groups that the adapter did not create, including the core
 groups. They fail over, which interrupts them and restores their checkpoints on another node.
 
 .PARAMETER KeepState
@@ -60,6 +65,7 @@ param(
     [ValidateRange(1, 3600)] [int] $CaptureSeconds = 60,
     [string[]] $Nodes = @(),
     [switch] $KeepState,
+    [switch] $AllowNodeCrash,
     [switch] $AllowRoleFailover
 )
 
@@ -721,8 +727,9 @@ $Calls = @(
     'RegCreateKeyEx', 'RegSetValueEx', 'RegDeleteValue', 'RegDeleteTree', 'RegOpenKeyEx',
     'RegCloseKey', 'ClusterResourceControl', 'CreateClusterResource', 'OnlineClusterResource',
     'OfflineClusterResource', 'FailClusterResource', 'DeleteClusterResource', 'MoveClusterGroup',
-    'NodeCrash', 'NodeJoin', 'CaptureDelayPasses'
+    'NodeJoin', 'CaptureDelayPasses'
 )
+if ($AllowNodeCrash) { $Calls += 'NodeCrash' }
 $Observes = @('states', 'owners', 'registry', 'checkpoints', 'groups')
 
 function Get-Capabilities {

@@ -10,9 +10,11 @@ from typing import Final, NamedTuple, NoReturn, TypeVar
 
 from msgspec.structs import replace
 
+from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import quoted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
+from clusckpt_model.registry import MAX_KEY_NAME_LENGTH
 from clusckpt_spec.formats.adapter import Capabilities, NamedValues, ObserveParams
 from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
 
@@ -128,13 +130,25 @@ def _completed(answer: ObservedTree, asked: NamedValues, prefix: str) -> Observe
             continue
         # Any other key is dropped, so that no report has data from outside the test keys.
         if any(is_under(top, key) for top in tops):
-            tree[key] = values
+            tree[valid_stray_key(key)] = values
         elif not (is_under(prefix, key) or is_under(key, prefix)):
             _reject(
                 f"the key {quoted(key)} is not below a requested key, such as {quoted(tops[0])}",
                 "give each key its full path, starting with the requested key",
             )
     return tree
+
+
+def valid_stray_key(key: str) -> str:
+    r"""Spell a key that no test has named so that a trace can hold it.
+
+    A tool that garbles a name creates such keys. They violate a rule, and are no wrong answer.
+
+    >>> print(valid_stray_key("Software\\a\0"))
+    Software\a<U+0>
+    """
+    spelled = CONTROL_CHARACTER.sub(lambda match: f"<U+{ord(match[0]):X}>", key)
+    return SEPARATOR.join(name[:MAX_KEY_NAME_LENGTH] for name in spelled.split(SEPARATOR))
 
 
 def _completed_key(values: ObservedKey, names: Iterable[str]) -> ObservedKey:

@@ -26,7 +26,7 @@ from clusckpt_model.registry.serialization import written_value
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Capabilities, InputKind, ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import Resource
-from clusckpt_spec.formats.values import RegistryType, WrittenValue
+from clusckpt_spec.formats.values import RegistryType, WrittenTree, WrittenValue
 
 _SYNTAX: Final = (
     # .reg files, reg.exe, PowerShell and Group Policy files
@@ -48,6 +48,17 @@ _SYNTAX: Final = (
 )
 _NOT_NORMALIZED: Final = ('"a b"', "'a'", "a\\", "a\\\\b/c\\.\\d", "01")
 """What unquoting or normalizing would change. Tools often have separate code for each text type."""
+
+_UNNAMED: Final = (
+    *("(default)", "default", "_default", "<default>", "(unnamed)", "(no name)", "(null)"),
+    *("(Standard)", "(par défaut)", "(Predeterminado)", "(既定)", "(默认)"),
+)
+"""What tools call the unnamed value. Names ignore case, so other spellings are in other keys."""
+
+_LIST_ITEMS: Final = (
+    *("\ufeffa", "\ufffea", " ", "a\nb", "7", "null", "a|b", "[~]", "a\0\u0100", "b\0B\0a"),
+)
+"""Each is a whole list: a byte order mark, separators, and items to convert, sort or merge."""
 
 JOINERS: Final = ("\\", "_", "/", "-", ".", " ", "", "%5C", "__", ":", "+", "#", "!", "~")
 """The separator of a path, and what a storage layout puts in its place, the likeliest first."""
@@ -101,6 +112,9 @@ ORDINARY: Final = (("", "Port", 2), ("", "Name", "x"), ("\\Plain", "Port", 3))
 _WIDTH: Final = 30
 """Entries per key. A limit on sizes is left to the large trees, whose failures shrink better."""
 
+_WIDE_KEY: Final = 1100
+"""Subkeys of one key. Tools that list them in one batch stop at 512, 1,000 or 1,024."""
+
 _CONTROLS: Final = "".join(map(chr, (*range(1, 0x20), *range(0x7F, 0xA0))))
 _SYMBOLS: Final = tuple(dict.fromkeys((*punctuation, *TOKENS, *_SYNTAX, _CONTROLS)))
 
@@ -130,6 +144,7 @@ def _typed_data() -> Iterator[tuple[int, bytes]]:
     ):
         yield types.REG_EXPAND_SZ, _text(f"{text}\0")
         yield types.REG_MULTI_SZ, _text(f"z\0{text}\0z\0\0")
+    yield from ((types.REG_MULTI_SZ, _text(f"{items}\0\0")) for items in _LIST_ITEMS)
     blobs = b"\0", b"\0\1", b"\1\0\0", b" a\r\n", b"\xff\xfea\0", _text("a\0"), every_byte
     encoded = *map(b64decode, _STREAMS), *map(str.encode, _ENCODED_TEXTS)
     yield from ((types.REG_BINARY, data) for data in encoded)
@@ -175,6 +190,7 @@ def catalogue() -> tuple[tuple[str, str, WrittenValue], ...]:
         *ORDINARY,
         # These come early, so that the likeliest pairs stay together if the catalogue is split.
         *((f"\\Alike\\{key}", name, number) for number, (key, name) in alike),
+        *(("\\Unnamed", name, number) for number, name in enumerate(_UNNAMED, 4000)),
         *((f"\\Data{n // _WIDTH}", f"v{n}", value) for n, value in enumerate(data)),
         # The numbers differ, so that two names which are taken for one show.
         *((f"\\Names{n // _WIDTH}", name, 1000 + n) for n, name in enumerate(value_names)),
@@ -231,6 +247,19 @@ def catalogue_programs(
         Program(start, (online, *writes[first : first + size], *end, online))
         for first in range(0, len(writes), size)
     ]
+
+
+def wide_programs(start: ResetParams, exclusions: Collection[Exclusion]) -> Iterator[Program]:
+    """Yield a program that moves a key with many subkeys. It reads them once, to stay quick."""
+    if "large-trees" in exclusions or (subject := _subject(start)) is None:
+        return
+    resource, owner = subject
+    root = resource.registry_checkpoints[0].key
+    tree: WrittenTree = {f"{root}\\Key{number:04}": {"v": 1} for number in range(_WIDE_KEY)}
+    online = events.OnlineClusterResource(resource.name)
+    for node in [node for node in start.cluster.nodes if node != owner][:1]:
+        calls = online, events.MoveClusterGroup(resource.group, node)
+        yield Program(replace(start, registry={owner: tree}), calls, reads_at_end=True)
 
 
 def unwritable_kinds(

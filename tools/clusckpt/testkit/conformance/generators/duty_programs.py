@@ -286,6 +286,7 @@ def delete(program: ShapedBuilder) -> None:
     program.list_containers()
     program.probe()
     program.call("add_checkpoint", program.name, program.root)
+    program.end_without_save()  # The first copy must be new, and not the deleted resource's.
 
 
 def drop_nothing_else(program: ShapedBuilder) -> None:
@@ -299,6 +300,11 @@ def drop_nothing_else(program: ShapedBuilder) -> None:
 
 def restore_again(program: ShapedBuilder) -> None:
     """Keep a backup as it was, through a restore, a removal and a deletion."""
+    program.restore_database()
+    program.write(program.owner, program.third_root)
+    program.call("add_checkpoint", program.name, program.third_root)
+    program.restore_database()
+    program.delete()
     program.restore_database()
 
 

@@ -82,10 +82,10 @@ class ProgramBuilder:
         """Another node that can host the resource, or else its owner."""
         return next((node for node in self._hosts if node != self.owner), self.owner)
 
-    def write(self, node: str, key: str, name: str = "") -> None:
-        """Write new data to a value, which by default has a new name."""
+    def write(self, node: str, key: str, name: str = "", data: WrittenValue = 0) -> None:
+        """Write to a value. By default its name and its data are new."""
         number = next(self._numbers)
-        value = number if self._own_value is None else self._own_value
+        value = (data or number) if self._own_value is None else self._own_value
         self.call("set_value", node, key, name or f"v{number}", value)
 
     def _generate_keys(self, node: str, container: str) -> None:

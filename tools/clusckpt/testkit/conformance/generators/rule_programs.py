@@ -17,8 +17,15 @@ from clusckpt.testkit.systems.methods import LARGE_BUFFER
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import ClusterResourceControl
-from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
 from clusckpt_spec.register import RuleID
+
+_RETYPED: Final[tuple[tuple[WrittenValue, WrittenValue], ...]] = (
+    ("x", RawValue("REG_EXPAND_SZ", "78000000")),
+    (7, RawValue("REG_BINARY", "07000000")),
+    (8, RawValue("REG_QWORD", "0800000000000000")),
+)
+"""Pairs of values that differ only in their type: in their bytes, or as numbers."""
 
 
 def rule_programs(
@@ -113,6 +120,16 @@ def _move_at_once(program: ProgramBuilder) -> None:
     program.move()
 
 
+def _type_changes(program: ProgramBuilder) -> None:
+    """A restore that skips a value with equal bytes leaves the old type on the first node."""
+    program.call("online", program.name)
+    for values in zip(*_RETYPED, strict=True):
+        for number, value in enumerate(values):
+            program.write(program.owner, program.root, f"typed{number}", value)
+        program.call("wait")
+        program.move()
+
+
 def _deletion(program: ProgramBuilder) -> None:
     program.change_online()
     program.delete()
@@ -190,4 +207,5 @@ _UNREAD: Final = (
     (RuleID.OFFLINE_OVERWRITTEN, _PROGRAMS[RuleID.OFFLINE_OVERWRITTEN]),
     (RuleID.RESTORE_BEFORE_ONLINE, (_move_at_once, ("move",))),
     (RuleID.RESTORE_BEFORE_ONLINE, _PROGRAMS[RuleID.RESTORE_BEFORE_ONLINE]),
+    (RuleID.RESTORE_BEFORE_ONLINE, (_type_changes, ("move",))),
 )

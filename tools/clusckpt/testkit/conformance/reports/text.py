@@ -118,6 +118,8 @@ def _short_pass(document: ConformanceReport) -> Iterator[str]:
         yield f"  {VALUES_NOT_CHECKED}"
     yield from _shapes(document, "  ")
     yield from (f"  {line}" for line in _error_paths(document))
+    if "a Python class" not in document.refusals.get("reset", ""):  # The kit's own refusals.
+        yield from (f"  {line}" for line in _refused_clusters(document))
     if additions := document.additions[: 2 - document.without_subkeys]:
         yield f"  to test more, add {' and '.join(additions)}"
     yield f"  seed {document.seed}; --coverage lists what was tested of {_all_rules(document)}"
@@ -207,6 +209,10 @@ def _not_tested_lines(document: ConformanceReport) -> Iterator[str]:
     for title, names in (("rules", rules), ("features", [item.kind for item in untried])):
         if names:
             yield from _wrapped_list(f"{title} not tested", _first(names, _MAX_NOT_TESTED))
+    yield from _refused_clusters(document)
+
+
+def _refused_clusters(document: ConformanceReport) -> Iterator[str]:
     if message := document.refusals.get("reset"):
         yield f"some clusters were refused: {message}"
 
@@ -259,11 +265,8 @@ def _warning_lines(document: ConformanceReport) -> Iterator[str]:
         if rule in untested and not (document.findings or document.selected_rules):
             yield f"warning: {name} was never tested ({rule}): {untested[rule]}"
     for name in document.selected_rules:
-        if name in untested and document.verdict == "conforms":
-            yield (
-                f"warning: {name} is selected, but was never tested: {untested[name]}; "
-                f"with --require {name}, such a run does not pass"
-            )
+        if name in untested and not document.findings:
+            yield f"warning: {name} is selected, but was never tested: {untested[name]}"
     if document.types_not_written:
         yield f"warning: {missing_types_warning(document.types_not_written)}"
     if document.shutdown_fault:

@@ -65,6 +65,7 @@ def is_selected(
     For example, a backup without stored copies shows as a wrong restore. That violation counts
     for the rule about backups too, because its report lists the backup as a possible cause.
     """
+    violation = violation.as_found
     blamed = {violation.rule, *violation.suspects[:1]}
     if "stored" not in observes:
         # Without stored copies, what is blamed on a capture may have been the restore.

@@ -302,6 +302,7 @@ class _QuickRun:
             decided=decided,
             resumed=bool(self._earlier),
             traces=tuple(sorted(self._traces)),
+            names_cases=bool(self._options.cases),
             omits_cases=any(case.verdict == "skipped" and case.name in wanted for case in records),
         )
 

@@ -1,6 +1,6 @@
 """The failing programs that `--database` keeps, so that the next run begins with them."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -12,17 +12,23 @@ from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX, Sandbox
+from clusckpt.testkit.conformance.suites.result import Finding
 from clusckpt_spec.register import RuleID
 
 MAX_SAVED_PROGRAM_BYTES: Final = 2**20
 """The maximum size of a saved program, in bytes."""
 
 
-def save_program(directory: Path, rule: RuleID, program: Program) -> None:
-    """Save the program that violates a rule, replacing any earlier one, or print a warning."""
-    with secondary_output(f"save the program that violates {rule}"):
+def save_last_program(directory: Path | None, findings: Sequence[Finding]) -> None:
+    """Save the program of a run's last finding over that of an earlier run, or print a warning."""
+    if directory is None:
+        return
+    last = findings[-1]
+    number = sum(finding.rule is last.rule for finding in findings)
+    path = directory / (f"{last.rule}-{number}.json" if number > 1 else f"{last.rule}.json")
+    with secondary_output(f"save the program that violates {last.rule}"):
         make_folder(directory, "--database")
-        write_file(directory / f"{rule}.json", msgspec.json.encode(program), "--database")
+        write_file(path, msgspec.json.encode(last.execution.program), "--database")
 
 
 def saved_programs(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Iterator[Program]:
@@ -32,9 +38,9 @@ def saved_programs(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Itera
         UnusableInput: if a file does not contain a valid program.
     """
     for rule in RuleID:
-        path = directory / f"{rule}.json"
-        if path.is_file():
-            yield _load_program(path, sandbox)
+        for path in (directory / f"{rule}.json", *sorted(directory.glob(f"{rule}-[0-9].json"))):
+            if path.is_file():
+                yield _load_program(path, sandbox)
 
 
 def _load_program(path: Path, sandbox: Sandbox) -> Program:

@@ -59,11 +59,11 @@ class Shrinker:
         if self.interrupted or self.lost:
             return replace(finding, steady=not self.lost)
         best = finding
-        other = finding.counterexample[1].or_else
+        other = finding.counterexample[1].as_found.or_else
         # If two rules are left open, a needless call may be all that suggests the first.
         # But a capture is named only if the node shows an older copy, and not its own tree.
-        rules = {finding.rule}
-        if other and finding.rule not in CAPTURE_RULES:
+        rules = {finding.found_as}
+        if other and finding.found_as not in CAPTURE_RULES:
             rules.add(other.rule)
 
         def reproduces(program: Program) -> bool:
@@ -71,8 +71,8 @@ class Shrinker:
             execution = run(_run_like(finding.execution.program, program))
             rule = broken_rule(execution.violating_report)
             is_shorter = len(execution.trace.lines) < len(best.execution.trace.lines)
-            if rule and (rule is best.rule or (is_shorter and rule in rules)):
-                smaller = replace(best, rule=rule, execution=execution)
+            if rule and (rule is best.found_as or (is_shorter and rule in rules)):
+                smaller = replace(best, found_as=rule, execution=execution)
                 # The write that tells two rules apart is not needed for the failure itself.
                 if _has_one_rule(smaller) or not _has_one_rule(best):
                     best = smaller
