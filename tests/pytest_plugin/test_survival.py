@@ -1,13 +1,13 @@
 """A pass under `watch` says when no write had to survive a start."""
 
 from dataclasses import replace
+from enum import StrEnum
 from random import Random
 
 import pytest
 
 from clusckpt import ReferenceCluster
 from clusckpt.pytest_plugin import SmallCluster
-from clusckpt.pytest_plugin.survival import Reason
 from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED
 from tests.support.messages import assert_facts
 from tests.support.plain_cluster import cluster_class
@@ -21,6 +21,18 @@ from tests.support.short_tests import (
 )
 
 pytest_plugins = ["pytester"]
+
+
+class Reason(StrEnum):
+    """The start of each `survival_note`."""
+
+    OPTIONAL = "the reading never requires a capture"
+    UNCAPTURED = "the resource stopped before the write had to be captured"
+    DISCARDED = "its checkpoint, root or stored copy was removed or replaced"
+    NO_START = "no start followed the write"
+    NO_CHANGE = "the write changed nothing"
+    OFFLINE = "the resource was offline or on another node"
+
 
 NOTE = "no write had to survive"
 CALLS = {
@@ -88,7 +100,7 @@ def reason(system, steps, cluster=None, **options):
     rule, note = outcome(system, [CALLS[step] for step in steps.split()], cluster, **options)
 
     assert rule is None
-    return Reason(note) if note else None
+    return Reason(note.partition(";")[0]) if note else None
 
 
 @pytest.mark.parametrize("steps", BASIC | OTHERS)
