@@ -33,7 +33,7 @@ class Typed(ReferenceCluster):
     def move(self, group: Name, node: Name) -> None:
         super().move(group, node)
 
-    def back_up(self, path: Name = "D:\\\\Backup") -> None:
+    def back_up(self, path: Name = "Backup") -> None:
         super().back_up(path)
 
 class WrongConstructor:
@@ -70,7 +70,7 @@ def test_a_typed_class_can_be_watched(checkpoint_oracle):
 
 
 def test_a_typed_class_passes_the_generated_tests():
-    assert "1 examples" in machine_summary(create_system=defined("Typed"), examples=1)
+    assert "2 examples" in machine_summary(create_system=defined("Typed"), examples=2)
     assert clusckpt.conform(defined("Typed"), budget=1).passed
 
 

@@ -51,25 +51,21 @@ def test_the_warning_names_the_missing_method(left_out, missing):
     assert f"Not tested: {', '.join(left_out)}. Remove each from `left_out`" in report
 
 
-def test_the_warning_names_the_cluster():
-    """A cluster without a checkpoint tests neither rule."""
+def test_the_failure_names_the_cluster():
+    """A cluster without a checkpoint tests no rule, so the machine fails with that advice."""
     cluster = CheckpointMachine.cluster
     bare = replace(cluster, resources=(replace(cluster.resources[0], registry_checkpoints=()),))
-    run_machine(cluster=bare, left_out=("add_checkpoint",))
 
-    with pytest.warns(CoverageWarning, match="use a `cluster` with") as caught:
-        (report,) = take_reports()
-    assert len(caught) == 2
-    assert report.splitlines()[0].endswith("Not tested: capture and restore")
+    with pytest.raises(AssertionError, match=r"refuted no rule.*use a `cluster` with"):
+        run_machine(cluster=bare, left_out=("add_checkpoint",))
 
 
-def test_the_warning_does_not_ask_for_what_the_machine_has():
+def test_the_failure_does_not_ask_for_what_the_machine_has():
     """One step is too few, but the cluster and the system are sufficient."""
     short = type("Short", (CheckpointMachine,), {"create_system": Replicator})
-    run_state_machine_as_test(short, settings=bounded(1, 1))
 
-    with pytest.warns(CoverageWarning, match=r"\): run more examples or steps$"):
-        take_reports()
+    with pytest.raises(AssertionError, match=r"refuted no rule.*: run more examples or steps"):
+        run_state_machine_as_test(short, settings=bounded(1, 1))
 
 
 def write(key, node="N1"):
@@ -153,6 +149,6 @@ def test_a_machine_with_its_own_reset_says_why_it_ran_no_fixed_program():
     def reset(self, cluster):
         CheckpointMachine.reset(self, cluster)
 
-    summary = machine_summary(examples=1, create_system=Replicator, reset=reset)
+    summary = machine_summary(create_system=Replicator, reset=reset)
 
     assert "without the fixed programs: the machine overrides" in summary
