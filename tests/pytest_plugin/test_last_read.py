@@ -2,13 +2,16 @@
 # ruff: noqa: D101, D102
 
 import asyncio
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, suppress
 from pathlib import Path
+from queue import Queue
+from threading import Thread
 
 import pytest
 from hypothesis import HealthCheck, Phase, assume, given, settings
 from hypothesis import strategies as st
 
+from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from tests.support.plain_cluster import PlainCluster
 
@@ -210,18 +213,17 @@ def after_async_block(system):
     return system
 
 
-@pytest.mark.parametrize(
-    ("block", "name"), [(after_block, "__exit__()"), (after_async_block, "__aexit__()")]
-)
-def test_a_helper_after_a_block_is_followed_by_a_read(oracle, block, name):
+@pytest.mark.parametrize("block", [after_block, after_async_block])
+def test_only_check_reads_after_a_block(oracle, block):
     system = block(oracle.watch(Purges))
+    system.reads = 0
     system.count()
-    assert not oracle.undecided_reason
-
     system.purge()
     oracle.check_at_end()
+    assert (system.reads, oracle.undecided_reason) == (0, "")
 
-    assert f"{name} and purge()" in oracle.undecided_reason
+    with pytest.raises(UnusableInput, match=r"purge\(\) changed the cluster"):
+        oracle.check()
 
 
 @pytest.mark.parametrize("block", [after_block, after_async_block])
@@ -244,31 +246,6 @@ def test_nothing_is_read_after_a_block_without_a_later_helper(oracle, block):
     assert not oracle.undecided_reason
 
 
-def test_an_async_helper_after_a_block_is_followed_by_a_read_too(oracle):
-    class Later(Purges):
-        async def purge_later(self):
-            self.keys["N1"].clear()
-
-    asyncio.run(after_block(oracle.watch(Later)).purge_later())
-    oracle.check_at_end()
-
-    assert "__exit__() and purge_later()" in oracle.undecided_reason
-
-
-def test_a_context_manager_after_a_block_is_followed_by_a_read_too(oracle):
-    class Later(Purges):
-        @contextmanager
-        def purging(self):
-            yield
-            self.keys["N1"].clear()
-
-    with after_block(oracle.watch(Later)).purging():
-        pass
-    oracle.check_at_end()
-
-    assert "__exit__() and purging()" in oracle.undecided_reason
-
-
 @pytest.mark.parametrize("result", [None, {"moves": 1}, Path("store"), object()])
 def test_a_test_may_clean_up_after_a_helper_that_returns_data(oracle, result):
     class Reports(Purges):
@@ -283,11 +260,46 @@ def test_a_test_may_clean_up_after_a_helper_that_returns_data(oracle, result):
     assert not oracle.undecided_reason
 
 
-def test_a_helper_of_an_object_that_cannot_be_read_any_more_leaves_the_test_undecided(oracle):
+def test_a_getter_may_follow_an_exit_that_drops_the_data(oracle):
     class Closes(Purges):
         def __exit__(self, *_):
             self.keys = {}
 
     assert after_block(oracle.watch(Closes)).count() == 0
+    oracle.check_at_end()
 
-    assert "could not be read after __exit__() and count()" in oracle.undecided_reason
+    assert not oracle.undecided_reason
+
+
+def test_a_getter_may_follow_an_exit_that_stops_the_thread_for_reads(oracle):
+    """A read after the block would wait for ever, so here it times out."""
+
+    class Worker(Mine):
+        def __init__(self, *start):
+            super().__init__(*start)
+            self.jobs = Queue()
+            self.thread = Thread(target=self._serve, daemon=True)
+            self.thread.start()
+
+        def _serve(self):
+            for place, answer in iter(self.jobs.get, None):
+                answer.put(PlainCluster.read_key(self, *place))
+
+        def read_key(self, node, key):
+            answer = Queue()
+            self.jobs.put(((node, key), answer))
+            return answer.get(timeout=10)
+
+        def __exit__(self, *_):
+            self.jobs.put(None)
+            self.thread.join()
+
+        def is_running(self):
+            return self.thread.is_alive()
+
+    system = after_block(oracle.watch(Worker))
+    assert not system.is_running()
+    oracle.check_at_end()
+
+    assert system.jobs.empty()
+    assert not oracle.undecided_reason

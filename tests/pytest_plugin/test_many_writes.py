@@ -127,8 +127,18 @@ def test_damage_by_a_late_write_is_found_before_another_call_can_hide_it(damage,
     assert failing_call(Correct, calls) is None
 
 
-def test_damage_by_an_early_write_fails_at_once():
-    assert failing_call(on_value_7(DAMAGES["other node"]), [ONLINE, SEVEN, MOVE]) == 1
+@pytest.mark.parametrize("damage", DAMAGES)
+@pytest.mark.parametrize("later", [[], [SET_OTHER, MOVE], [("wait",), MOVE]])
+def test_damage_by_an_early_write_is_found_by_the_next_read(damage, later):
+    assert failing_call(on_value_7(DAMAGES[damage]), [ONLINE, SEVEN, *later]) == 2
+
+
+@pytest.mark.parametrize("damage", DAMAGES)
+def test_a_move_after_an_early_write_hides_only_the_damage_that_it_overwrites(damage):
+    """A read before the move would find that too, but it could flush a buffer."""
+    expected = None if damage == "other node" else 2
+
+    assert failing_call(on_value_7(DAMAGES[damage]), [ONLINE, SEVEN, MOVE]) == expected
 
 
 def test_a_helper_between_unread_writes_is_a_possible_cause():

@@ -61,7 +61,7 @@ def test_perform_records_a_name_with_fields_like_its_event():
             first.perform(event)
             second.perform(type(event).__name__, **asdict(event))
 
-        assert len(by_name.trace.lines) == len(calls)
+        assert len(by_name.trace.lines) == len(calls) + 1  # with a read between the two writes
         assert by_name.trace.lines == by_event.trace.lines
         assert by_name.judgement.kind == "conforms"
 

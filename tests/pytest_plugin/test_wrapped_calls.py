@@ -5,16 +5,18 @@ import pickle
 import subprocess
 import sys
 import threading
-from contextlib import closing
+from contextlib import closing, suppress
 from copy import copy, deepcopy
+from functools import wraps
 from unittest import mock
 
 import pytest
 
 from clusckpt import MemoryCopier, ReferenceCluster
+from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt.testkit.systems.system import SystemFault
-from clusckpt_spec.formats.events import RegCreateKeyEx
+from clusckpt_spec.formats.events import Observe, RegCreateKeyEx
 from tests.support.habit_classes import KEY, WRITE, Correct
 from tests.support.selection import REPOSITORY
 
@@ -51,7 +53,7 @@ def test_each_event_of_an_override_with_several_is_performed_and_checked(oracle,
     events = [RegCreateKeyEx("N1", KEY), WRITE]
     system.perform(*events)
 
-    assert [line.event for line in oracle.trace.lines] == events[:count]
+    assert [line.event for line in oracle.trace.lines if line.event != Observe()] == events[:count]
 
 
 def test_an_event_that_only_an_override_knows_is_a_helper(oracle):
@@ -120,9 +122,57 @@ def test_a_mock_of_start_gets_its_own_arguments_and_is_not_kept(oracle, autospec
     assert vars(threading.Thread)["start"] is real
 
 
+def test_a_spy_on_start_does_not_hide_a_thread_of_the_test(oracle, monkeypatch):
+    """A thread of the test starts a writer during a slow wait()."""
+    has_begun, has_written = threading.Event(), threading.Event()
+    real = threading.Thread.start
+    monkeypatch.setattr(threading.Thread, "start", wraps(real)(lambda self: real(self)))  # noqa: PLW0108 - the spy
+
+    class Slow(Correct):
+        def wait(self):
+            has_begun.set()
+            has_written.wait(10)
+
+    def write():
+        with suppress(UnusableInput):
+            system.set_value("N1", KEY, "Port", 2)
+        has_written.set()
+
+    def start_writer():
+        has_begun.wait(10)
+        writer.start()
+
+    def wait_and_check():
+        system.wait()
+        oracle.check()
+
+    system = oracle.watch(Slow)
+    system.online("SQL")
+    writer = threading.Thread(target=write, name="writer")
+    client = threading.Thread(target=start_writer)
+    client.start()
+    with pytest.raises(UnusableInput, match=r'another thread called set_value.*"writer"'):
+        wait_and_check()
+    client.join()
+    writer.join()
+
+
+def test_a_mock_of_main_thread_changes_nothing(oracle):
+    system = oracle.watch(Correct)
+    with mock.patch("threading.main_thread"):
+        system.online("SQL")
+        system.set_value("N1", KEY, "Port", 2)
+        system.move("G", "N2")
+    oracle.check()
+
+    assert oracle.judgement.kind == "conforms"
+
+
 FIRST_WATCH = """
 import sys
+from functools import wraps
 from unittest import mock
+from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle
 from tests.support.plain_cluster import PlainCluster
 

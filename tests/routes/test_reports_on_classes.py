@@ -53,11 +53,12 @@ def test_the_machine_finds_a_capture_that_drops_the_copy_and_prints_the_program_
 @pytest.mark.parametrize(
     ("writes", "facts"),
     [
-        (2, ["At step 4,", "the write of step 4"]),
-        (20, ["At the read after step 22,", "one of the writes", "step 18", "step 22"]),
+        (2, ["At step 7,", "the write of step 6"]),
+        (20, ["At the read after step 38,", "one of the writes", "step 34", "step 38"]),
     ],
 )
 def test_watch_blames_the_writes_since_its_last_full_read(writes, facts):
+    """The read after each of the first 16 writes is a step too."""
     oracle = CheckpointOracle(strict=True)
     system = oracle.watch(small_cluster.Clobbers)
     system.online("SQL")
