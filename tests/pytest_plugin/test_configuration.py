@@ -17,7 +17,7 @@ from tests.support.stateful.faulty_copiers import Correct
 pytest_plugins = ["pytester"]
 
 KEY = "Software\\Acme"
-OUTSIDE = "wrote only outside every checkpoint"
+OUTSIDE = "every write is outside the checkpoints"
 PRELUDE = r"""
 import pytest
 from clusckpt import MemoryCopier
@@ -120,19 +120,20 @@ def test_a_lost_subkey_of_the_configured_key_fails_the_test(pytester, source):
 @pytest.mark.parametrize(
     ("source", "facts"),
     [
-        (TEST, ["test_it", OUTSIDE, "Software\\Web\\Db", KEY, "marker"]),
-        ("@mine\n" + with_argument("SmallCluster()"), [OUTSIDE]),
-        (fixture("1 / 0") + with_argument("SmallCluster()"), [OUTSIDE]),
-        (fixture("SmallCluster().header") + f"@mine\n{TEST}", ["marker does not apply", OUTSIDE]),
-        (f"@pytest.mark.checkpoint_cluster(MINE)\n{TEST}", ["marker ignores", OUTSIDE]),
+        (TEST, []),
+        ("@mine\n" + with_argument("SmallCluster()"), []),
+        (fixture("1 / 0") + with_argument("SmallCluster()"), []),
+        (fixture("SmallCluster().header") + f"@mine\n{TEST}", ["marker does not apply"]),
+        (f"@pytest.mark.checkpoint_cluster(MINE)\n{TEST}", ["marker ignores"]),
     ],
     ids=["default", "argument", "unused fixture", "header", "no keyword"],
 )
-def test_a_test_of_another_key_passes_with_a_note(pytester, source, facts):
+def test_a_test_of_another_key_is_undecided(pytester, source, facts):
     result = run(pytester, source)
 
-    result.assert_outcomes(passed=1)
-    assert_facts(summary(result), *facts)
+    result.assert_outcomes(failed=1)
+    assert_facts(result.stdout.str(), "test_it", OUTSIDE, "Software\\Web\\Db", KEY, "marker")
+    assert_facts(summary(result), "1 undecided", *facts)
 
 
 TEST_CASE = """
@@ -158,12 +159,13 @@ class TestIt(unittest.TestCase):
     ids=["no cluster", "params", "unittest"],
 )
 def test_a_test_of_the_key_of_an_ignored_fixture_is_undecided(pytester, source, facts):
-    strict = run(pytester, source)
-    default = pytester.runpytest_inprocess("-W", "default")
+    result = run(pytester, source)
+    lenient = pytester.runpytest_inprocess("-W", "default", "-o", "clusckpt_fail_undecided=false")
 
-    strict.assert_outcomes(failed=1)
-    default.assert_outcomes(passed=1, warnings=1)
-    assert_facts(summary(default), "1 undecided", "fixture does not apply", *facts, OUTSIDE)
+    result.assert_outcomes(failed=1)
+    lenient.assert_outcomes(passed=1, warnings=1)
+    assert_facts(lenient.stdout.str(), "UndecidedWarning", OUTSIDE, "fixture does not apply")
+    assert_facts(summary(lenient), "1 undecided", "fixture does not apply", *facts)
 
 
 def test_one_write_under_a_checkpoint_decides_despite_an_ignored_fixture(pytester):
@@ -280,7 +282,7 @@ ADD = {
 
 
 @pytest.mark.parametrize(
-    ("calls", "has_note"),
+    ("calls", "is_outside"),
     [
         ([], False),
         ([write(KEY.upper() + "\\Sub")], False),
@@ -292,14 +294,14 @@ ADD = {
         ([write(KEY, view="32")], True),
     ],
 )
-def test_the_note_on_writes_outside_every_checkpoint(oracle, calls, has_note):
+def test_writes_outside_every_checkpoint_are_undecided(oracle, calls, is_outside):
     """A second trace of the same test changes nothing."""
     oracle.begin(SmallCluster())
     for call in calls:
-        oracle.saw(call)
+        oracle.saw(call, returned=0)
     oracle.begin(SmallCluster())
 
-    assert [OUTSIDE in note for note in oracle.configuration_notes] == [True] * has_note
+    assert (OUTSIDE in oracle.undecided_reason) == is_outside
 
 
 @pytest.mark.parametrize(
@@ -327,7 +329,7 @@ def test_excluded_inputs_get_a_note(oracle):
     assert_facts(note, "excluded_inputs", "not apply")
 
 
-@pytest.mark.parametrize(("missing", "verdict"), [((), "violates"), (("registry",), "conforms")])
+@pytest.mark.parametrize(("missing", "verdict"), [((), "violates"), (("registry",), "undecided")])
 def test_missing_events_of_the_header_apply_to_watch(missing, verdict):
     with closing(CheckpointOracle()) as oracle:
         system = oracle.watch(PlainCluster, replace(SmallCluster().header, missing=missing))
@@ -362,7 +364,7 @@ def written(at):
         (
             {"capture_delay": 1},
             [started(1, "N1", 1), written(2), CRASH, started(20, "N2", 1)],
-            "conforms violates",
+            "undecided violates",
         ),
         (
             {"pending_timeout": 600},
@@ -373,7 +375,7 @@ def written(at):
     ids=["skew", "capture_delay", "pending_timeout"],
 )
 def test_the_times_of_the_header_apply_to_saw(fields, events, verdicts):
-    """The verdicts are those without the field and with it."""
+    """The verdicts are those without the field and with it. An allowed loss alone shows nothing."""
     found = []
     for header in SmallCluster().header, replace(SmallCluster().header, **fields):
         oracle = CheckpointOracle(strict=True)

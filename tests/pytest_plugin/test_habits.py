@@ -122,6 +122,7 @@ def raises_for_an_unknown_node(create, base):
 @habit(faulty=Lax, if_faulty=CAUGHT.format("set_value"))
 def raises_for_a_crashed_node(create, base):
     system = written(create(base))
+    system.wait()
     system.crash("N1")
     with pytest.raises(Exception, match="N1"):
         system.set_value("N1", KEY, "Port", 3)
@@ -282,9 +283,9 @@ def bound_method_under_a_lambda(create, base):
     system.crash("N1")
 
 
-@habit(if_faulty=PASSES)
+@habit(if_faulty="undecided: line 4 shows that the write of line 3 was lost")
 def function_taken_before_watch(create, base):
-    """The faulty class passes, which is a limit that docs/reference/limits.md states."""
+    """`watch` misses the wait, so the rules allow the loss."""
     wait = base.wait
     system = written(create(base))
     wait(system)

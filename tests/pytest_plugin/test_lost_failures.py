@@ -29,7 +29,8 @@ def at_teardown():
 @pytest.fixture
 def oracle(checkpoint_oracle, checkpoint_cluster):
     checkpoint_oracle.begin(checkpoint_cluster)
-    checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0, at=1)
+    checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0, at=1,
+                          registry={"N1": {"Software\\Acme": {"Port": 1}}})
     return checkpoint_oracle
 
 def move(oracle, port, **times):
@@ -210,9 +211,10 @@ def test_unchecked_containers_hide_no_violation(oracle):
     loses = type("Loses", (ReferenceCluster,), {"set_value": lambda *_: None})
     system = oracle.watch(loses, SmallCluster(containers={"N1": {BOX: "old"}}))
     system.read_container("N1", BOX)
+    system.set_value("N1", KEY, "Port", 2)
 
     with pytest.raises(RuleBroken):
-        system.set_value("N1", KEY, "Port", 2)
+        oracle.check()
 
 
 def test_a_test_that_only_reads_is_advised_to_call_an_operation(oracle):

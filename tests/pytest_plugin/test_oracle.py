@@ -92,6 +92,7 @@ def test_breaks_fails_without_the_expected_violation(oracle: CheckpointOracle) -
 
 
 def test_each_trace_gets_its_own_verdict(oracle: CheckpointOracle) -> None:
+    oracle.saw("Observe", registry={"N1": {KEY: {"Port": 1}}})
     oracle.begin(SmallCluster())
     (kind, rules), (other, none) = oracle.verdicts()
 

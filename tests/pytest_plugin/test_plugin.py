@@ -43,6 +43,7 @@ def test_of_a_system_that_swallows(checkpoint_cluster, checkpoint_oracle):
 """
 """A test that ends well, although a rule was broken."""
 
+WARN = "-o", "clusckpt_fail_undecided=false"
 BEGIN = "checkpoint_oracle.begin(checkpoint_cluster)"
 ONLINE = '"OnlineClusterResource", resource="SQL"'
 NOTHING = (
@@ -201,7 +202,7 @@ def test_the_marker_changes_the_cluster(pytester: pytest.Pytester) -> None:
     )
 
 
-def test_undecided_trace_passes_with_a_warning(
+def test_undecided_trace_fails_or_gets_a_warning(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The trace has too many possible states."""
@@ -213,8 +214,11 @@ def test_undecided_trace_passes_with_a_warning(
             checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", owners={"G": "N2"})
         """
     )
-    result = pytester.runpytest_inprocess("-W", "default")
+    default = pytester.runpytest_inprocess()
+    result = pytester.runpytest_inprocess("-W", "default", *WARN)
 
+    default.assert_outcomes(failed=1)
+    default.stdout.fnmatch_lines(["E *AssertionError: checkpoint_oracle: undecided: too many *"])
     result.assert_outcomes(passed=1, warnings=1)
     result.stdout.fnmatch_lines(["*UndecidedWarning: checkpoint_oracle: undecided: too many *"])
 
@@ -223,14 +227,17 @@ def test_undecided_trace_passes_with_a_warning(
     "told",
     ["pass", BEGIN, f"{BEGIN}; checkpoint_oracle.saw({ONLINE})"],
 )
-def test_trace_that_tests_no_rule_passes_with_a_warning(
+def test_trace_that_tests_no_rule_fails_or_gets_a_warning(
     pytester: pytest.Pytester, told: str
 ) -> None:
     """The warning says what to record. With `-W error`, the test fails."""
     pytester.makepyfile(f"def test_it(checkpoint_cluster, checkpoint_oracle):\n    {told}")
-    result = pytester.runpytest_inprocess("-W", "default")
-    strict = pytester.runpytest_inprocess("-W", "error")
+    default = pytester.runpytest_inprocess()
+    result = pytester.runpytest_inprocess("-W", "default", *WARN)
+    strict = pytester.runpytest_inprocess("-W", "error", *WARN)
 
+    default.assert_outcomes(failed=1)
+    default.stdout.fnmatch_lines([f"E *AssertionError: {NOTHING}"])
     result.assert_outcomes(passed=1, warnings=1)
     result.stdout.fnmatch_lines([f"*UndecidedWarning: {NOTHING}"])
     strict.assert_outcomes(failed=1)
@@ -277,24 +284,29 @@ def test_failure(checkpoint_cluster, checkpoint_oracle):
 @pytest.mark.parametrize(
     ("options", "failed"),
     [
-        ((), 0),
-        (("--clusckpt-fail-undecided",), 2),
-        (("-o", "clusckpt_fail_undecided=true"), 2),
+        ((), 3),
+        (WARN, 0),
+        (("--clusckpt-fail-undecided", *WARN), 3),
+        (("-o", "clusckpt_fail_undecided=true"), 3),
     ],
 )
-def test_undecided_tests_fail_on_request(pytester, options, failed):
-    """The summary names the assumed failure."""
+def test_undecided_tests_fail_unless_the_ini_setting_is_false(pytester, options, failed):
+    """The failure or the warning has the reason."""
     pytester.makepyfile(UNDECIDED)
     result = pytester.runpytest("--clusckpt-assume-failures", "-W", "default", *options)
 
-    result.assert_outcomes(passed=3 - failed, failed=failed)
+    result.assert_outcomes(passed=3 - failed, failed=failed, warnings=3 - failed)
     assert "undecided: observe more" in result.stdout.str()
-    assert "test_failure: assumed SQL was Failed after line 2" in result.stdout.str()
+    assert NOTHING in result.stdout.str()
 
 
-@pytest.mark.parametrize(("value", "outcome"), [("true", "passed"), ("false", "failed")])
-def test_ini_setting_assumes_failures(pytester, value, outcome):
-    pytester.makepyfile(UNDECIDED)
+@pytest.mark.parametrize(("value", "verdict"), [("true", "conforms"), ("false", "violates")])
+def test_ini_setting_assumes_failures(pytester, value, verdict):
+    """A start that the test itself shows as `Failed` remains a pass."""
+    read = 'checkpoint_oracle.saw("Observe", registry={"N1": {"Software\\\\Acme": {"Port": 1}}})'
+    pytester.makepyfile(f"{UNDECIDED}    {read}")
     options = "-k", "test_failure", "-o", f"clusckpt_assume_failures={value}"
+    result = pytester.runpytest_inprocess(*options)
 
-    pytester.runpytest_inprocess(*options).assert_outcomes(**{outcome: 1})
+    result.assert_outcomes(**{"passed" if verdict == "conforms" else "failed": 1})
+    assert f"1 trace checked: 1 {verdict}" in result.outlines

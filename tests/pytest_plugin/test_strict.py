@@ -37,7 +37,7 @@ def record(oracle, bug, habit):
 @pytest.mark.parametrize("habit", ["readme", "noreturn", "iopending", "registryonly"])
 @pytest.mark.parametrize("bug", AFTER_THE_MOVE)
 def test_toy_fails_exactly_if_it_has_a_bug(bug, habit):
-    """By default, the same test fails too or lists an assumption."""
+    """By default, the same test fails too, or is undecided and lists an assumption."""
     with nullcontext() if bug == "none" else pytest.raises(RuleBroken):
         record(CheckpointOracle([WINDOWS_OBSERVED], strict=True), bug, habit)
 
@@ -48,19 +48,21 @@ def test_toy_fails_exactly_if_it_has_a_bug(bug, habit):
         assert bug != "none"
     else:
         assert bool(oracle.assumptions) == (bug != "none")
+        assert bool(oracle.undecided_reason) == (bug != "none")
 
 
-def test_all_assumptions_include_those_of_earlier_traces():
+def test_an_assumption_of_an_earlier_trace_keeps_the_test_undecided():
     oracle = CheckpointOracle([WINDOWS_OBSERVED])
     record(oracle, "never_saves", "registryonly")
     earlier = oracle.assumptions
-    oracle.begin(SmallCluster())
+    record(oracle, "none", "readme")
 
     assert earlier
-    assert (oracle.assumptions, oracle.all_assumptions) == ((), earlier)
+    assert oracle.assumptions == ()
+    assert "CKPT-CAPTURE-ONLINE" in oracle.undecided_reason
 
 
-def test_option_fails_a_test_that_the_summary_calls_conditional(pytester):
+def test_option_turns_an_assumption_into_a_violation(pytester):
     """The assumption of an earlier trace of the test counts too."""
     pytester.makepyfile(
         """
@@ -79,8 +81,8 @@ def test_option_fails_a_test_that_the_summary_calls_conditional(pytester):
         pytester.runpytest_inprocess("-o", f"clusckpt_strict={value}") for value in (False, True)
     )
 
-    default.assert_outcomes(passed=1)
-    default.stdout.fnmatch_lines(["2 traces checked: 2 conforms (only under 1 assumption)"])
+    default.assert_outcomes(failed=1)
+    default.stdout.fnmatch_lines(["E *undecided: line 5 *unless the cluster*", "*: 1 undecided"])
     strict.assert_outcomes(failed=1)
     strict.stdout.fnmatch_lines(["*CKPT-CAPTURE-ONLINE is violated*in the ordinary run*"])
 

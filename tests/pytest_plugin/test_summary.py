@@ -24,9 +24,6 @@ def start(checkpoint_oracle, number):
         return system
     return started
 
-def test_outside(start, number):
-    start().set_value("N1", f"Software\\Local{number}", "Id", 1)
-
 def test_survival(start, number):
     start().set_value("N1", KEY, "Port", number)
 
@@ -42,25 +39,19 @@ def test_setting(start):
 @pytest.mark.checkpoint_cluster(containers={"N1": {"1\\\\Box": "old"}})
 def test_containers(start):
     start()
-
-def test_assumption(checkpoint_oracle, checkpoint_cluster, number):
-    checkpoint_oracle.begin(checkpoint_cluster)
-    checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", states={"SQL": "Failed"})
 """
 DETAILS = {
-    "outside": "name your key",
     "survival": "to test that it survives",
     "subkeys": "add list_subkeys",
     "helper": "checkpoint_features lacks",
     "setting": "excluded_inputs",
     "containers": "start without any",
-    "assumption": "; record",
 }
 
 
 def summary(pytester, *options):
     pytester.makepyfile(test_all=EVERY_KIND)
-    result = pytester.runpytest_inprocess("--clusckpt-assume-failures", *options)
+    result = pytester.runpytest_inprocess(*options)
     assert result.ret == 0
     section = result.stdout.str().partition("= clusckpt =")[2]
     return [line for line in section.splitlines() if line and not line.startswith("=")]
@@ -69,7 +60,7 @@ def summary(pytester, *options):
 def test_each_kind_of_note_takes_one_short_line(pytester):
     first, rules, *notes, last = summary(pytester)
 
-    assert first == "14 traces checked: 14 conforms (only under 2 assumptions)"
+    assert first == "10 traces checked: 10 conforms"
     assert "CKPT" not in rules
     assert "-v" in last
     for line, name in zip(notes, DETAILS, strict=True):
@@ -79,11 +70,10 @@ def test_each_kind_of_note_takes_one_short_line(pytester):
 
 @pytest.mark.parametrize(("options", "numbers"), [(["-v"], "01"), (["-k", "[1]"], "1")])
 def test_verbose_output_and_a_single_test_have_the_details(pytester, options, numbers):
-    _, rules, *notes, last = summary(pytester, *options)
+    _, rules, *notes = summary(pytester, *options)
     expected = [(f"test_{name}[{n}]", text) for name, text in DETAILS.items() for n in numbers]
 
     assert ("CKPT" in rules) == ("-v" in options)
-    assert "--clusckpt-strict" in last
     for line, facts in zip(notes, expected, strict=True):
         assert_facts(line, *facts)
 

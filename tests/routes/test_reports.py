@@ -63,12 +63,15 @@ def test_a_name_cannot_forge_a_line(option):
 
 def test_the_report_does_not_depend_on_the_hash_seed():
     command = [sys.executable, "-m", "clusckpt", "check", DATA / "unobserved-order.jsonl"]
+    options = {"capture_output": True, "text": True, "check": False}
     first, second = (
-        subprocess.check_output(command, env=os.environ | {"PYTHONHASHSEED": seed})  # noqa: S603
+        subprocess.run(command, env=os.environ | {"PYTHONHASHSEED": seed}, **options)  # noqa: S603, PLW1510
         for seed in "12"
     )
 
-    assert first == second
+    assert (first.returncode, second.returncode) == (3, 3)  # The trace reads no data.
+    assert "not observed" in first.stdout
+    assert first.stdout == second.stdout
 
 
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
