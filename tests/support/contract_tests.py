@@ -192,8 +192,15 @@ def is_explained(case):
     return bool(possible)
 
 
+_NOTHING_SHOWN = ("every write is outside the checkpoints", "no read shows a write that survived")
+
+
 def result(case, hidden):
-    """Run a test under `watch`, and return its verdict, or "refused"."""
+    """Run a test under `watch`, and return its verdict, or "refused".
+
+    A random test may write only outside the checkpoints, or show only an allowed loss. That makes
+    it undecided on any class, so the result is then the verdict of the rules alone.
+    """
     kind = type(case.kind.__name__, (case.kind,), dict.fromkeys(hidden))
     with closing(CheckpointOracle([WINDOWS_OBSERVED])) as oracle:
         system = oracle.watch(partial(kind, choose=Random(case.seed).choice), case.header)
@@ -205,7 +212,9 @@ def result(case, hidden):
             return "violates"
         except SystemFault:
             return "refused"
-        return oracle.judgement.kind.value
+        judgement = oracle.judgement
+        shows_nothing = any(reason in oracle.undecided_reason for reason in _NOTHING_SHOWN)
+        return (judgement.undoubted if shows_nothing else judgement).kind.value
 
 
 def correct_case(seed):

@@ -87,7 +87,10 @@ def _valid_calls(random, cluster, system, value):
 
 
 def outcome(system, calls, cluster=None, **options):
-    """Return the rule that a test breaks or None, and the note that a pass gets."""
+    """Return the rule that a test breaks or None, and the note on survival.
+
+    The only reason for which it may be undecided is that it shows no more than an allowed loss.
+    """
     with closing(CheckpointOracle(**options)) as oracle:
         watched = oracle.watch(system, cluster)
         try:
@@ -96,5 +99,6 @@ def outcome(system, calls, cluster=None, **options):
             oracle.check()
         except RuleBroken as error:
             return error.rule, ""
-        oracle.warn(fail=True)
+        if "no read shows a write that survived a start" not in oracle.undecided_reason:
+            oracle.warn(fail=True)
         return None, oracle.survival_note

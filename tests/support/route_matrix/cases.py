@@ -182,7 +182,11 @@ VARIANTS = (
     Case("captures all that waits at any change", TWO_TREES, second_root=OTHER_KEY),
     Case("captures what another resource restored", OVERWRITE, second_root=KEY),
     Case("blocked restore", [OPEN, ONLINE, WRITE, MOVE]),
-    Case("restarts at once", [ONLINE, WRITE, FAIL, WRITE_SUBKEY, MOVE]),
+    # Without `state`, nothing shows the restart, so only the last write counts as a survivor.
+    Case(
+        "restarts at once",
+        [ONLINE, WRITE, FAIL, WRITE_SUBKEY, MOVE, ONLINE, _write(4, node="N2"), BACK],
+    ),
     Case("restarts at a failover", [ONLINE, FAIL, CRASH]),
     # The class behaves in these ways without a quirk, so only the programs differ.
     Case("saves at offline, as KB174070 says", [ONLINE, WRITE, MOVE], reading=KB174070),

@@ -129,14 +129,13 @@ class Coverage:
             return f"the machine must be able to call {' and '.join(missing)}"
         return "run more examples or steps"
 
-    def require_a_rule(self) -> None:
+    def failure_without_a_rule(self) -> AssertionError | None:
         """Fail a run that has ended without a chance to refute any of Microsoft's rules."""
-        if self.rules.isdisjoint(rule.id for rule in PAGE_RULES):
-            self.has_failed = True
-            message = (
-                f"{self.machine} could have refuted no rule, so it is undecided: {self.advice()}"
-            )
-            raise AssertionError(message)
+        if not self.rules.isdisjoint(rule.id for rule in PAGE_RULES):
+            return None
+        self.has_failed = True
+        message = f"{self.machine} could have refuted no rule, so it is undecided: {self.advice()}"
+        return AssertionError(message)
 
     def warn(self, subject: str, advice: str) -> None:
         """Warn once that capture or restore is not tested."""

@@ -295,7 +295,7 @@ class CheckpointMachine(Ending, FixedRunner, PrintingMachine):
             raise ValueError(NOTHING_WRITTEN)
         self._note_gaps_of_pass(examples.coverage)
         if examples.coverage.examples >= hypothesis.settings().max_examples:
-            examples.coverage.require_a_rule()
+            examples.shrinking.end_with(examples.coverage.failure_without_a_rule())
         add_statistics(self._run.tested, self.left_out)
         examples.shrinking.report_search(examples.coverage.examples)
 

@@ -71,6 +71,7 @@ class Shrinking:
     _can_replay: bool = False
     _is_cut_short: bool = False
     _reset_error: Exception | None = None
+    _last_error: Exception | None = None
     _accepted_causes: list[object] = field(default_factory=list)
     """The causes of the failures that Hypothesis knows of."""
     _violations: dict[int, Failure] = field(default_factory=dict)
@@ -132,8 +133,16 @@ class Shrinking:
         """Record an error before an example's first draw, which Hypothesis takes for flakiness."""
         self._reset_error = self._reset_error or error
 
+    def end_with(self, error: Exception | None) -> None:
+        """Fail the run after its last example. Hypothesis would try to shrink an error in one."""
+        self._last_error = error
+        if error and not self._engine.is_guarded:
+            raise error
+
     def _raise_if_unknown(self) -> None:
         __tracebackhide__ = True
+        if self.best is None and self._last_error is not None:
+            raise self._last_error
         if self.best is not None and self.best.cause not in self._accepted_causes:
             self._raise_best()
 

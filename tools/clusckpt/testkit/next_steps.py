@@ -8,7 +8,7 @@ import msgspec
 from clusckpt.oracle import Violation
 from clusckpt.oracle.doubts import Writes
 from clusckpt.pages.abbreviation import counted_runs, numbered_part
-from clusckpt.testkit.exclusions import is_plain, kinds_of
+from clusckpt.testkit.exclusions import ORDINARY_KEY, is_plain, kinds_of
 from clusckpt.testkit.systems.methods import arguments_of, method_of
 from clusckpt_model.names import SEPARATOR
 from clusckpt_model.rules import Part
@@ -87,10 +87,10 @@ def regression_test(trace: Trace, factory: str) -> list[str]:
         call = f"system.{name}({', '.join(arguments)})"
         body += [f"{loop}:", f"    {call}"] if loop else [call]
     if _may_show_nothing(trace):
-        first = literal(trace.header.cluster.resources[0].name)
+        other = f"checkpoint_cluster(resources={ {'R1': [ORDINARY_KEY]} })"
         body += [
             "# No write above has to survive, so this start keeps a pass from being undecided.",
-            f"checkpoint_oracle.watch({factory}, cluster).online({first})",
+            f"checkpoint_oracle.watch({factory}, {other}).online('R1')",
         ]
     body += ["checkpoint_oracle.check()", "checkpoint_oracle.warn(fail=True)  # if it is undecided"]
     if any("RawValue(" in line for line in body):
@@ -103,7 +103,7 @@ def _may_show_nothing(trace: Trace) -> bool:
     """Return whether a correct system may lose every write of a trace, or need not copy any."""
     writes = Writes(trace.header).follow_all(trace.lines)
     may_lose = "failure" in writes.endings or (writes.has_faults and writes.has_counted_write)
-    return bool(trace.header.cluster.resources and (may_lose or writes.keys_if_all_outside))
+    return bool(may_lose or writes.keys_if_all_outside)
 
 
 def _loops(rows: Sequence[Sequence[object]]) -> Iterator[tuple[str, list[str], Sequence[object]]]:

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from math import inf
+from functools import partial
 from typing import Final, NamedTuple
 
 from msgspec import structs
@@ -123,8 +123,17 @@ def _writes_of(done: Decision, lines: Iterable[TraceLine]) -> Writes:
     for place, step in reversed([*enumerate(run)]):
         if isinstance(step, Step) and step.source and step.event is step.source.event:
             places[step.number] = place
-    ordered = sorted(lines, key=lambda line: places.get(line.number, inf))
-    return Writes(trace.header, is_timed=trace.history.is_timed).follow_all(ordered)
+    by_number = {line.number: line for line in lines}
+    by_place = {places[number]: line for number, line in by_number.items() if number in places}
+    writes = Writes(trace.header, is_timed=trace.history.is_timed)
+    for place, step in enumerate(run):
+        source = by_number.get(step.number)
+        if place in by_place:
+            writes.follow(by_place[place])
+        elif source and source.event.traits.origin != "request":
+            # A read can show a failover before the poll or the `Started` line that implies it.
+            writes.infer(step.event, source)
+    return writes.follow_all(line for line in by_number.values() if line.number not in places)
 
 
 def _unusual_run(done: Decision, writes: Writes) -> str:
@@ -162,7 +171,7 @@ def _improbable_losses(done: Decision, writes: Writes) -> Iterator[str]:
     limit = capture_seconds(header) + DETECTION_SECONDS + pending + (header.skew or 0)
     for change, read in writes.losses:
         write = change.line
-        end = change.run.last or read
+        end = min(change.run.last or read, read, key=lambda line: line.at or 0)
         is_early = change.may_be_early and _seconds_between(change.run.first, write) <= pending
         is_captured = isinstance(write.event, events.RegistryWrite)  # Only a stop saves keys.
         if is_captured and not is_early and (age := _seconds_between(write, end)) > limit:
@@ -185,17 +194,19 @@ def _ambiguous_read(
     """Describe a read that leaves out a value which had to survive.
 
     The oracle decides whether it had to: the trace is checked again as if each omitted value had
-    been read as it was before its writes. If that passes too, the omissions hide nothing.
+    been read as it was before its writes, or else without its key. If that passes too, the
+    omissions hide nothing.
     """
     if not writes.omissions:
         return ""
     header = done.deciding.trace.header
     omissions = [*writes.omissions.values()]
-    lost = _with_losses(header, lines, omissions)
-    checked = BudgetedLines(without_refused_writes(header, lost), policy.budget)
-    other = decide(header, checked, replace(policy, reported=(), tries_open_choices=False))
-    if other.has_passed and not _unusual_run(other, _writes_of(other, lost)):
-        return ""
+    for has_keys in (False, True):
+        lost = _with_losses(header, lines, omissions, has_keys=has_keys)
+        checked = BudgetedLines(without_refused_writes(header, lost), policy.budget)
+        other = decide(header, checked, replace(policy, reported=(), tries_open_choices=False))
+        if other.has_passed and not _unusual_run(other, _writes_of(other, lost)):
+            return ""
     wrong = other.deciding.ordinary.violation
     first = next(
         (own for own in omissions if wrong and own.read.number == wrong.line), omissions[0]
@@ -203,24 +214,31 @@ def _ambiguous_read(
     name = getattr(first.write.event, "name", "")
     key = getattr(first.write.event, "key", "")
     more = f", and {counted(len(omissions) - 1, 'other value')}" if omissions[1:] else ""
+    advice = (
+        'add "whole_tree": true to the read if it lists all values and subkeys, and otherwise '
+        '"exact": false'
+    )
+    if first.read.observed and first.read.observed.whole_tree:
+        advice = "list the checkpointed key in the read, as null if it does not exist"
     return (
         f"line {first.read.number} leaves out {quoted(name)} in {key}, which line "
-        f"{first.write.number} wrote before a start{more}; to decide, add "
-        '"whole_tree": true to the read if it lists all values and subkeys, and otherwise '
-        '"exact": false'
+        f"{first.write.number} wrote before a start{more}; to decide, {advice}"
     )
 
 
 def _with_losses(
-    header: Header, lines: Iterable[TraceLine], omissions: Sequence[Omission]
+    header: Header, lines: Iterable[TraceLine], omissions: Sequence[Omission], *, has_keys: bool
 ) -> list[TraceLine]:
     by_read = defaultdict[int, list[Omission]](list)
     for omission in omissions:
         by_read[omission.read.number].append(omission)
-    return [_read_as_lost(header, line, by_read.get(line.number, ())) for line in lines]
+    read_as_lost = partial(_read_as_lost, header, has_keys=has_keys)
+    return [read_as_lost(line, by_read.get(line.number, ())) for line in lines]
 
 
-def _read_as_lost(header: Header, line: TraceLine, omissions: Sequence[Omission]) -> TraceLine:
+def _read_as_lost(
+    header: Header, line: TraceLine, omissions: Sequence[Omission], *, has_keys: bool
+) -> TraceLine:
     seen = line.observed
     if not (seen and omissions):
         return line
@@ -233,17 +251,11 @@ def _read_as_lost(header: Header, line: TraceLine, omissions: Sequence[Omission]
         names = canonical(parse_path(event.key), event.view, platform=header.cluster.platform)
         key = SEPARATOR.join(names)
         spelling = next((own for own in tree if key_path(own) == key_path(key)), None)
-        if spelling is None and old is None and not _has_key(header, key):
-            tree[key] = None  # The write has created its key too.
+        if not has_keys and tree.get(spelling or key) is None:
+            tree[spelling or key] = None
         else:
             tree[spelling or key] = {**(tree.get(spelling or key) or {}), event.name: old}
     return structs.replace(line, observed=structs.replace(seen, registry=registry))
-
-
-def _has_key(header: Header, key: str) -> bool:
-    path = key_path(key)
-    keys = (key_path(own) for tree in header.registry.values() for own in tree)
-    return any(own[: len(path)] == path for own in keys)
 
 
 def _nothing_shown(done: Decision, writes: Writes, lines: BudgetedLines) -> str:

@@ -1,4 +1,4 @@
-"""Where each resource runs according to the lines themselves, without a search of the model."""
+"""Where each resource runs according to the lines, and to the events that the oracle infers."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
@@ -27,6 +27,8 @@ class Run:
     Attributes:
         first, last: the line that begins it, and the first that shows its end or a failed group.
         is_pending: whether no line has shown that the start has finished.
+        is_inferred: whether no line has requested or shown the start.
+        is_restored: whether the accepted run has the restore behind it, even if it is pending.
         has_started_line: whether the application has logged `Started`.
         left: the node that the group is leaving, which a poll may still show as the owner.
     """
@@ -34,6 +36,8 @@ class Run:
     first: TraceLine
     is_pending: bool
     left: Folded | None = None
+    is_inferred: bool = False
+    is_restored: bool = False
     has_started_line: bool = False
     last: TraceLine | None = None
     ending: Ending | None = None
@@ -41,11 +45,15 @@ class Run:
 
 @dataclass(eq=False, slots=True)
 class Resource:
-    """A resource with its present run. If it `should_run`, a move starts it after a failure."""
+    """A resource with its present run. If it `should_run`, a move starts it after a failure.
+
+    `latest` is its last run on the present owner, which a read shows even after the stop.
+    """
 
     name: Folded
     group: Folded
     run: Run | None = None
+    latest: Run | None = None
     should_run: bool = False
 
 
@@ -81,10 +89,6 @@ class Runs:
             self.resources[name] = Resource(name, group)
             self._groups[group].members.append(self.resources[name])
 
-    def runs_on(self, resource: Resource, node: Folded) -> bool:
-        """Return whether a resource has a run, and a node may be its owner."""
-        return resource.run is not None and node in self.owners(resource)
-
     def owners(self, resource: Resource) -> frozenset[Folded]:
         """Return the nodes that may own a resource."""
         return self._groups[resource.group].owners
@@ -96,6 +100,24 @@ class Runs:
             self._call(line)
         if line.observed:
             self._poll(line, line.observed)
+        return self._started
+
+    def infer(self, event: events.AnyEvent, line: TraceLine) -> list[Resource]:
+        """Like `follow`, for an event of the accepted run that only a later `line` implies."""
+        self._started = []
+        resource = self.resources.get(resource_of(event))
+        if isinstance(event, events.MoveClusterGroup) and event.node:
+            group = self._groups[fold(event.group)]
+            if fold(event.node) not in group.owners:
+                self._move(line, group, frozenset({fold(event.node)}), "failure", is_pending=True)
+        elif resource and isinstance(event, events.OnlineClusterResource):
+            run = resource.run or self._start(line, resource, is_pending=True)
+            run.is_restored = True
+        elif resource and isinstance(event, (*_STOPS, *_FAILURES)):
+            self._end(line, [resource], "stop" if isinstance(event, _STOPS) else "failure")
+        for started in self._started:
+            if started.run:
+                started.run.is_inferred = True
         return self._started
 
     def _call(self, line: TraceLine) -> None:
@@ -117,6 +139,8 @@ class Runs:
             for group in self._groups.values():
                 group.owners = frozenset({node})
                 self._end(line, group.members, "failure")
+                for member in group.members:
+                    member.latest = None
 
     def _other_nodes(self, owners: frozenset[Folded]) -> frozenset[Folded]:
         return self._nodes - owners if len(owners) == 1 else self._nodes
@@ -158,9 +182,11 @@ class Runs:
     def _start(self, line: TraceLine, resource: Resource, *, is_pending: bool) -> Run:
         resource.should_run = True
         if resource.run is None:
-            resource.run = Run(line, is_pending)
+            resource.run = resource.latest = Run(line, is_pending)
             self._started.append(resource)
+        resource.run.is_inferred = False
         resource.run.is_pending &= is_pending
+        resource.run.is_restored |= not is_pending
         return resource.run
 
     def _end(self, line: TraceLine, resources: Iterable[Resource], ending: Ending) -> None:
@@ -185,6 +211,7 @@ class Runs:
         group.owners = targets
         self._end(line, group.members, ending)
         for member in group.members:
+            member.latest = None
             if member.should_run:
                 self._start(line, member, is_pending=is_pending).left = left
 
@@ -221,7 +248,7 @@ class Runs:
         if state == STARTING:
             self._start(line, resource, is_pending=True)
         elif state == ONLINE and (has_owner or not _is_leaving(resource)):
-            self._start(line, resource, is_pending=False)
+            self._start(line, resource, is_pending=False).last = None
 
 
 def _is_leaving(resource: Resource) -> Folded | None:

@@ -7,6 +7,7 @@ oracle has already accepted the trace, so nothing here needs to know when a capt
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Final, NamedTuple
 
 from clusckpt.files.trace_line import is_refused_write
@@ -63,6 +64,7 @@ class _Value:
     Attributes:
         old: its data before the `changes`.
         changes: those that no read after a start has shown yet.
+        omitted: the numbers of its writes that are in `Writes.omissions`.
         is_disturbed: whether something else may have replaced the last change: a write that does
             not count, another instance or a backup. A read then shows no loss.
     """
@@ -71,6 +73,7 @@ class _Value:
     name: Folded
     old: Data
     changes: list[Change] = field(default_factory=list)
+    omitted: list[int] = field(default_factory=list)
     is_disturbed: bool = False
 
 
@@ -121,6 +124,7 @@ class Writes:
         has_change: whether a write that counts has changed anything.
         has_counted_write, has_discarded_write: whether a write counts, and whether one was removed
             with its checkpoint or root, or replaced by a backup or another instance.
+        has_write_before_addition: whether a checkpoint was added over a written value.
         endings: what came between such a write and the next start: "wait", "stop" or "failure".
         has_faults: whether a line shows a reason to lose even an old write: a deleted root, an
             entry of the event log, or a fault of the quorum.
@@ -133,8 +137,10 @@ class Writes:
         self._is_timed = is_timed
         self._runs = Runs(header)
         self._data = defaultdict[Folded, _Data](_Data)
-        self._every_root: set[FoldedPath] = set()
-        self._written: dict[FoldedPath, str] = {}
+        self._outside: dict[FoldedPath, str] = {}
+        self._has_write_inside = False
+        self._uncovered: dict[tuple[Folded, FoldedPath, Folded], tuple[TraceLine, Data]] = {}
+        self._endings_in_backup: set[str] = set()
         self._covering: dict[FoldedPath, list[Resource]] = {}
         self._initial = _initial_data(header)
         self._first_owners = {
@@ -156,6 +162,7 @@ class Writes:
         self.has_change = False
         self.has_counted_write = False
         self.has_discarded_write = False
+        self.has_write_before_addition = False
         self.endings: set[str] = set()
         self.has_faults = False
         self.has_stored_copies = False
@@ -169,9 +176,8 @@ class Writes:
 
     @property
     def keys_if_all_outside(self) -> list[str]:
-        """The written keys, if none was under a checkpoint at any time. Otherwise it is empty."""
-        is_inside = any(lies_under(root, key) for key in self._written for root in self._every_root)
-        return [] if is_inside else [*self._written.values()]
+        """The written keys, if no checkpoint has had any of the writes. Otherwise it is empty."""
+        return [] if self._has_write_inside else [*self._outside.values()]
 
     def follow(self, line: TraceLine) -> None:
         """Take the call of a line, and then what it observes."""
@@ -188,9 +194,13 @@ class Writes:
         if line.observed:
             self._observe(line, line.observed)
 
+    def infer(self, event: events.AnyEvent, line: TraceLine) -> None:
+        """Take an event of the accepted run that only a later line implies."""
+        for resource in self._runs.infer(event, line):
+            self._start(resource)
+
     def _add_root(self, resource: Folded, root: FoldedPath) -> None:
         self._data[resource].roots.add(root)
-        self._every_root.add(root)
         self._covering.clear()
 
     def _call(self, line: TraceLine) -> None:
@@ -200,30 +210,48 @@ class Writes:
             for data in self._data.values():
                 data.unsaved |= {run: True for run in data.unsaved if run.last is None}
         elif isinstance(event, events.ClusterResourceControl):
-            self._control(name, event)
+            self._control(line, name, event)
         elif isinstance(event, events.DeleteClusterResource):
             self._remove_roots(name, [*self._data[name].roots])
+        elif isinstance(event, events.BackupClusterDatabase):
+            runs = (item for data in self._data.values() for item in data.unsaved.items())
+            self._endings_in_backup = {_ending(*item) for item in runs} - {"failure"}
         elif isinstance(event, events.RestoreClusterDatabase):
+            self.endings |= self._endings_in_backup
             for data in self._data.values():
                 self._discard(data, ())
         elif isinstance(event, events.QuorumEvent):
-            self.has_faults = True
+            self.has_faults |= event != events.QuorumChange("online")
 
-    def _control(self, resource: Folded, event: events.ClusterResourceControl) -> None:
+    def _control(
+        self, line: TraceLine, resource: Folded, event: events.ClusterResourceControl
+    ) -> None:
         code = control_code(event.code).name
         given = input_text(event) or ""
         if "CRYPTO" in code:
             roots = [container_path(given)]
         elif code.startswith("ADD"):
             roots = [added_root(event, self._platform) or named_root(given)]
-            # Under A13, the root may be in the view of a 32-bit caller.
-            self._every_root.add(named_root(given, "32", self._platform) or roots[0] or (_KEY,))
         else:
             roots = [named_root(given), named_root(given, "32", self._platform)]
         if code.startswith("ADD") and roots[0]:
             self._add_root(resource, roots[0])
+            if resource in self._runs.resources:
+                self._take_earlier_writes(line, self._runs.resources[resource], roots[0])
         elif code.startswith("DELETE"):
             self._remove_roots(resource, roots)
+
+    def _take_earlier_writes(self, added: TraceLine, resource: Resource, root: FoldedPath) -> None:
+        """Follow the writes that the first copy of a root has. The rules may allow their loss."""
+        data = self._data[resource.name]
+        for (node, path, name), (line, new) in self._uncovered.items():
+            if node in self._runs.owners(resource) and lies_under(root, path):
+                value = self._value(resource, path, name)
+                run = resource.run or Run(added, is_pending=False)
+                value.changes[:] = [Change(line, new, run, may_be_early=True)]
+                value.is_disturbed = True
+                data.recent[value] = None
+                self._has_write_inside = self.has_write_before_addition = True
 
     def _remove_roots(self, resource: Folded, roots: Sequence[FoldedPath]) -> None:
         data = self._data[resource]
@@ -252,10 +280,11 @@ class Writes:
         new: Data
         if isinstance(event, events.CryptGenKey):
             path, name, new = container_path(event.container), Folded(""), event.keys
-            self._written.setdefault(path, event.container)
+            self._outside.setdefault(path, event.container)
         else:
             path = key_path(event.key, event.view, self._platform)
-            self._written.setdefault(path, event.key)
+            view = "" if event.view == "native" else f" in the {event.view}-bit view"
+            self._outside.setdefault(path, event.key + view)
             if isinstance(event, events.RegDeleteTree):
                 self._delete_tree(line, node, path)
                 return
@@ -263,8 +292,9 @@ class Writes:
             name = _KEY if is_creation else fold(getattr(event, "name", ""))
             new = 1 if is_creation else getattr(event, "value", None)
         covering = self._resources_covering(path)
-        if not covering:  # A checkpoint that is added later begins with this data.
-            self._initial[node].setdefault(path, {})[name] = new
+        self._has_write_inside |= bool(covering)
+        if not covering:
+            self._uncovered[node, path, name] = line, new
         for resource in covering:
             self._change(line, node, resource, self._value(resource, path, name), new)
 
@@ -291,7 +321,7 @@ class Writes:
     ) -> None:
         run = resource.run
         is_owner = node in self._runs.owners(resource)
-        if run is None or not is_owner or line.returned == UNKNOWN:
+        if run is None or run.is_inferred or not is_owner or line.returned == UNKNOWN:
             # During a move, the resource may still be running on the node of its last write.
             value.is_disturbed |= is_owner or bool(run and run.is_pending)
             return
@@ -307,12 +337,15 @@ class Writes:
         data.unsaved.setdefault(run, False)
 
     def _delete_tree(self, line: TraceLine, node: Folded, top: FoldedPath) -> None:
-        for data in self._data.values():
-            for root in [root for root in data.roots if lies_under(top, root)]:
-                self._written.setdefault(root, self._written[top])
-                self._discard(data, root)  # The stored copy outlives its root.
-                self.has_faults = True
+        for name, resource in self._runs.resources.items():
+            for root in [root for root in self._data[name].roots if lies_under(top, root)]:
+                self._has_write_inside = True
+                if resource.run and node in self._runs.owners(resource):
+                    self.has_faults = self.has_change = self.has_discarded_write = True
+                if node in self._runs.owners(resource):
+                    self._discard(self._data[name], root)  # The stored copy outlives its root.
         for resource in self._resources_covering(top[:-1]):
+            self._has_write_inside = True
             data = self._data[resource.name]
             if not data.has_first_values:
                 data.has_first_values = True
@@ -328,8 +361,7 @@ class Writes:
         data = self._data[resource.name]
         data.due |= data.recent
         data.recent.clear()
-        for run, has_waited in data.unsaved.items():
-            self.endings.add("wait" if has_waited else run.ending or "failure")
+        self.endings.update(_ending(*item) for item in data.unsaved.items())
         data.unsaved.clear()
         for name, other in self._data.items() if data.roots else ():
             if other.values and other is not data and self._can_meet(resource, name):
@@ -342,7 +374,8 @@ class Writes:
         return bool(other and self._runs.owners(resource) & self._runs.owners(other))
 
     def _observe(self, line: TraceLine, seen: Observation) -> None:
-        self.has_read |= bool(seen.registry or seen.containers or seen.stored)
+        has_keys = any(seen.registry.values()) or (seen.registry and seen.whole_tree)
+        self.has_read |= bool(has_keys or seen.containers or seen.stored)
         self.has_stored_copies |= bool(seen.stored)
         self.has_faults |= bool(seen.logged)
         for state in (*seen.states.values(), *seen.groups.values()):
@@ -358,10 +391,8 @@ class Writes:
     def _read(self, line: TraceLine, node: Folded, keys: _Keys, seen: Observation) -> None:
         for name, data in self._data.items():
             resource = self._runs.resources.get(name)
-            if not (data.values and resource and resource.run):
-                continue
-            if self._runs.runs_on(resource, node):
-                unlisted = self._read_values(line, resource.run, data, keys, seen)
+            if data.values and resource and resource.latest and node in self._runs.owners(resource):
+                unlisted = self._read_values(line, resource.latest, data, keys, seen)
                 for value in unlisted:
                     self._leave_out(line, node, value, keys, seen)
 
@@ -400,13 +431,15 @@ class Writes:
         for write in [change.line for change in value.changes[-1:]]:
             if isinstance(write.event, events.RegSetValueEx) and not is_partial:
                 self.omissions.setdefault(write.number, Omission(write, line, node, value.old))
+                value.omitted.append(write.number)
 
     def _compare(self, line: TraceLine, run: Run, value: _Value, shown: Data) -> None:
         changes = value.changes
+        while value.omitted:
+            self.omissions.pop(value.omitted.pop(), None)
         if not changes:
             value.old = value.old if value.is_disturbed else shown
             return
-        self.omissions.pop(changes[-1].line.number, None)
         kept = len(changes)
         while kept and not _is_same(changes[kept - 1].data, shown):
             kept -= 1
@@ -420,11 +453,16 @@ class Writes:
             self.first_loss = self.first_loss or loss
             # A timed log may hide the move with which another instance overwrites the value.
             is_shared = sum(own.should_run for own in self._resources_covering(value.path)) > 1
-            if self._is_timed and not (run.is_pending or is_shared):
-                self.losses.append(loss)
-        if changes[-1].run is not run and (is_latest or not run.is_pending):
+            if self._is_timed and run.is_restored and not is_shared:
+                sure = (Loss(own, line) for own in changes[kept:] if not own.may_be_early)
+                self.losses += (loss, *islice(sure, 1))
+        if changes[-1].run is not run and (is_latest or run.is_restored):
             value.old = shown
             changes.clear()
+
+
+def _ending(run: Run, has_waited: bool) -> str:  # noqa: FBT001 - an item of `_Data.unsaved`
+    return "wait" if has_waited else run.ending or "failure"
 
 
 def _is_same(first: Data, second: Data) -> bool:
