@@ -143,8 +143,9 @@ class GroupPlacement:
     def unclear_members(self) -> dict[Folded, set[Folded]]:
         """The members that an unknown expression may have as alternatives, each with the others.
 
-        They have one type, or no type, and different possible owners. All addresses count as one
-        type. Two disks with the owners {A} and {A, B} may thus let their group run on B.
+        They have one type, and can start on different nodes. All addresses count as one type, and
+        a member without a type may have any. Two disks with the owners {A} and {A, B} may thus let
+        their group run on B.
         """
         if not any("dependencies" in member.not_known for member in self.members.values()):
             return {}
@@ -155,8 +156,9 @@ class GroupPlacement:
                 by_type[""].add(name)
         used = set[Folded]().union(*self.providers.values())
         unclear = defaultdict[Folded, set[Folded]](set)
-        for names in by_type.values():
-            if len({self.owners[name] for name in names}) > 1:
+        for typed in by_type.values():
+            names = typed | by_type.get("", set())
+            if len({self._starts[name] for name in names}) > 1:
                 for name in names - used:
                     unclear[name] |= names
         return dict(unclear)

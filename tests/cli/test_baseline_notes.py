@@ -22,10 +22,10 @@ def _fleet(tmp_path, monkeypatch):
     Path("fleet/design.json").write_text(dump_cluster(DESIGN), encoding="utf-8")
 
 
-def review(until, *arguments):
+def review(until, *arguments, severity="now"):
     (finding,) = clusckpt.review(DESIGN).findings
     entry = {"fingerprint": finding.fingerprint, "reason": "known", "until": until}
-    baseline = {"format": "clusckpt-baseline/1", "accepted": [entry]}
+    baseline = {"format": "clusckpt-baseline/1", "accepted": [entry | {"severity": severity}]}
     Path("baseline.json").write_text(json.dumps(baseline), encoding="utf-8")
     return run("review", "--baseline", "baseline.json", *arguments)
 
@@ -37,6 +37,13 @@ def test_every_format_notes_an_expired_acceptance(form):
 
     assert done.returncode == 1
     assert EXPIRED in unwrapped(done.stdout if is_report else done.stderr)
+
+
+def test_an_expired_entry_is_noted_even_if_its_severity_is_too_low():
+    """A higher severity alone would not accept the finding."""
+    done = review("2020-01-01", "fleet/design.json", severity="one-failure")
+
+    assert EXPIRED in unwrapped(done.stdout)
 
 
 @pytest.mark.parametrize(("until", "accepted"), [("2999-01-01", 1), ("2020-01-01", 0)])

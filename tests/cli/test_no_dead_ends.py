@@ -59,7 +59,7 @@ def test_an_export_does_not_take_a_lost_alternative_for_absent(tmp_path):
 
     members = {member.name: member for member in load_design(path).members}
 
-    assert members["Payroll"].targets.at_most is None
+    assert members["Payroll"].targets.at_most == {"A1", "B1"}
     assert members["Billing"].targets.at_most == {"B1"}
 
 
@@ -185,36 +185,50 @@ EITHER = "([Orders Disk Site A] or [Orders Disk Site B])"
 
 
 @pytest.mark.parametrize(
-    ("command", "line", "status"),
+    ("command", "line"),
     [
-        (f"{LIST} | findstr Ord", f"Ord   {EITHER}", 3),
-        (ONE, EITHER, 3),
-        (ONE, "([Orders Disk Site A])", 0),
-        (LIST, "Ord   [Orders Disk Site A] o…", 3),
-        (LIST, "Ord   [Orders Disk Si...", 3),
-        (f"{LIST} | fl DependencyExpression", f"\nDependencyExpression : {EITHER}", 3),
-        (f"$d = {LIST}", f"PS C:\\> $d.DependencyExpression\n{EITHER}", 3),
+        (f"{LIST} | findstr Ord", f"Ord   {EITHER}"),
+        (ONE, EITHER),
+        (ONE, "([Orders Disk Site A])"),
+        (LIST, "Ord   [Orders Disk Site A] o…"),
+        (LIST, "Ord   [Orders Disk Si..."),
+        (f"{LIST} | fl DependencyExpression", f"\nDependencyExpression : {EITHER}"),
+        (f"$d = {LIST}", f"PS C:\\> $d.DependencyExpression\n{EITHER}"),
         (
             f"Get-ClusterResource | select Name, @{{n='Deps';e={{{ONE}}}}}",
             f"\nName Deps\n---- ----\nOrd  {EITHER}",
-            3,
         ),
-        (f"{LIST} | ft -HideTableHeaders", f"\nOrd {EITHER}", 3),
-        (f"{LIST} | ft -HideTableHeaders", "\nOrd ([Orders Disk Site A])\nShp", 0),
-        (f"{LIST} | ConvertTo-Csv", f'"Ord","{EITHER}"', 3),
-        (LIST, "Ord   (…", 3),
-        (LIST, f"Ord   {EITHER} and", 3),
-        (LIST, "See [1] or [2] for the rest.", 0),
-        (LIST, "Click [OK] or [Cancel].", 0),
-        (LIST, "[INFO] Please wait...", 0),
+        (f"{LIST} | ft -HideTableHeaders", f"\nOrd {EITHER}"),
+        (f"{LIST} | ft -HideTableHeaders", "\nOrd ([Orders Disk Site A])\nShp"),
+        (f"{LIST} | ConvertTo-Csv", f'"Ord","{EITHER}"'),
+        (LIST, "Ord   (…"),
+        (LIST, f"Ord   {EITHER} and"),
+        (LIST, "See [1] or [2] for the rest."),
+        (LIST, "Click [OK] or [Cancel]."),
+        (LIST, "[INFO] Please wait..."),
     ],
 )
-def test_an_expression_outside_a_table_is_unknown(command, line, status, tmp_path):
+def test_an_expression_outside_a_table_is_unknown(command, line, tmp_path):
     tables, _ = (DATA / "cut-in-or-without-header.txt").read_text("utf-8").split(LIST)
     path = tmp_path / "output.txt"
     path.write_text(f"{tables}{command}\n{line}\n\nPS C:\\>\n", "utf-8")
 
-    assert printed(f"review {path.as_posix()}")[0] == status
+    assert printed(f"review {path.as_posix()}")[0] == 3
+
+
+@pytest.mark.parametrize(
+    "line", ["See [1] or [2] for the rest.", "Click [OK] or [Cancel].", "[INFO] Please wait..."]
+)
+def test_prose_leaves_no_listed_expression_unknown(line, tmp_path):
+    tables, _ = (DATA / "cut-in-or-without-header.txt").read_text("utf-8").split(LIST)
+    rows = ["Ord                ([Orders Disk Site A])", "Shp", "Www"]
+    rows += ["Orders Disk Site A", "Orders Disk Site B"]
+    header = "Resource           DependencyExpression", "--------           --------------------"
+    lines = f"{tables}{LIST}", "", *header, *rows, "", line, "", "PS C:\\>\n"
+    path = tmp_path / "output.txt"
+    path.write_text("\n".join(lines), "utf-8")
+
+    assert printed(f"review {path.as_posix()}")[0] == 0
 
 
 @pytest.mark.parametrize(

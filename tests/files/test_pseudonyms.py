@@ -169,11 +169,21 @@ def test_since_option_is_rejected_with_pseudonyms() -> None:
         r"SOFTWARE\Microsoft\Microsoft SQL Server\NARWHAL\Cluster",
         r"SOFTWARE\Wow6432Node\Microsoft\Microsoft SQL Server\NARWHAL\Setup",
         r"SOFTWARE\Microsoft\Windows NT\CurrentVersion\Perflib\MSSQLFDLauncher$NARWHAL",
-        r"SOFTWARE\Microsoft\Microsoft SQL Server\150\Tools",
-        r"SOFTWARE\Microsoft\Microsoft SQL Server\Instance Names\SQL",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\150",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\Instance Names",
     ],
 )
 def test_only_the_instance_is_hidden_in_a_key_of_sql_server(key: str) -> None:
     names = Pseudonyms()
 
     assert names.consistently(lambda: names.key(key)) == key.replace("NARWHAL", "INSTANCE1")
+
+
+@pytest.mark.parametrize(
+    "parent",
+    [r"Microsoft SQL Server\150", r"Microsoft SQL Server\Instance Names", r"MSMQ\Clustered QMs"],
+)
+def test_an_unlisted_name_below_the_key_of_microsoft_is_hidden(parent: str) -> None:
+    key = rf"SOFTWARE\Microsoft\{parent}"
+
+    assert Pseudonyms().key(rf"{key}\Narwhal") == rf"{key}\Key1"

@@ -50,7 +50,7 @@ def status_of(folder, script, design=APART, name="install.ps1"):
         ("41", "-colliding", 0, "2 resources without key collision"),
         ("44", "", 0, "2 resources without key collision"),
         ("45b", "", 1, "Payroll and Payroll2 share a key"),
-        ("46", "", 0, "deletes or recreates a checkpointed key"),
+        ("46", "", 1, "deletes or recreates a checkpointed key"),
         ("60", "", 3, "is not known"),
     ],
 )

@@ -155,16 +155,25 @@ def test_the_widths_of_powershell_7():
 @pytest.mark.parametrize(
     ("shown", "status"), [("SQL Se...", 3), ("Physica...", 0), ("Generic ...", 0)]
 )
-def test_a_cut_type_matters_only_if_it_may_hide_a_warning(tmp_path, shown, status):
+@pytest.mark.parametrize("fail_on", ["advice", "two-failures"])
+def test_a_cut_type_matters_only_if_it_may_hide_a_warning(tmp_path, shown, status, fail_on):
+    """An instance of SQL Server without checkpoints is a loss, which fails at both levels."""
     text = (DATA / "shifted-row.txt").read_text()
     row = f"SQL Server (FIN)        Online Accounts      {shown}"
     text = text.replace("SQL Server (FIN) Online Accounts      SQL Server", row)
 
-    assert review(tmp_path, text, fail_on="advice").status == status
+    assert review(tmp_path, text, fail_on=fail_on).status == status
 
 
-def test_a_damaged_expression_does_not_matter_beside_the_whole_one(tmp_path):
+@pytest.mark.parametrize(
+    ("damaged", "operator", "status"),
+    [("\nor ", "or", 1), ("\nor ", "and", 3), ("\nand ", "and", 0)],
+)
+def test_a_damaged_expression_does_not_matter_beside_a_whole_one_that_agrees(
+    tmp_path, damaged, operator, status
+):
     text = (DATA / "wrapped-or.txt").read_text()
     whole = text[text.index("PS C:\\> Get-ClusterResource | Get-ClusterResourceDep") :]
+    both = text.replace("\nor ", damaged) + whole.replace("\nor ", f" {operator} ")
 
-    assert review(tmp_path, text + whole.replace("\nor ", " and ")).status == 0
+    assert review(tmp_path, both).status == status

@@ -28,12 +28,15 @@ SIGHTINGS = [
     Sighting(kind, event=event, status=status)
     for kind, event, status in product(SightingKind, (1024, 1121), (5, 1018))
 ]
+ASSUMED_KEYS = r"SOFTWARE\Microsoft", r"SOFTWARE\ODBC"
+"""No source shows that these keys are fixed, and a review says that it assumes so."""
+
 RECORDS = {
     "rule": list(RULES.values()),
     "warning": list(REVIEW_ADVICE),
     "incident": list(INCIDENTS.values()),
     "trace": [bundled_trace(name).header for name in bundled_names()],
-    "fixed key": [key for key in FIXED_KEYS if key.key != r"SOFTWARE\Microsoft"],  # an assumption
+    "fixed key": [key for key in FIXED_KEYS if key.key not in ASSUMED_KEYS],
     "log finding": list(filter(None, map(meaning_of, SIGHTINGS))),
     "lookalike": [
         value for value in vars(lookalikes).values() if isinstance(value, lookalikes.Lookalike)

@@ -74,7 +74,7 @@ def test_a_false_lemma_proves_nothing():
     assert "was not proved" in result.warnings[0]
 
 
-def test_impossible_premise_gives_a_warning():
+def test_impossible_premise_leaves_a_query_unknown():
 
     def premise(s, r, p):
         return And(s.status(r) == DELETED, s.stored(r, p))
@@ -82,8 +82,10 @@ def test_impossible_premise_gives_a_warning():
     vacuous = invariant(r="resource", p="key")(
         lambda s, r, p: Implies(premise(s, r, p), s.status(r) == ONLINE)
     )
+    result = check_invariant(vacuous)
 
-    assert "never met" in check_invariant(vacuous).warnings[0]
+    assert result.verdict == "unknown"
+    assert "never met" in result.summary
     assert check_invariant(reachable(premise, r="resource", p="key")).verdict == "unreachable"
 
 

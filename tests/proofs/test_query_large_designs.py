@@ -63,8 +63,11 @@ def test_unknown_name_is_refused():
         check_invariant(query, design=SHOP / "shop.yaml")
 
 
-def test_implication_in_a_reachability_question_gets_a_warning():
-    assert any("premise is false" in warning for warning in ask("s6").warnings)
+def test_implication_in_a_reachability_question_leaves_it_unknown():
+    result = ask("s6")
+
+    assert result.verdict == "unknown"
+    assert "premise is false" in result.summary
 
 
 @pytest.mark.parametrize("seed", sampled([0, 6], 0))

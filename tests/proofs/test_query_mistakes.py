@@ -216,7 +216,7 @@ def test_a_function_without_source_code_is_checked_like_any_other():
     wrong = eval("lambda s, r: z3.And(s.status(r) is ONLINE)", names)  # noqa: S307
     right = eval(  # noqa: S307
         "lambda s, r: z3.Implies(z3.And([x for x in (s.status(r) == ONLINE, None) if x is not None]"
-        " + [z3.Not(s.up(s.owner(r)))]), False)",
+        "), z3.Or(s.up(s.owner(r)), False))",
         names,
     )
 
@@ -228,17 +228,18 @@ def test_a_function_without_source_code_is_checked_like_any_other():
 @pytest.mark.parametrize(
     "body",
     [
-        "return Implies(And(online(s, r), Not(up(s, r, s.owner(r)))), False)",
-        "key = str(r); return Implies(And(online(s, r), Not(up(s, r))), False)",
+        "return Implies(online(s, r), Or(up(s, r, s.owner(r)), False))",
+        "key = str(r); return Implies(online(s, r), Or(up(s, r), False))",
+        "return Implies(And(online(s, r), Not(up(s, r))), False)",
         "given = n is not None; return Implies(And(given, online(s, r)), up(s, r))",
         "return Implies(online(s, r), And(True, *[x for x in (up(s, r), None) if x is not None]))",
         "text = f'{n}'; start = True; return Implies(online(s, r), And(start, up(s, r)))",
         "xs = sorted([up(s, r)], key=str); return Implies(online(s, r), And(True, *xs))",
         "assert is_expr(n); start = True; return Implies(online(s, r), And(start, up(s, r)))",
-        "xs = [n, n]; return Implies(len(xs) < 2, s.up(n))",
+        "xs = [n, n]; return Or(len(xs) == 2, s.up(n))",
         "import functools as f; g = f.cache(up); g(s, r); return Or(True, g(s, r))",
         "return And([s.up(n) for _ in range(0)])",
-        "return Implies(s.reading.name == 'other', s.up(n))",
+        "return Or(s.reading.name != 'other', s.up(n))",
     ],
 )
 def test_a_constant_does_not_prevent_a_proof(tmp_path, body):
@@ -246,6 +247,14 @@ def test_a_constant_does_not_prevent_a_proof(tmp_path, body):
     (query,) = load_queries(write(tmp_path, f"{HELPERS}    {body}\n"))
 
     assert check_invariant(query).verdict == "proved"
+
+
+@pytest.mark.parametrize("premise", ["len([n, n]) < 2", "s.reading.name == 'other'"])
+def test_a_constant_premise_that_is_false_leaves_a_query_unknown(tmp_path, premise):
+    (query,) = load_queries(write(tmp_path, f"{HELPERS}    return Implies({premise}, s.up(n))\n"))
+    result = check_invariant(query)
+
+    assert (result.verdict, "never met" in result.summary) == ("unknown", True)
 
 
 def test_python_booleans_in_formulas_are_rejected():

@@ -62,13 +62,16 @@ def test_step_property_is_proved_with_a_lemma():
     assert check_invariant(unchanged_outside, lemmas=[lemma], bounds=SMALL).verdict == "proved"
 
 
-def test_vacuous_step_property_gives_a_warning():
+def test_vacuous_step_property_is_unknown():
 
     @step_property(r="resource")
     def vacuous(s, t, r):
         return Implies(And(s.backed_up(), Not(t.backed_up())), t.status(r) == DELETED)
 
-    assert "never met" in check_invariant(vacuous).warnings[0]
+    result = check_invariant(vacuous)
+
+    assert result.verdict == "unknown"
+    assert "never met" in result.summary
 
 
 def test_every_action_is_described_with_all_its_effects():

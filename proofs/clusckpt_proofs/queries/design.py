@@ -265,8 +265,9 @@ class Design:
             sentences.append(f"The possible owners of {unknown} are unknown, so any are allowed.")
         if unclear:
             sentences.append(
-                f"The addresses of {abbreviated_list([*unclear])} may be alternatives, so a proof "
-                'must hold for "and" and for "or". State which it is with dependency_sets.'
+                f"Some members of {abbreviated_list([*unclear])} may be alternatives, so a proof "
+                'must hold for "and" and for "or". State which it is with dependency_sets, and '
+                "remove dependencies from not_known."
             )
         return tuple(sentences)
 

@@ -60,6 +60,8 @@ def premise_never_met(formula: Term) -> Term | None:
     """For `ForAll(x, Implies(premise, ...))`, return `ForAll(x, Not(premise))`."""
     if z3.is_implies(formula):
         premise, conclusion = formula.children()
+        if z3.is_false(conclusion):  # That the premise is never met is the claim itself.
+            return None
         never = premise_never_met(conclusion)
         return z3.Not(premise) if never is None else z3.Implies(premise, never)
     if z3.is_quantifier(formula) and formula.is_forall():

@@ -22,11 +22,14 @@ _TIMES: Final = {
 def evident_mistake(formula: Term, evaluation: Evaluation, *, asks_reachable: bool) -> str:
     """Return why the truth of a formula says nothing about what its author meant, or ""."""
     if asks_reachable and _is_implication(evaluation.term):
-        return "An implication is true wherever its premise is false. To reach both parts, use And."
-    if evaluation.unused and (values := constants(formula)):
+        return (
+            "An implication is true wherever its premise is false. To reach both parts, use And. "
+            "If either is enough, use Or and Not."
+        )
+    if evaluation.dropped and (values := constants(formula)):
         return (
             f"The formula has the constant {' and '.join(sorted(values))} in place of "
-            f"{', '.join(evaluation.unused)}. A Python test, such as `is not None`, cannot see a "
+            f"{', '.join(evaluation.dropped)}. A Python test, such as `is not None`, cannot see a "
             "term's value. Use the term itself, or compare it with ==."
         )
     return ""
@@ -58,7 +61,7 @@ def formula_warnings(formula: Term, evaluation: Evaluation) -> Iterator[str]:
 
 
 def _is_implication(term: Term) -> bool:
-    if z3.is_or(term) or (z3.is_quantifier(term) and term.is_exists()):
+    if z3.is_or(term) or z3.is_and(term) or (z3.is_quantifier(term) and term.is_exists()):
         return any(map(_is_implication, term.children()))
     return bool(z3.is_implies(term))
 

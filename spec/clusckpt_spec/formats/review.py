@@ -435,6 +435,8 @@ class ReviewDocument(Result, frozen=True):
     the values that each possible move changes, given registry contents per node. `errors` lists
     the outputs that are missing because of an error. `differences` lists where a design and the
     cluster's own output differ. `cautions` are about collisions that the verdict does not show.
+    `checkpoints` has every checkpoint, so that a later review can list the removed ones.
+    `has_pseudonyms` is true if the names, and so the fingerprints, are not the real ones.
     """
 
     format: Literal["clusckpt-review/1"]
@@ -459,5 +461,7 @@ class ReviewDocument(Result, frozen=True):
     errors: tuple[str, ...] = ()
     differences: tuple[Difference, ...] = ()
     cautions: tuple[str, ...] = ()
+    checkpoints: tuple[Root, ...] = ()
+    has_pseudonyms: bool = False
 
     _renderer: ClassVar[str] = "clusckpt.design.review.text:as_text"

@@ -112,12 +112,12 @@ review:
   cluster.yaml --baseline baseline.yaml: status 1 0ea7203b2a21 6170443fd0d0
   cluster.yaml --reading reading.toml: status 1 0ea7203b2a21 6170443fd0d0
   0.2.0/cluster.json: status 1 5c9d839a4db1 619802c7bbe3
-  0.3.0/cluster.yaml: status 0
-  0.3.0/cluster.yaml 0.3.0/N1.reg 0.3.0/N2.reg: status 0
+  0.3.0/cluster.yaml: status 1 # 0.17.0 gave 0, although a checkpoint is missing
+  0.3.0/cluster.yaml 0.3.0/N1.reg 0.3.0/N2.reg: status 1 # 0.17.0 gave 0, although a failover changes a value
   0.4.0/cluster.yaml: status 1 dd7d406db9cd
   0.4.0/cluster.yaml 0.4.0/install.ps1: status 1 371308b1d8d5
   0.5.0/cluster.yaml: status 0
-  0.5.0/cluster.yaml 0.5.0/install.ps1: status 0
+  0.5.0/cluster.yaml 0.5.0/install.ps1: status 1 # 0.17.0 gave 0, although the script recreates a key
   0.5.0/cluster.yaml 0.6.0/accepted.ps1: status 0
   0.5.0/cluster.yaml 0.6.0/install.ps1: status 3
   0.8.0/cluster.yaml: status 1 57fb20b74666

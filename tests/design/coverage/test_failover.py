@@ -59,7 +59,7 @@ def test_an_uncovered_value_changes():
             "SQL Server (B)", cases.SETTINGS_OF_B, "LoginMode", "REG_DWORD 2", "REG_DWORD 1"
         ),
     )
-    assert (review.status, review.unreadable, move.unknown) == (0, (), ())
+    assert (review.status, review.unreadable, move.unknown) == (1, (), ())
 
 
 @pytest.mark.parametrize("exports", [DRIFT, DRIFT[:1], DRIFT[1:]])
@@ -117,6 +117,14 @@ def test_moves_follow_possible_owners(files):
     ]
 
 
+def review_beside_known_gap(paths):
+    """A needed key without a checkpoint fails the review, which would hide the status 3."""
+    assert {own.id for own in clusckpt.review(paths).advice if own.is_loss} <= {
+        "missing-checkpoint"
+    }
+    return clusckpt.review(paths, fail_on="never")
+
+
 @pytest.mark.parametrize(
     ("app", "exports", "reason"),
     [
@@ -131,7 +139,8 @@ def test_moves_follow_possible_owners(files):
 )
 def test_unknown_is_neither_a_finding_nor_a_pass(files, app, exports, reason):
     """Missing, partial and conflicting exports give exit status 3."""
-    review = clusckpt.review(files(cluster(app), N1={ACME: {"Mode": 1}}, **exports))
+    paths = files(cluster(app), N1={ACME: {"Mode": 1}}, **exports)
+    review = review_beside_known_gap(paths)
     (move,) = review.failovers
 
     assert (review.status, move.changes) == (3, ())
@@ -144,7 +153,7 @@ def test_unknown_is_neither_a_finding_nor_a_pass(files, app, exports, reason):
 )
 def test_a_key_on_no_node_is_not_compared(files, app, nodes):
     """Exports of the parent show that the checkpointed or needed key does not exist."""
-    review = clusckpt.review(files(cluster(app), **{node: {ACME: {}} for node in nodes}))
+    review = review_beside_known_gap(files(cluster(app), **{node: {ACME: {}} for node in nodes}))
     (move,) = review.failovers
 
     assert (review.status, move.compared) == (3, ())

@@ -29,15 +29,15 @@ A = instance("SQL Server (A)", r"MSSQL15.A\MSSQLServer", r"MSSQL15.A\Replication
 
 
 @pytest.mark.parametrize(
-    ("path", "expected"),
+    ("path", "expected", "status"),
     [
-        (cases.HEALTHY, []),
-        (cases.NO_CHECKPOINTS, ["missing-checkpoint"]),
-        (cases.TWO_VERSIONS, ["mixed-versions"]),
-        (cases.OTHER_GROUP, ["checkpoint-in-other-group"]),
+        (cases.HEALTHY, [], 0),
+        (cases.NO_CHECKPOINTS, ["missing-checkpoint"], 1),
+        (cases.TWO_VERSIONS, ["mixed-versions"], 0),
+        (cases.OTHER_GROUP, ["checkpoint-in-other-group"], 1),
     ],
 )
-def test_collector_exports_give_expected_warnings(path, expected, tmp_path):
+def test_collector_exports_give_expected_warnings(path, expected, status, tmp_path):
     """The result is the same after an export, and with pseudonyms."""
     exported, names = tmp_path / "cluster.json", tmp_path / "names.json"
     run("export", path, "--to", "cluster", "--stand-ins", names, "--output", exported)
@@ -45,7 +45,7 @@ def test_collector_exports_give_expected_warnings(path, expected, tmp_path):
     assert advice_ids(review_json(path)) == expected
     assert advice_ids(review_json(path, "--stand-ins", names)) == expected
     assert advice_ids(review_json(exported)) == expected
-    assert run("review", path).returncode == 0
+    assert run("review", path).returncode == status
     assert run("review", path, "--fail-on", "advice").returncode == (1 if expected else 0)
 
 

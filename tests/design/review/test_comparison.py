@@ -34,6 +34,9 @@ TOLD = r"""Review of C: 2 findings, 2 resources without key collision
 New since old.json
   aca31c602e1f  E and F share Software\E: can lose data now
 
+Checkpoints removed since old.json (to forbid a removal, list the key in required_keys)
+  B: Software\Shared
+
 Resolved since old.json
   bb704429acd2  A and B share Software\Shared
 

@@ -209,7 +209,7 @@ def test_accepted_finding_gets_no_baseline_advice_and_the_last_witness(tmp_path,
     design.write_text(dump_cluster(replace(cluster, resources=resources)), encoding="utf-8")
     baseline.write_text(
         "format: clusckpt-baseline/1\naccepted: [{reason: unused, until: '2999-01-01', "
-        f"fingerprint: '{reviewed(design).findings[0].fingerprint}'}}]",
+        f"severity: now, fingerprint: '{reviewed(design).findings[0].fingerprint}'}}]",
         encoding="utf-8",
     )
     monkeypatch.setattr(document, "MAX_WITNESSES", 1)

@@ -70,7 +70,7 @@ def advice_of(review):
         ("04-stray-space.yaml", 3, {"doubtful-key"}),
         ("design.yaml 04-placeholder.ps1", 3, set()),
         ("05-ca.yaml", 0, set()),
-        ("05-ca.yaml 05-setreg.ps1", 0, {"edit-before-start"}),
+        ("05-ca.yaml 05-setreg.ps1", 1, {"edit-before-start"}),
         ("07-sql.yaml", 0, set()),
         ("07-sql.yaml 07-remove-all.ps1", 0, {"name-without-container"}),
         ("design.yaml 09-default-provider.ps1", 0, set()),

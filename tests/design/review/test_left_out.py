@@ -133,7 +133,8 @@ def test_an_omitted_role_hides_no_warning_and_matters_to_a_design_without_checkp
     written(files[0], json.dumps(design))
     review = clusckpt.review(files)
 
-    assert (review.status, [advice.id for advice in review.advice]) == (3, ["missing-checkpoint"])
+    assert (review.status, [advice.id for advice in review.advice]) == (1, ["missing-checkpoint"])
+    assert clusckpt.review(files, fail_on="never").status == 3
 
 
 @pytest.mark.parametrize("name", ["unseen-role", "owners-not-shown", "installer-crash"])
@@ -184,14 +185,23 @@ def test_unknown_owners_are_said_to_allow_a_collision(form):
 
 
 @pytest.mark.parametrize("form", FORMS)
-@pytest.mark.parametrize("output", ["whole-cluster.txt", "cluster.txt"])
-def test_a_pass_begins_with_the_collision_that_a_script_would_end(tmp_path, form, output):
+@pytest.mark.parametrize(
+    ("output", "status", "sentence"),
+    [
+        ("whole-cluster.txt", 1, "The script ends the collision of Post"),
+        ("cluster.txt", 0, "Until the script has run, Post"),  # It only may collide today.
+    ],
+    ids=["whole-cluster.txt", "cluster.txt"],
+)
+def test_a_report_begins_with_the_collision_that_a_script_would_end(
+    tmp_path, form, output, status, sentence
+):
     removal = 'cluster res Post /removecheckpoints:"SOFTWARE\\Tailspin\\Engine"\n'
     files = LEFT_OUT / "proposed-member" / output, written(tmp_path / "fix.cmd", removal)
     done = run("review", *files, "--format", form)
+    opening = done.stdout.partition("Assumptions")[0]
 
-    assert done.returncode == 0
-    assert "Until the script has run, Post" in done.stdout.partition("Assumptions")[0]
+    assert (done.returncode, sentence in opening) == (status, True)
 
 
 def test_a_real_collision_is_that_of_the_cluster():

@@ -142,8 +142,8 @@ def test_a_script_that_ends_a_collision_has_not_run_yet(tmp_path):
     script = written(tmp_path / "fix.cmd", removal)
     document = clusckpt.review(output, script)
 
-    assert document.status == 0
-    assert_facts(" ".join(document.assumptions), "Until the script has run", "Pick, Quote")
+    assert document.status == 1
+    assert_facts(" ".join(document.assumptions), "script ends", "Pick, Quote", "Until it has run")
     assert plans_in(script_of(output, script)) == plans_in(script_of(output))
 
 

@@ -206,7 +206,7 @@ def test_advice_fails_the_review_only_on_request(key: str, level: str, status: i
 def test_accepted_finding_does_not_fail_the_review() -> None:
     """The finding is still reported, with the reason for accepting it."""
     given = ReviewInput(design(resource("A", KEY), resource("B", KEY)), ("a",))
-    acceptance = Acceptance("the key is never written", "2027-06-30")
+    acceptance = Acceptance("the key is never written", "2027-06-30", "now")
     review = review_design(given, ReviewOptions(accepted={"c2e76f07c10f": acceptance}))
 
     assert [one.accepted for one in review.findings] == [acceptance]

@@ -35,7 +35,8 @@ def sharing(key, containers=()):
 def words_at(width, review):
     stream = io.StringIO()
     show_review(Console(file=stream, width=width), review)
-    lines = stream.getvalue().splitlines()
+    # A baseline entry is copied, so it stays on one line.
+    lines = [line for line in stream.getvalue().splitlines() if not line.startswith("- {finger")]
     assert max(len(line.rstrip()) for line in lines) <= width
     return {*re.findall(r"\w+", stream.getvalue())}
 

@@ -51,6 +51,7 @@ RESOURCES = {
         "possible_owners": BOTH,
         "dependencies": ("Cluster IP Address",),
         "dependency_sets": (("Cluster IP Address",),),
+        "expression": "([Cluster IP Address])",
         "crypto_checkpoints": (
             (
                 r"1\Microsoft Enhanced Cryptographic Provider v1.0"
@@ -73,6 +74,8 @@ RESOURCES = {
         "views_known": False,
     },
 }
+NOT_COMPARED = {"name", "id", "whole", "online", "shows_dependencies"}
+"""Some exports have no row for a resource without dependencies."""
 
 
 def read(path: Path) -> Facts:
@@ -93,10 +96,7 @@ def facts_by_name(
         known = by_name.setdefault(entry.name, {})
         for field in fields(entry):
             said = getattr(entry, field.name)
-            if field.name not in {"name", "id", "whole", "online"} and said not in {
-                field.default,
-                (),
-            }:
+            if field.name not in NOT_COMPARED and said not in {field.default, ()}:
                 assert known.setdefault(field.name, said) == said
     return by_name
 

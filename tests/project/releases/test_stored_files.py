@@ -237,12 +237,21 @@ def test_design_keeps_its_status_and_fingerprints(arguments):
 
 
 @each("baseline")
-def test_baseline_accepts_the_same_findings(name):
+def test_baseline_accepts_the_same_findings(name, tmp_path):
+    """Up to 0.17.0, an entry also accepted the severity `now`. Today it has to state that."""
     (baseline,) = documents(Path(name))
-    _, review = report_of("review", *review_beside(name)["files"], "--baseline", name)
-    accepted = [finding for finding in review["findings"] if finding.get("accepted")]
+    entries = [entry | {"severity": "now"} for entry in baseline["accepted"]]
+    upgraded = tmp_path / "baseline.json"
+    upgraded.write_text(json.dumps(baseline | {"accepted": entries}), encoding="utf-8")
 
-    assert identities(accepted).keys() == identities(baseline["accepted"]).keys()
+    def accepted_by(path):
+        _, review = report_of("review", *review_beside(name)["files"], "--baseline", path)
+        return identities(finding for finding in review["findings"] if finding.get("accepted"))
+
+    accepted = accepted_by(upgraded)
+
+    assert accepted.keys() == identities(entries).keys()
+    assert accepted_by(name) == {n: own for n, own in accepted.items() if own["severity"] != "now"}
 
 
 @each("stand-ins")

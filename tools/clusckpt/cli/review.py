@@ -216,11 +216,12 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     A collision means that two resources checkpoint the same key and can run on the same node, where
     one overwrites the other's data.
 
-    The review also warns about missing checkpoints, failed restores and, given one .reg file per
-    node, values that the next failover changes. With --fail-on advice, warnings fail the review.
+    A loss fails the review too: a missing checkpoint, an edit that a start undoes or, given one
+    .reg file per node, a value that the next failover changes. With --fail-on advice, so does
+    a warning, such as one about a failed restore.
 
-    Exit status: 0 no key collision, 1 findings, 2 unusable input, 3 incomplete input (the report
-    lists what is missing and how to collect it).
+    Exit status: 0 no key collision and no loss, 1 findings, 2 unusable input, 3 incomplete input
+    (the report lists what is missing and how to collect it).
 
     Example: clusckpt review cluster.yaml --witness
     Example: clusckpt review cluster.yaml --format html --output review.html

@@ -234,20 +234,28 @@ class Sighting:
     event: int | None = None
 
 
+class StartOrStop(NamedTuple):
+    """A command for a `resource` or a `group`. Both are empty if its target is unclear."""
+
+    is_start: bool
+    resource: str = ""
+    group: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class EarlyEdit:
     """A key that a script edits before it starts a `resource` or a `group`; the other is empty.
 
     If the script deletes or recreates the key, `recreated` is true and both may be empty.
-    The last two fields have what the script has stopped before the edit, and not started again.
+    `before` has the script's starts and stops up to the edit, and `after` those up to this start.
     """
 
     key: str
     resource: str = ""
     group: str = ""
     recreated: bool = False
-    stopped_resources: tuple[str, ...] = ()
-    stopped_groups: tuple[str, ...] = ()
+    before: tuple[StartOrStop, ...] = ()
+    after: tuple[StartOrStop, ...] = ()
 
 
 class Action(Enum):

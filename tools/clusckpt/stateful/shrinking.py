@@ -29,6 +29,11 @@ from clusckpt_spec.formats.values import WrittenValue
 SEARCH_PROGRESS_S: Final = 60.0
 SHRINK_PROGRESS_S: Final = 10.0
 
+_LONGER_UNDECIDED: Final = (
+    "undecided: an open choice explains this failure, but the search for one reached its limit on "
+    "a longer failure"
+)
+
 _RESETS_PER_EXAMPLE: Final = 2
 """One in `__init__`, and one for a drawn cluster or tree."""
 
@@ -191,7 +196,8 @@ class Shrinking:
             for length in sorted(self._violations):
                 longer = self._violations[length].decided()
                 if isinstance(longer.error, ChoicesUntried):  # The rest would need still more work.
-                    break
+                    text = "\n".join((_LONGER_UNDECIDED, *str(shortest.error).split("\n")[1:]))
+                    return replace(shortest, error=ChoicesUntried(shortest.error.rule, text))
                 if not isinstance(longer.error, Unspecified):
                     return longer
         return shortest
@@ -227,7 +233,7 @@ class Shrinking:
             reduce_case(search.failure.case, fails, simplest, own_value)
             shortest = search.failure.decided()
             search.failure = self.strongest(shortest)
-            has_lost_violation = search.failure is not shortest
+            has_lost_violation = search.failure.trace is not shortest.trace
             if has_lost_violation:
                 # Go on from the longer failure, and now accept only violations.
                 search.tries_choices = True

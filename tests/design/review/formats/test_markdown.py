@@ -109,7 +109,7 @@ def test_accepted_findings_are_left_out() -> None:
     """A ticket lists only the work that remains."""
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
-    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
+    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01", "now")}
 
     assert finding.fingerprint in markdown(reviewed(*resources).document)
     assert finding.fingerprint not in markdown(reviewed(*resources, accepted=accepted).document)

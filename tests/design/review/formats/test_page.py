@@ -176,7 +176,7 @@ def test_accepted_findings_are_marked() -> None:
     """An accepted finding shows its reason and expiry date."""
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
-    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
+    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01", "now")}
     text = HtmlReader(html(reviewed(*resources, accepted=accepted))).text
 
     assert "until 2030-01-01:" in text

@@ -163,7 +163,7 @@ def test_accepted_findings_open_no_alert() -> None:
     """An accepted finding is a notification of the run; every other finding is a result."""
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
-    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
+    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01", "now")}
     only = run(reviewed(*resources, accepted=accepted))
 
     assert only["results"] == []

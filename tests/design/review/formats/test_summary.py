@@ -82,7 +82,7 @@ def test_accepted_findings_do_not_count() -> None:
     """An accepted finding counts neither as a finding nor as proved collision-free."""
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
-    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
+    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01", "now")}
 
     assert summary_of(reviewed(*resources, accepted=accepted).document) == Summary(
         "accepted", "Every key collision is accepted", ()

@@ -120,7 +120,10 @@ def table(command, columns, rows):
 
 def output_text(resources):
     """Return the complete console output of the same resources."""
-    return "".join(tables(resources).values()) + PROMPT
+    command = "Get-ClusterResource | Get-ClusterResourceDependency"
+    rows = [(name, "") for name in resources]
+    dependencies = table(command, ["Resource", "DependencyExpression"], rows)
+    return "".join(tables(resources).values()) + dependencies + PROMPT
 
 
 def tables(resources, group=""):

@@ -178,7 +178,7 @@ MAX_ROWS = 20
 
 GRADE_TEXT: Final[dict[Graded, str]] = {
     **{severity: SEVERITY_TEXT[severity] for severity in SEVERITIES},
-    "advice": "has a warning",
+    "advice": "has a loss or a warning",
     "note": "has a note",
 }
 """The description of each grade."""

@@ -24,10 +24,11 @@ def unknown_owners(undecided: Iterable[Undecided], opening: str = "") -> Iterato
     )
 
 
-def ended_by_script(finding: Finding) -> str:
+def ended_by_script(finding: Finding, *, is_partial: bool) -> str:
     """Return the sentence for a collision of the real cluster that a script would end."""
+    what = "part of the collision" if is_partial else "the collision"
     return (
-        f"The script ends the collision of {abbreviated_list(finding.cause.resources)}. Until it "
+        f"The script ends {what} of {abbreviated_list(finding.cause.resources)}. Until it "
         f"has run, the cluster {SEVERITY_TEXT[finding.severity]}."
     )
 

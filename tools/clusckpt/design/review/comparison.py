@@ -13,7 +13,7 @@ from typing import Final
 from clusckpt.design.repairs.alternatives import names_or_count
 from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.difference_text import risk_text
-from clusckpt.design.review.document import document_of
+from clusckpt.design.review.document import checkpoints_in, document_of
 from clusckpt.design.review.inputs import read_design
 from clusckpt.design.review.missing_input import UNREAD_PARTS
 from clusckpt.design.review.report import Review, review_design
@@ -41,6 +41,8 @@ TITLES: Final = {
     "not-known": "Unknown whether resolved since {}",
 }
 
+_VIEW_KEY: Final = fold("WOW6432Node")
+
 
 def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -> Since:
     """Return what has changed since an earlier review.
@@ -53,7 +55,7 @@ def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -
     Raises:
         UnusableInput: the file cannot be used, or is about another cluster.
     """
-    before, checkpoints = _load_earlier(path, review)
+    before = _load_earlier(path, review)
     if before.nodes and document.nodes and not _folded(before.nodes) & _folded(document.nodes):
         came = f"a review of a different cluster, with the nodes {listed(before.nodes)}"
         allowed = f"a review of the cluster with the nodes {listed(document.nodes)}"
@@ -72,34 +74,22 @@ def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -
             and not _is_remainder(finding, shown)
         ),
         tuple(_outcomes(before.findings, review.given.cluster, document)),
-        tuple(_removed(checkpoints, review.given.with_open_lists())),
+        tuple(_removed(before.checkpoints, review.given.with_open_lists())),
     )
 
 
-def _load_earlier(path: Path, review: Review) -> tuple[ReviewDocument, list[Root]]:
-    """Return the earlier review and its checkpoints. A report has only those of its findings."""
+def _load_earlier(path: Path, review: Review) -> ReviewDocument:
     raw = b"" if path.is_dir() else read_source(path)
     if not contains_text(raw, REVIEW_FORMAT):
-        given = read_design([path])
-        checkpoints = [root for own in given.cluster.resources for root in _checkpoints(own)]
-        return document_of(review_design(given, review.options)), checkpoints
+        return document_of(review_design(read_design([path]), review.options))
     document = document_in(raw, str(path))
-    before = to_struct(document.content, ReviewDocument, document)
-    pairs = (pair for own in before.findings for pair in (*own.conflicts, *own.apart))
-    return before, [*dict.fromkeys(root for pair in pairs for root in pair.roots)]
-
-
-def _checkpoints(resource: Resource) -> Iterator[Root]:
-    for entry in resource.registry_checkpoints:
-        yield Root(resource.name, resource.group, "registry", entry.key, entry.key, entry.view)
-    for given in resource.crypto_checkpoints:
-        yield Root(resource.name, resource.group, "crypto", given, given)
+    return to_struct(document.content, ReviewDocument, document)
 
 
 def _removed(before: Iterable[Root], cluster: Cluster) -> Iterator[Root]:
     """Yield the earlier checkpoints that a complete list of the new files lacks."""
     resources = {fold(resource.name): resource for resource in cluster.resources}
-    present = {_identity(root) for own in cluster.resources for root in _checkpoints(own)}
+    present = set(map(_identity, checkpoints_in(cluster)))
     for root in before:
         resource = resources.get(fold(root.resource))
         is_complete = "resources" not in cluster.not_known
@@ -113,7 +103,7 @@ def _identity(root: Root) -> tuple[Folded, object]:
     """Leave out the view, and the provider of a container, because not every file shows them."""
     if root.kind == "crypto":
         return fold(root.resource), fold(root.given.rpartition(SEPARATOR)[2])
-    return fold(root.resource), key_path(root.given)
+    return fold(root.resource), (*(name for name in key_path(root.given) if name != _VIEW_KEY),)
 
 
 def _was_undecided(finding: Finding, before: ReviewDocument) -> bool:

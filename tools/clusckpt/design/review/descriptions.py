@@ -40,7 +40,9 @@ NOT_CAPTURED: Final = (
 """Why a node can have changes that the stored copy lacks, and what to do (A45)."""
 
 
-TO_ACCEPT: Final = "If a loss is harmless, add its entry to the list `accepted` of a --baseline"
+TO_ACCEPT: Final = (
+    "To accept a finding that is harmless, add its entry to the list `accepted` of a --baseline"
+)
 ACCEPT_AFTER_A_MOVE: Final = (
     "A move can put both resources on one node. To accept that too, write severity: now."
 )
@@ -96,6 +98,8 @@ def possible_readers(review: ReviewDocument, cluster: Cluster | None) -> list[st
 
 def baseline_entries(review: ReviewDocument) -> list[str]:
     """Return the entries that would accept the collisions and losses of a failed review."""
+    if review.status != 1 or review.has_pseudonyms:
+        return []
     failing = [
         (f.fingerprint, f", severity: {f.severity}")
         for f in review.findings

@@ -41,6 +41,7 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.importers.logs.findings import log_findings
 from clusckpt_model.names import fold
 from clusckpt_spec.formats import review as written
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import MoveClusterGroup
 from clusckpt_spec.formats.review import Seen
 from clusckpt_spec.readings import READINGS
@@ -106,7 +107,19 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         errors=errors_so_far(),
         differences=review.given.differences,
         cautions=(*review.cautions, *cautions),
+        checkpoints=tuple(checkpoints_in(review.given.cluster)),
+        has_pseudonyms=review.options.has_pseudonyms,
     )
+
+
+def checkpoints_in(cluster: Cluster) -> Iterator[written.Root]:
+    """Yield every checkpoint of a cluster, as a report lists it."""
+    for resource in cluster.resources:
+        owner = resource.name, resource.group
+        for entry in resource.registry_checkpoints:
+            yield written.Root(*owner, "registry", entry.key, entry.key, entry.view)
+        for given in resource.crypto_checkpoints:
+            yield written.Root(*owner, "crypto", given, given)
 
 
 def _findings(review: Review, witnesses: int) -> Iterator[written.Finding]:

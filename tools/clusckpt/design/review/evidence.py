@@ -1,13 +1,15 @@
 """Warnings from evidence about the running cluster: logs, saved checkpoints, registry contents."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.coverage.gaps import Gap
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.importers.facts import Sighting, SightingKind
+from clusckpt.importers.facts import Sighting, SightingKind, StartOrStop
 from clusckpt_model.names import fold, is_under
+from clusckpt_model.placement import reachable, sets_of_alternatives
+from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.review import Failover, ReviewDocument
 
 FAILED_RESTORE = AdviceText(
@@ -177,14 +179,40 @@ def _overwritten_edits(given: ReviewInput, *, only_after_stop: bool = False) -> 
     """Yield the checkpoints that a script restores over its own edits."""
     for edit in (edit for facts in given.facts for edit in facts.early_edits):
         for resource in given.cluster.resources:
-            name = fold(resource.name)
-            group = fold(resource.group)
-            is_started = name == fold(edit.resource) or group == fold(edit.group)
-            is_stopped = name in map(fold, edit.stopped_resources)
-            is_stopped |= group in map(fold, edit.stopped_groups)
-            if is_started and (is_stopped or not only_after_stop):
-                roots = (entry.key for entry in resource.registry_checkpoints)
-                yield from (f"{resource.name}: {key}" for key in roots if is_under(key, edit.key))
+            start = StartOrStop(is_start=True, resource=edit.resource, group=edit.group)
+            roots = [
+                own.key for own in resource.registry_checkpoints if is_under(own.key, edit.key)
+            ]
+            if roots and _names(start, resource):
+                before, after = (
+                    _steps_of(resource, own, given) for own in (edit.before, edit.after)
+                )
+                is_stopped = bool(before) and not before[-1].is_start
+                # A stop after the edit saves it, and an earlier start has been reported.
+                if is_stopped or not (only_after_stop or after):
+                    yield from (f"{resource.name}: {key}" for key in roots)
+
+
+def _names(step: StartOrStop, resource: Resource) -> bool:
+    return fold(step.resource) == fold(resource.name) or fold(step.group) == fold(resource.group)
+
+
+def _steps_of(
+    resource: Resource, steps: Iterable[StartOrStop], given: ReviewInput
+) -> list[StartOrStop]:
+    """Return the steps that may start or stop a resource. It stops with each of its providers."""
+    providers = {
+        fold(own.name): [] if sets_of_alternatives(own) else [*map(fold, own.dependencies)]
+        for own in given.cluster.resources
+    }
+    needed = reachable([fold(resource.name)], providers)
+    return [
+        step
+        for step in steps
+        if _names(step, resource)
+        or not (step.resource or step.group)
+        or (not step.is_start and fold(step.resource) in needed)
+    ]
 
 
 def _recreated_roots(given: ReviewInput) -> Iterator[str]:

@@ -1,7 +1,4 @@
-"""Decide whether a resource type that could not be read may hide a warning.
-
-A type changes no collision, so this matters only with `--fail-on advice`.
-"""
+"""Decide whether a resource type that could not be read may hide a loss or a warning."""
 
 from collections.abc import Iterable, Mapping
 

@@ -37,6 +37,7 @@ class ReviewOptions:
     fails it at every level.
     `failed` names nodes whose simultaneous failure is simulated; if it is empty, every node and
     every pair of nodes is tried. `with_repairs=False` skips the slow search for repairs.
+    `has_pseudonyms` says that the names in the input are not the real ones.
     """
 
     rules: Rulebook = MSCS_PAGE_RULES
@@ -45,6 +46,7 @@ class ReviewOptions:
     accepted: Mapping[str, Acceptance] = field(default_factory=dict)
     failed: tuple[str, ...] = ()
     with_repairs: bool = True
+    has_pseudonyms: bool = False
 
     def acceptance(self, fingerprint: str, severity: Severity) -> Acceptance | None:
         """Return the entry that accepts a collision, unless the collision is more severe."""

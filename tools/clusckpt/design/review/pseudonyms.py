@@ -22,7 +22,7 @@ from clusckpt.design.review.real_cluster import DesignFact
 from clusckpt.design.review.report import Review, review_design
 from clusckpt.design.review.versions import Versions
 from clusckpt.files.pseudonyms import Pseudonyms, UnsuitableMapping, changed_result_error
-from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting
+from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting, StartOrStop
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt_model.names import SEPARATOR, Path, fold, join_path
@@ -71,7 +71,8 @@ def _hidden_review(given: ReviewInput, options: ReviewOptions, stand_ins: Pseudo
         lambda: (with_pseudonyms(given, stand_ins, filters), stand_ins.reading(reading))
     )
     failed = tuple(map(stand_ins.node, options.failed))
-    return review_design(hidden, replace(options, rules=rulebook(hidden_reading), failed=failed))
+    rules = rulebook(hidden_reading)
+    return review_design(hidden, replace(options, rules=rules, failed=failed, has_pseudonyms=True))
 
 
 def with_pseudonyms(
@@ -240,9 +241,13 @@ class _Pseudonyms:
             self.stand_ins.of("resources", edit.resource),
             self.stand_ins.group(edit.group),
             edit.recreated,
-            tuple(self.stand_ins.of("resources", name) for name in edit.stopped_resources),
-            tuple(map(self.stand_ins.group, edit.stopped_groups)),
+            tuple(map(self._start_or_stop, edit.before)),
+            tuple(map(self._start_or_stop, edit.after)),
         )
+
+    def _start_or_stop(self, step: StartOrStop) -> StartOrStop:
+        resource = self.stand_ins.of("resources", step.resource)
+        return StartOrStop(step.is_start, resource, self.stand_ins.group(step.group))
 
     def restore(self, restore: Restore) -> Restore:
         changes = tuple(

@@ -5,9 +5,9 @@ makes a conflict live. The failure of two nodes is listed only if it makes a con
 neither single failure does.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from datetime import date
+from datetime import UTC, date, datetime
 from itertools import combinations
 from pathlib import PurePath
 
@@ -49,6 +49,7 @@ from clusckpt.design.review.missing_input import (
 )
 from clusckpt.design.review.options import FailOn, ReviewOptions, is_worse
 from clusckpt.design.review.reading_notes import ignored_settings
+from clusckpt.design.review.version_collisions import pair_id
 from clusckpt.design.review.version_notes import version_notes
 from clusckpt.design.review.versions import Versions
 from clusckpt.files.errors import UnusableInput
@@ -198,7 +199,7 @@ def review_design(given: ReviewInput, options: ReviewOptions | None = None) -> R
     except TooManyOverlaps as error:
         advice = "split the resources that share a root across several smaller reviews"
         raise UnusableInput(given.files[0], None, str(error), "fewer pairs", advice) from error
-    if options.fail_on == FailOn.ADVICE:
+    if options.fail_on != FailOn.NEVER:
         # Only now, because an unreadable part would also withdraw warnings about what is missing.
         parts = dict.fromkeys((*given.hidden_types, *review.given.unreadable))
         review = replace(review, given=replace(review.given, unreadable=tuple(parts)))
@@ -278,10 +279,11 @@ def _with_versions(union: Review, given: ReviewInput, versions: Versions) -> Rev
     designed_input = given.of_designed_cluster(versions)
     review = _with_advice(union, real_input.for_advice(), designed_input.for_advice())
     ended = _ended_by_script(findings, real_findings)
-    before_script = [*map(ended_by_script, ended)]
+    remaining = {part.fingerprint for f in findings if f.conflicts for part in f.real_parts}
+    before_script = [ended_by_script(f, is_partial=f.fingerprint in remaining) for f in ended]
     fingerprints = {finding.fingerprint for finding in ended}
     findings = most_severe_first(
-        (*ended, *(f for f in findings if f.fingerprint not in fingerprints))
+        (*ended, *(f for f in findings if not _is_remainder(f, fingerprints)))
     )
     colliding = {name for finding in ended for name in finding.cause.resources}
     if real.undecided:
@@ -297,13 +299,21 @@ def _with_versions(union: Review, given: ReviewInput, versions: Versions) -> Rev
 
 
 def _ended_by_script(findings: Iterable[Finding], real: Iterable[Finding]) -> list[Finding]:
-    """Return the collisions of the real cluster that are no part of any after the script."""
-    reported = {part.fingerprint for finding in findings for part in finding.real_parts}
+    """Return the collisions of the real cluster of which the script would end some or all pairs."""
+    left = {pair_id(pair) for finding in findings for _, pair in finding.conflicts}
     return [
         replace(finding, real_parts=(finding,), is_ended=True)
         for finding in real
-        if finding.conflicts and finding.fingerprint not in reported
+        if not left.issuperset(pair_id(pair) for _, pair in finding.conflicts)
     ]
+
+
+def _is_remainder(finding: Finding, ended: Collection[str]) -> bool:
+    """Return whether a finding has only what is left of some real ones, given by fingerprint."""
+    parts = [part for part in finding.real_parts if part.fingerprint in ended]
+    is_new = finding.proposed or len(parts) < len(finding.real_parts)
+    is_no_worse = any(not is_worse(finding.severity, part.severity) for part in parts)
+    return finding.fingerprint in ended or (is_no_worse and not is_new)
 
 
 def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Unreadable]:
@@ -389,8 +399,9 @@ def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
 
 def expiry_note(entry: Accepted, grade: str) -> str:
     """Return the note for a baseline entry that no longer accepts its finding."""
+    is_current = date.fromisoformat(entry.until) >= datetime.now(UTC).date()
     for severity in SEVERITIES:
-        if severity == grade and is_worse(severity, entry.severity):
+        if is_current and severity == grade and is_worse(severity, entry.severity):
             return (
                 f"{entry.fingerprint} is accepted only up to {entry.severity}, but its severity is "
                 f"{severity}; if that is harmless too, give the entry severity: {severity}"

@@ -185,10 +185,12 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
 
 
 def _headline(review: ReviewDocument) -> str:
-    warnings = sum(advice.level == "warning" for advice in review.advice)
+    losses = sum(advice.is_loss for advice in review.advice)
+    warnings = sum(advice.level == "warning" for advice in review.advice) - losses
     counts = (
         (sum(finding.accepted is None for finding in review.findings), "finding", "findings"),
         (sum(finding.accepted is not None for finding in review.findings), "accepted", "accepted"),
+        (losses, "loss", "losses"),
         (warnings, "warning", "warnings"),
         (len(review.advice) - warnings, "note", "notes"),
         (len(review.undecided), "pair undecided", "pairs undecided"),
@@ -497,7 +499,7 @@ def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
     yield from section("Assumptions", review.assumptions)
     yield from section("Baseline", review.notes)
     may_rise = any(f.conflicts and f.severity != "now" and not f.accepted for f in review.findings)
-    entries = baseline_entries(review) if review.status == 1 else []
+    entries = baseline_entries(review)
     if entries:
         yield from ("", plain(f"{TO_ACCEPT}:", "bold"))
         yield from map(command_line, entries[:MAX_LINES])

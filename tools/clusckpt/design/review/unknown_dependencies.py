@@ -17,9 +17,16 @@ _CUT: Final = re.compile(ELLIPSIS)
 
 def without_known_dependencies(files: Collection[Facts]) -> frozenset[Folded]:
     """Return the resources that an output lists, and whose expression is not shown in full."""
-    resources = [resource for facts in files if not facts.changes for resource in facts.resources]
-    shown = {fold(resource.name) for resource in resources if resource.shows_dependencies}
-    listed = {fold(resource.name) for resource in resources}
+    entries = [(facts, own) for facts in files if not facts.changes for own in facts.resources]
+    in_output = {fold(own.name) for facts, own in entries if not facts.is_design}
+    shown = {
+        fold(own.name)
+        for facts, own in entries
+        if own.shows_dependencies
+        # A design without the field does not say that the real resource has no dependencies.
+        if not (facts.is_design and not own.dependencies and fold(own.name) in in_output)
+    }
+    listed = {fold(own.name) for _, own in entries}
     return frozenset((listed - shown).union(_contradicted(files, listed)))
 
 

@@ -9,11 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from clusckpt.files.written_keys import read_key
-from clusckpt.importers.facts import Action, Change, EarlyEdit
+from clusckpt.importers.facts import Action, Change, EarlyEdit, StartOrStop
 from clusckpt.importers.powershell.syntax import (
     Script,
     ancestors,
@@ -25,7 +24,7 @@ from clusckpt.importers.powershell.syntax import (
 from clusckpt.importers.powershell.values import Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput
-from clusckpt_model.names import fold, is_under
+from clusckpt_model.names import is_under
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 if TYPE_CHECKING:
@@ -39,7 +38,7 @@ _RECREATES = re.compile(
     r"new-item\s.*-fo|remove-item\s|reg\s+delete\s(?!.*\s/v)",
     re.IGNORECASE | re.DOTALL,
 )
-_IF_ABSENT = re.compile(r"if\s*+\(\s*+(?:!|-not)[\s(]*+test-path", re.IGNORECASE)
+_TESTS_A_KEY = re.compile(r"if\s*+\([^{]*?(?:test-path|get-item)", re.IGNORECASE)
 _STARTS_OR_STOPS = re.compile(r"(start|stop)-cluster(resource|group)")
 _SIGNATURE = Signature("name wait", "ignorelocked choosebestnode")
 
@@ -49,13 +48,12 @@ def early_edits(
 ) -> Iterator[EarlyEdit]:
     """Yield each key that is edited before a start, unless the edit reaches the stored copy.
 
-    It does if the checkpoint is added afterwards, or if the resource is still to be stopped.
+    It does if the checkpoint is added afterwards. The review decides whether a stop saves it.
     Then yield each key that is deleted or recreated, unless its checkpoint is added afterwards.
     """
     written: list[tuple[int, str]] = []
     recreated: list[str] = []
-    stops: dict[tuple[str, str], int] = {}
-    since: dict[tuple[str, str], int] = {}
+    places: dict[StartOrStop, int] = {}  # of the latest of each, in that order
     for command in script.commands:
         name = name_of(command)
         evaluator = Evaluator(variables)
@@ -69,37 +67,33 @@ def early_edits(
             ):
                 written = [item for item in written if not is_under(edit.checkpoint.key, item[1])]
                 recreated = [key for key in recreated if not is_under(key, edit.checkpoint.key)]
-        if not (action := _STARTS_OR_STOPS.fullmatch(name)):
-            continue
-        with suppress(UnclearInput, RecursionError):
-            target = evaluator.resource(command, evaluator.bind(command, _SIGNATURE), "name")
-            subject = action[2], fold(target)
-            resource, group = (target, "") if action[2] == "resource" else ("", target)
-            if action[1] == "start":
+        if step := _start_or_stop(command, evaluator):
+            since = places.get(step, -1)
+            if step.is_start and (step.resource or step.group):
                 for place, key in written:
-                    if place > max(since.get(subject, -1), since.get((action[2], ""), -1)):
-                        yield _after_stops(EarlyEdit(key, resource, group), stops, place)
-                stops.pop(subject, None)
-            since[subject] = command.start_byte
-            if action[1] == "stop":  # the script does not show which resource is in which group
-                stops[subject] = command.start_byte
-                since["group" if resource else "resource", ""] = command.start_byte
+                    if place > since:
+                        before = tuple(other for other, at in places.items() if at < place)
+                        after = tuple(other for other, at in places.items() if at > place)
+                        yield EarlyEdit(key, step.resource, step.group, before=before, after=after)
+            places.pop(step, None)
+            places[step] = command.start_byte
     yield from (EarlyEdit(key, recreated=True) for key in recreated)
 
 
-def _after_stops(edit: EarlyEdit, stops: Mapping[tuple[str, str], int], place: int) -> EarlyEdit:
-    stopped = [subject for subject, stop in stops.items() if stop < place]
-    return replace(
-        edit,
-        stopped_resources=tuple(name for kind, name in stopped if kind == "resource"),
-        stopped_groups=tuple(name for kind, name in stopped if kind == "group"),
-    )
+def _start_or_stop(command: Node, evaluator: Evaluator) -> StartOrStop | None:
+    if not (action := _STARTS_OR_STOPS.fullmatch(name_of(command))):
+        return None
+    target = ""
+    with suppress(UnclearInput, RecursionError):
+        target = evaluator.resource(command, evaluator.bind(command, _SIGNATURE), "name")
+    return StartOrStop(action[1] == "start", **{action[2]: target})
 
 
 def _recreates(command: Node) -> bool:
     conditions = (source_of(node) for node in ancestors(command) if node.type == "if_statement")
     text = f"{name_of(command)} {arguments_of(command)}"
-    return bool(_RECREATES.match(text)) and not any(map(_IF_ABSENT.match, conditions))
+    is_guarded = name_of(command) == "new-item" and any(map(_TESTS_A_KEY.match, conditions))
+    return bool(_RECREATES.match(text)) and not (is_guarded or "-whatif" in text.lower())
 
 
 def _written_keys(command: Node, evaluator: Evaluator) -> Iterator[str]:

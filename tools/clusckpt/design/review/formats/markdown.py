@@ -15,6 +15,8 @@ from clusckpt.design.review.descriptions import (
     NEXT_FAILOVER,
     NO_COLLISION,
     READING_MEANS,
+    TO_ACCEPT,
+    baseline_entries,
     change_sentence,
     checkpoint_lines,
     collection_commands,
@@ -136,6 +138,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         yield from (code(caution), "")
     yield from _section("Errors", map(code, review.errors))
     yield from _section("Baseline", map(code, review.notes))
+    yield from _section(TO_ACCEPT, map(code, baseline_entries(review)[:MAX_NAMES]))
     findings = open_findings(review)
     detailed = detailed_findings(findings)
     for finding in detailed:

@@ -135,8 +135,8 @@ class _LogBuilder:
         yield from map(self._unreadable, review.unreadable)
 
     def _notifications(self) -> Iterator[JsonObject]:
-        """Yield a notification for each error, baseline note, difference and acceptance."""
-        for text in (*self.review.errors, *self.review.notes):
+        """Yield a notification for each error, note, caution, difference and acceptance."""
+        for text in (*self.review.errors, *self.review.notes, *self.review.cautions):
             yield {"level": "warning", "message": _message(text)}
         for sentence in difference_sentences(self.review.differences[:MAX_RESULTS]):
             yield {"level": "note", "message": _message(sentence)}
