@@ -114,6 +114,13 @@ class RegistryKey(Struct, frozen=True, gc=False):
         subkeys = self.subkeys.insert(name, entry) if entry else self.subkeys.discard(name)
         return RegistryKey(self.values, subkeys, self._hash_after(self.subkeys.get(name), entry))
 
+    def without_subkeys(self) -> RegistryKey:
+        """Return this key with only its values. If those are many, it keeps their hash."""
+        if len(self.values) <= max(_WIDE, len(self.subkeys)):
+            return RegistryKey(self.values)
+        known = reduce(xor, map(hash, self.subkeys.values()), self.__hash__())
+        return RegistryKey(self.values, known_hash=known)
+
     def with_values_of(self, other: RegistryKey) -> RegistryKey:
         """Return this key with its values replaced by those of another key."""
         return RegistryKey(other.values, self.subkeys)

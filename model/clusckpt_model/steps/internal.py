@@ -33,7 +33,7 @@ from clusckpt_model.steps.elementary import (
     unsaved,
 )
 from clusckpt_model.steps.outcome import Outcome, outcome
-from clusckpt_model.steps.ownership import failback_target, failover_targets
+from clusckpt_model.steps.ownership import failback_target, failover_targets, groups_that_may_move
 from clusckpt_model.steps.restore import restorable, try_restore
 from clusckpt_model.steps.side_effects import RESEND, resendable
 from clusckpt_spec.api.states import ResourceState
@@ -336,7 +336,7 @@ def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEv
             yield from _resource_events(state, rules, name, resource)
         if resource.state in STOPPED and should_auto_start(state, name):
             yield events.BringOnline(resource.name)
-    for group in sorted(state.groups):
+    for group in groups_that_may_move(state):
         yield from _group_events(state, group)
     if rules.reading.deletes_in_two_steps:
         for name in sorted({key[0] for key in state.copies} - set(state.resources)):

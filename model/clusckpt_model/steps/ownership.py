@@ -175,6 +175,22 @@ def fail_over_group(
     return frozenset(outcome(Status.ERROR_SUCCESS, end, rule) for end in ends)
 
 
+def groups_that_may_move(state: ClusterState) -> list[Folded]:
+    """Return the groups that may have a target for a failover or a failback, sorted by name.
+
+    Asking for the targets of every group would take quadratic time.
+    """
+    failed = {own.group for own in state.resources.values() if own.state is ResourceState.FAILED}
+    return [
+        name
+        for name, group in sorted(state.groups.items())
+        if name in failed
+        or group.target is not None
+        or not state.nodes[group.owner].up
+        or any(node != group.owner for node in group.preferred[:1])
+    ]
+
+
 def failover_targets(state: ClusterState, group: Folded) -> list[Folded]:
     """Return the nodes to which a group can fail over now, sorted by name.
 

@@ -182,7 +182,7 @@ def _write_key(
     transition = transition.to(
         transition.state.with_registry(node, registry),
         Change(Part.REGISTRY, node, _rule_of_change(transition.state, node, where), where),
-        move=Move("write", (node, where, EMPTY_KEY.with_values_of(key))),
+        move=Move("write", (node, where, key.without_subkeys())),
     )
     return _apply_capture_rules(
         rules, transition, node, lambda entry: lies_under(entry.folded_root, where)

@@ -32,10 +32,17 @@ class Target(StrEnum):
     TRACE = "trace"
     CLUSTER = "cluster"
     SCRIPT = "script"
+    LOGGER = "logger"
 
 
 SCRIPT = resources.files("clusckpt").joinpath("data", "powershell", "Export-ClusterDesign.ps1")
 """The read-only PowerShell script that collects a cluster design on Windows."""
+
+LOGGERS = {
+    ".py": resources.files("clusckpt").joinpath("logger.py"),
+    ".ps1": resources.files("clusckpt").joinpath("data", "powershell", "ClusterLog.ps1"),
+}
+"""The files with which an application logs its writes, by extension."""
 
 Inputs = Annotated[
     list[Path] | None,
@@ -50,8 +57,9 @@ TargetOption = Annotated[
     Target,
     typer.Option(
         "--to",
-        help="Output type: trace (clusckpt-trace/1), cluster (clusckpt-cluster/1), or script "
-        "(a read-only PowerShell script that collects a cluster design; takes no FILE).",
+        help="Output type: trace (clusckpt-trace/1), cluster (clusckpt-cluster/1), script (a "
+        "read-only PowerShell script that collects a cluster design), or logger (a .py or .ps1 "
+        "file with which an application logs its writes). The last two take no FILE.",
     ),
 ]
 SkewOption = Annotated[
@@ -72,7 +80,7 @@ def export(
     skew: SkewOption = DEFAULT_SKEW,
     stand_ins: PseudonymsOption = None,
 ) -> None:
-    """Convert cluster exports and logs to a design or a trace, or write the collector script.
+    """Convert cluster exports and logs to a design or a trace, or write one of our scripts.
 
     A trace contains the cluster design and the checkpoint saves and failed restores found in the
     logs. Pass it to clusckpt check. Unreadable lines and log entries that match no checkpoint are
@@ -81,9 +89,13 @@ def export(
     Example: clusckpt export cluster.yaml cluster.log System.xml --to trace --output trace.jsonl
 
     To get the collector script: clusckpt export --to script --output Export-ClusterDesign.ps1
+
+    To get the logger for an application: clusckpt export --to logger --output cluster_log.py
     """
     if to is Target.SCRIPT:
         written = SCRIPT.read_text(encoding="utf-8-sig")
+    elif to is Target.LOGGER:
+        written = _logger(output)
     elif inputs:
         pseudonyms = open_pseudonyms(stand_ins)
         written = _convert(_read(inputs, stand_ins), to, skew, pseudonyms)
@@ -92,8 +104,16 @@ def export(
         message = f"--to {to} needs at least one file that describes the cluster"
         raise typer.BadParameter(message, param_hint="FILE")
     with open_output(output) as console:
-        write = write_verbatim if to is Target.SCRIPT else write_json_text
+        write = write_verbatim if to in {Target.SCRIPT, Target.LOGGER} else write_json_text
         write(console, written)
+
+
+def _logger(output: Path | None) -> str:
+    source = LOGGERS.get(output.suffix.lower()) if output else None
+    if source is None:
+        message = "--to logger needs a file that ends in .py for Python, or in .ps1 for PowerShell"
+        raise typer.BadParameter(message, param_hint="--output")
+    return source.read_text(encoding="utf-8")
 
 
 def _read(inputs: Sequence[Path], mapping: Path | None) -> ReviewInput:

@@ -215,7 +215,8 @@ class Columns:
             return False
         has_gap = any("  " in cell for cell in cells.values())
         is_list = cells.get("ownernodes", "{").startswith("{")
-        return is_list and not (has_gap or empty_required_column(cells))
+        is_expression = (cells.get("dependencyexpression") or "(").startswith(("(", "["))
+        return is_list and is_expression and not (has_gap or empty_required_column(cells))
 
     def width(self, text: str) -> int:
         """Return how much of a column a text takes. If in doubt, that is the larger amount."""
