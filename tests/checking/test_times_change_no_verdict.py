@@ -82,7 +82,6 @@ def verdict(trace, *, strict=False):
 
 SAMPLES = [*samples()]
 LONGEST = {
-    "tests/data/hard/slow-missing-207.jsonl",
     "tests/data/hard/slow-shared-5.jsonl",
     "tests/data/ordinary/lost-write-12.jsonl",
     "tests/data/realistic/nested-3.jsonl",

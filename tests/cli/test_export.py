@@ -42,20 +42,15 @@ def _every_three_seconds(path: Path, times: int) -> Path:
     return path
 
 
-def test_published_log_conforms_only_under_an_assumption(tmp_path: Path) -> None:
+@pytest.mark.parametrize("reading", ["windows-observed", "all"])
+def test_published_log_needs_a_missing_event(tmp_path: Path, reading: str) -> None:
     """RC09: a root was deleted while online, and a timer triggered the saves."""
     log = _every_three_seconds(tmp_path / "cluster.log", 20)
     trace = _exported(tmp_path, CLUSTER, log)
-    observed = _run("check", trace, "--reading", "windows-observed")
-    every = _run("check", trace, "--reading", "all")
+    result = _run("check", trace, "--reading", reading)
 
-    assert observed.exit_code == every.exit_code == 0
-    assert observed.stdout.startswith(f"conforms {trace} (2 events, windows-observed), but only")
-    assert "OnlineClusterResource" in observed.stdout
-    assert "RegDeleteTree" in observed.stdout
-    # No source forbids a capture without a change, so a timer fits immediate captures too.
-    assert every.stdout.startswith(f"conforms {trace} (2 events), but only under an assumption")
-    assert "consistent with  mscs-page, kb174070, ms-cmrp, windows-observed" in every.stdout
+    assert result.exit_code == 3
+    assert result.stdout.startswith(f"undecided {trace}: line 2 needs an event that the log omits")
 
 
 def test_skipped_log_lines_are_listed_on_stderr() -> None:
@@ -63,9 +58,10 @@ def test_skipped_log_lines_are_listed_on_stderr() -> None:
     result = _run("export", CLUSTER, PUBLISHED, "--to", "trace")
 
     assert result.exit_code == 0
-    unread, skipped = result.stderr.splitlines()
+    unread, skipped, missing = result.stderr.splitlines()
     assert_facts(unread, f"{PUBLISHED}:1:", "not read", "not part of a log entry", "1 more")
     assert_facts(skipped, f"{PUBLISHED}:3:", "skipped", '"not saved"', "no key")
+    assert_facts(missing, "omit", "undecided")
 
 
 def test_design_round_trips_through_the_cluster_format(tmp_path: Path) -> None:
@@ -82,7 +78,7 @@ def test_event_log_is_exported_without_a_design(tmp_path: Path) -> None:
     trace = _exported(tmp_path, LOGS / "events.xml")
 
     assert _run("check", trace).stdout.startswith(
-        f"conforms {trace} (1 event, windows-observed), but only"
+        f"undecided {trace}: line 2 needs an event that the log omits"
     )
 
 

@@ -1,9 +1,7 @@
-"""An incomplete log gets no false violation for its missing events; real ones are still found."""
+"""A log that needs a missing event is undecided. What no such event explains is a violation."""
 
 import pytest
-from msgspec import structs
 
-from clusckpt import ReferenceCluster, check
 from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt_spec.formats.cluster import (
@@ -15,13 +13,22 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.events import (
     AnyEvent,
+    CaptureCheckpoint,
+    CaptureDelayPasses,
     MoveClusterGroup,
-    Observe,
     OfflineClusterResource,
     OnlineClusterResource,
     RegSetValueEx,
+    RestoreCheckpoint,
 )
-from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Missing, Observation, Trace, TraceLine
+from clusckpt_spec.formats.trace import (
+    TRACE_FORMAT,
+    Header,
+    LoggedEvent,
+    Missing,
+    Observation,
+    TraceLine,
+)
 
 KEY = "Software\\Acme"
 CLUSTER = Cluster(
@@ -50,51 +57,80 @@ ARRIVED = Observation(states={"A": "Online"}, registry=_sees("N2", "new").regist
 MOVED: Step = (MoveClusterGroup("G", "N2"), 0, ARRIVED)
 
 
+EVERY: tuple[Missing, ...] = ("registry", "lifecycle", "ownership", "hindrances")
+
+
+def _logs(number: int, about: str = KEY) -> Observation:
+    return Observation(logged=(LoggedEvent(number, "A", about),))
+
+
+NOT_RESTORED: Step = (RestoreCheckpoint("A", KEY), None, _logs(1024))
+NOT_SAVED: Step = (CaptureDelayPasses(), None, _logs(1080))
+
+
 @pytest.mark.parametrize("rules", [MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES])
-def test_a_write_that_was_not_logged_is_assumed(rules: Rulebook) -> None:
-    """Data that moved with the resource implies a write, which is reported."""
+def test_a_trace_that_needs_an_unlogged_write_is_undecided(rules: Rulebook) -> None:
     report = _replayed(("registry",), ONLINE, MOVED, rules=rules)
 
-    assert report.kind is VerdictKind.CONFORMS
-    (assumed,) = report.assumed
-    assert assumed.line == 3
-    assert isinstance(assumed.events[-1], RegSetValueEx)
+    assert (report.kind, report.violations) == (VerdictKind.UNDECIDED, ())
+    assert report.decisive.startswith("line 3 needs an event that the log omits")
+    assert '(registry writes) and remove "missing"' in report.decisive
 
 
-def test_fully_logged_event_type_is_not_assumed() -> None:
-    """Positive control: if the log has every write, the same trace violates."""
-    assert _replayed((), ONLINE, MOVED).kind is VerdictKind.VIOLATES
-    assert _replayed(("lifecycle", "ownership"), ONLINE, MOVED).kind is VerdictKind.VIOLATES
+@pytest.mark.parametrize("missing", [(), ("lifecycle", "ownership", "hindrances")])
+def test_a_value_that_nobody_wrote_violates_if_the_log_has_every_write(missing) -> None:
+    report = _replayed(missing, ONLINE, MOVED)
+
+    assert (report.kind, report.violation.line) == (VerdictKind.VIOLATES, 3)
 
 
-def test_a_move_and_an_online_are_assumed() -> None:
-    """Unlogged changes of owner and state are explained by the requests that cause them."""
+def test_a_resource_is_online_only_if_a_start_is_logged_or_missing() -> None:
     seen = Observation(states={"A": "Online"}, owners={"G": "N2"})
     step: Step = (RegSetValueEx("N1", "Software\\Other", "v", "1"), 0, seen)
 
-    assert _replayed(("lifecycle", "ownership"), step).kind is VerdictKind.CONFORMS
+    assert _replayed(("lifecycle", "ownership"), step).kind is VerdictKind.UNDECIDED
     assert _replayed(("ownership",), step).kind is VerdictKind.VIOLATES
 
 
-def test_trace_that_no_missing_event_explains_violates() -> None:
-    """No write makes an offline request fail. Unlogged crashes of all nodes would."""
+def test_a_wrong_status_does_not_pass() -> None:
+    """No write makes an offline request fail, but only a search could prove that."""
     report = _replayed(("registry",), ONLINE, (OfflineClusterResource("A"), 5, None))
 
-    assert report.kind is VerdictKind.VIOLATES
-    assert report.assumed == ()
+    assert report.kind is VerdictKind.UNDECIDED
+    assert "or else it shows a fault" in report.decisive
 
 
-def test_conforming_trace_needs_no_assumed_events() -> None:
+def test_a_trace_that_needs_no_missing_event_conforms() -> None:
     report = _replayed(("registry",), ONLINE, (MoveClusterGroup("G", "N2"), 0, _sees("N2", "old")))
 
     assert report.kind is VerdictKind.CONFORMS
-    assert report.assumed == ()
 
 
-def test_hundreds_of_missing_writes_are_inferred():
-    """A search from the start for each of them would use up the budget."""
-    start = structs.replace(ReferenceCluster().trace.header, missing=("registry",))
-    seen = (Observation(registry={"N1": {"Software\\Acme": {"v": n}}}) for n in range(300))
-    lines = tuple(TraceLine(n, Observe(), None, each) for n, each in enumerate(seen, 2))
+@pytest.mark.parametrize(
+    "step", [NOT_RESTORED, NOT_SAVED, (CaptureCheckpoint("A", KEY), None, None)]
+)
+def test_a_step_of_the_service_without_its_cause_is_undecided(step: Step) -> None:
+    report = _replayed(EVERY, step, rules=WINDOWS_OBSERVED_RULES)
 
-    assert check(Trace(start, lines), other_readings=False).passed
+    assert report.kind is VerdictKind.UNDECIDED
+    assert report.decisive.startswith("line 2 needs an event that the log omits")
+
+
+@pytest.mark.parametrize(
+    ("step", "needed"),
+    [(NOT_RESTORED, "hindrances"), (NOT_SAVED, "registry"), (NOT_SAVED, "lifecycle")],
+)
+def test_an_entry_violates_if_the_log_would_show_its_cause(step: Step, needed: Missing) -> None:
+    missing = tuple(kind for kind in EVERY if kind != needed)
+    registry = {node: {KEY: {}} for node in CLUSTER.nodes}
+    header = Header(TRACE_FORMAT, CLUSTER, registry=registry, missing=missing)
+    report = replay(header, [TraceLine(2, *step)], WINDOWS_OBSERVED_RULES)
+
+    assert report.kind is VerdictKind.VIOLATES
+
+
+@pytest.mark.parametrize("about", ["Software\\Other", "\\\\", ""])
+def test_entry_about_a_key_without_a_checkpoint_violates(about: str) -> None:
+    step: Step = (CaptureDelayPasses(), None, _logs(1024, about))
+
+    assert _replayed(EVERY, step, rules=WINDOWS_OBSERVED_RULES).kind is VerdictKind.VIOLATES

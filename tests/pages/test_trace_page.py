@@ -201,12 +201,12 @@ def test_minimal_violating_lines_are_listed() -> None:
     assert "lines showing the violation" not in render_page([found]).lower()
 
 
-def test_assumed_events_are_listed() -> None:
+def test_a_trace_that_needs_a_missing_event_is_undecided() -> None:
     told = trace((ONLINE, holding("N1", "newer")))
     lacking = msgspec.structs.replace(told.header, missing=("registry",))
     text = render_page([check_trace(TraceFile("t", lacking, told.lines), CheckOptions())])
 
-    assert "an unlogged event, just after line 2: On N1 a process writes Software\\App\\v" in text
+    assert "Undecided: line 2 needs an event that the log omits" in text
 
 
 def test_report_lists_readings_that_explain_all_traces() -> None:

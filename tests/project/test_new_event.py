@@ -17,8 +17,7 @@ from clusckpt.oracle.following.factored.layout import initial_layout
 from clusckpt.oracle.following.factored.outline import Outline
 from clusckpt.oracle.following.factored.reach import affected_cells
 from clusckpt.oracle.following.factored.routing import Router
-from clusckpt.oracle.following.missing.alphabet import control_events
-from clusckpt.oracle.following.missing.impossible import TraceFacts
+from clusckpt.oracle.following.impossible import TraceFacts
 from clusckpt.pages.descriptions import describe_event
 from clusckpt.pages.diagram import is_write
 from clusckpt.testkit.conformance.execution.tolerances import is_unspecified
@@ -178,17 +177,9 @@ def test_unions_without_a_new_event_are_detected():
     ]
 
 
-@pytest.mark.parametrize("missing", get_args(trace.Missing))
-def test_search_for_missing_events_tries_every_type_of_the_kind(missing):
-    """The alphabet has exactly the types that declare the kind. Writes have their own search."""
-    tried = {
-        type(event) for event in control_events(structs.replace(HEADER, missing=(missing,)), [])
-    }
-    if missing == "registry":
-        tried |= set(get_args(events.RegistryWrite))
-
+def test_each_kind_of_missing_events_has_a_type():
     assert get_args(trace.Missing) == get_args(events.Missing)
-    assert tried == {kind for kind in TYPES if kind.traits.missing == missing}
+    assert {kind.traits.missing for kind in TYPES} - {None} == {*get_args(trace.Missing)}
 
 
 def logged(number, about):
@@ -227,31 +218,6 @@ def test_deleted_resource_can_explain_a_failed_capture_if_it_deletes_keys():
 
     assert facts(deletion).impossible_part(line) == seen
     assert facts(deletion, rules=removing).impossible_part(line) is None
-
-
-@pytest.mark.parametrize(
-    ("declared", "fate"),
-    [
-        ({"changes": {"registry"}}, "dropped"),
-        ({"changes": {"states"}}, "kept"),
-        ({"changes": {"owners"}}, "kept"),
-        ({"changes": {"nodes"}}, "kept"),
-        ({"changes": {"resources"}}, "kept"),
-        ({"starts": "persistent"}, "kept"),
-        ({"changes": {"copies"}}, "no trace"),
-        ({"changes": {"access"}}, "no trace"),
-        ({"changes": {"states", "registry"}}, "no trace"),
-        ({"changes": {"states"}, "reach": "checkpoint"}, "no trace"),
-    ],
-)
-def test_trace_without_data_drops_only_events_that_cannot_affect_states(declared, fate):
-    """The reduced trace keeps the event, or is not used, if the event may matter."""
-    event = new_event(**declared)
-    reduced = facts(event).without_data()
-
-    assert fate == (
-        "no trace" if reduced is None else "kept" if reduced[1][-1].event == event else "dropped"
-    )
 
 
 @pytest.mark.parametrize(

@@ -63,7 +63,7 @@ def test_damaged_logs_are_read_or_refused(reader: Reader, data: st.DataObject) -
         return
     trace, _ = trace_from_logs(_cluster(facts), {"a": facts.sightings})
 
-    assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
+    assert not replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).violations
 
 
 STAMP = b"1.2::2005/04/27-09:54:13.085 INFO "

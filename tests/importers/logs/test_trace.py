@@ -62,31 +62,33 @@ def _left_out(sighting: Sighting, cluster: Cluster = CLUSTER) -> str:
     return one.reason
 
 
-def test_the_published_log_conforms() -> None:
-    """KB897666: a root that is deleted while online explains why no save succeeds."""
+def _needs_missing_event(trace: Trace) -> bool:
+    report = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
+    return report.kind is VerdictKind.UNDECIDED and "an event that the log omits" in report.decisive
+
+
+def test_the_published_log_is_undecided() -> None:
+    """KB897666: no save succeeds, and the log omits the deletion of the root that explains it."""
     with (DATA / "clusterlog-2003-kb897666.txt").open("rb") as stream:
         sightings = read_log(stream, "cluster.log").sightings
     trace, left_out = trace_from_logs(CLUSTER, {"cluster.log": sightings})
-    report = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
 
     assert left_out == (
         OmittedSighting("cluster.log", sightings[0], "the entry names no key or key container"),
     )
-    assert report.kind is VerdictKind.CONFORMS
-    (assumed,) = report.assumed
-    assert [type(event).__name__ for event in assumed.events] == [
-        "OnlineClusterResource",
-        "RegDeleteTree",
-    ]
+    assert _needs_missing_event(trace)
 
 
-def test_retried_save_is_consistent_with_every_reading() -> None:
+def test_retried_save_violates_no_reading() -> None:
     """No source forbids a capture without a change, so a timer fits immediate captures too."""
     again = replace(NOT_SAVED, times=200, last=NOON + timedelta(seconds=597))
     trace = _trace([again])
 
     assert [line.at for line in trace.lines] == [0, 597]
-    assert judge(trace.header, trace.lines, tuple(READINGS.values())).consistent == (*READINGS,)
+    reports = judge(trace.header, trace.lines, tuple(READINGS.values())).reports
+    assert {name: report.kind for name, report in reports.items()} == dict.fromkeys(
+        READINGS, VerdictKind.UNDECIDED
+    )
 
 
 def test_container_is_matched_without_its_provider() -> None:
@@ -97,7 +99,7 @@ def test_container_is_matched_without_its_provider() -> None:
     assert trace.lines[0].observed is not None
     assert trace.lines[0].observed.logged is not None
     assert trace.lines[0].observed.logged[0].about == BOX
-    assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS
+    assert _needs_missing_event(trace)
 
 
 def test_logs_of_several_nodes_are_merged_by_timestamp() -> None:
@@ -107,33 +109,34 @@ def test_logs_of_several_nodes_are_merged_by_timestamp() -> None:
 
     assert trace.header.skew == 300
     assert [(line.at, line.clock) for line in trace.lines] == [(0, "NODE1"), (60, "NODE2")]
-    assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS
+    assert _needs_missing_event(trace)
 
 
 @pytest.mark.parametrize("skew", [0, 300])
 @pytest.mark.parametrize("later", [SightingKind.SAVED, SightingKind.NOT_RESTORED])
-def test_a_save_on_the_old_node_during_a_move_conforms(later: SightingKind, skew: int) -> None:
+def test_a_save_on_the_old_node_during_a_move_is_no_violation(
+    later: SightingKind, skew: int
+) -> None:
     """The saves of a move are on the old node, and the next entries on the new one."""
     saved = replace(NOT_SAVED, kind=SightingKind.SAVED, status=0, node="NODE1")
     old = [replace(saved, at=NOON + timedelta(seconds=second)) for second in (0, 1)]
     new = replace(NOT_RESTORED, kind=later, at=NOON + timedelta(seconds=2))
     trace, _ = trace_from_logs(CLUSTER, {"old": old, "new": [new]}, skew)
-    report = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
 
     assert [line.observed.owners["Exchange"] for line in trace.lines if line.observed] == [
         "NODE1",
         "NODE1",
         "NODE2",
     ]
-    assert report.kind is VerdictKind.CONFORMS
+    assert _needs_missing_event(trace)
 
 
-def test_successful_save_gives_a_conforming_trace(tmp_path: Path) -> None:
+def test_successful_save_gives_a_valid_trace(tmp_path: Path) -> None:
     trace = _trace([replace(NOT_SAVED, kind=SightingKind.SAVED, status=0, node="NODE1")])
     (tmp_path / "trace.jsonl").write_text(dump_trace(trace))
 
     assert load_trace(tmp_path / "trace.jsonl") == trace
-    assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS
+    assert _needs_missing_event(trace)
 
 
 def test_resource_on_impossible_owner_is_a_violation() -> None:

@@ -152,17 +152,15 @@ def test_a_hard_legal_trace_ends_without_a_violation(generated, name):
     assert spent < 250_000
 
 
-@pytest.mark.gate_cases("*-violates-*")
 @pytest.mark.parametrize(
     ("path", "kind", "explained", "share"),
     [
         (SHARED, VerdictKind.VIOLATES, 16, 0.2),
         (DATA / "realistic" / "nested-3.jsonl", VerdictKind.VIOLATES, 63, 0.25),
-        (DATA / "hard" / "slow-missing-207.jsonl", VerdictKind.CONFORMS, 207, 1),
     ],
 )
 def test_slow_traces_are_decided_within_the_default(path, kind, explained, share):
-    """They have shared roots, unobserved states or several missing failures."""
+    """They have shared roots or unobserved states."""
     report, _ = within(default_budget(1, share), partial(check, load_trace(path)))
 
     assert (report.kind, report.explained) == (kind, explained)

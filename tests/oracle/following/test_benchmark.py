@@ -64,7 +64,7 @@ def test_the_table_of_shapes_is_printed(
     )
 
     assert oracle.main(["--shapes", "--rounds", "1"]) == 0
-    assert capsys.readouterr().out.count("2.5 (2.5 to 2.5)") == 9
+    assert capsys.readouterr().out.count("2.5 (2.5 to 2.5)") == 8
 
 
 def test_a_shape_that_does_not_conform_is_not_measured(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -196,18 +196,3 @@ def test_the_files_of_a_backup_have_a_witness_in_a_cluster_without_resources():
     follower.follow_all([backup])
 
     assert [bool(part.observed) for part, *_ in follower.witnesses(backup)] == [False, True]
-
-
-def test_a_window_that_the_search_explains_is_not_followed_again():
-    """The search infers the start and covers both lines. A second deletion would return 2."""
-    follower = ProductFollower(replace(header({"A": [ROOT]}), missing=("lifecycle",)), RULES)
-    window = [
-        line(events.Observe(), states={"A": "Online"}),
-        line(events.RegDeleteValue("N1", ROOT, "v"), 0),
-    ]
-
-    with patch("clusckpt.oracle.following.follower.apply_with_inference", return_value=None):
-        follower.follow_window(window)
-    found = report_of(follower.result())
-
-    assert (found.kind, found.explained) == (VerdictKind.CONFORMS, 2)

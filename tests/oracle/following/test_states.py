@@ -1,11 +1,10 @@
-"""The states that the factored follower keeps, and its advice about missing events."""
+"""The states that the factored follower keeps."""
 
 import pytest
 
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.factory import follow_watched
-from clusckpt.oracle.following.missing.log import IncompleteLog
 from clusckpt_spec.formats.events import OnlineClusterResource
 from tests.support.checking.ordinary_traces import online, trace_file
 
@@ -21,17 +20,6 @@ def states_after(tmp_path):
         return follower._now.states  # noqa: SLF001 - no report shows the states
 
     return follow
-
-
-@pytest.mark.parametrize(
-    ("missing", "hint"), [("ownership", "the owner of G"), ("lifecycle", "the state of R")]
-)
-def test_the_advice_names_an_observation_that_reveals_the_missing_events(missing, hint, tmp_path):
-    trace = load_trace(trace_file(tmp_path, online(), missing=[missing]))
-    log = IncompleteLog(trace.header, WINDOWS_OBSERVED_RULES)
-    log.lines += trace.lines
-
-    assert f"{hint} at line 2" in log.advice(0)
 
 
 def test_a_backup_is_forgotten_after_its_last_use(states_after):

@@ -17,7 +17,6 @@ from clusckpt.importers.powershell import clixml, values, variables
 from clusckpt.importers.powershell.syntax import MAX_DEPTH
 from clusckpt.oracle.common import candidates
 from clusckpt.oracle.following.follower import MAX_VIOLATIONS
-from clusckpt.oracle.following.missing import backtracking, exhaustive
 from clusckpt.testkit.systems import rpc
 from clusckpt_model import names
 from clusckpt_model.registry import tree
@@ -46,8 +45,6 @@ LIMITS = {
     "Levels in a key path (Windows allows 512)": names.MAX_LEVELS,
     "Bytes in one adapter message": rpc.MAX_LINE_BYTES,
     "Possible states": candidates.MAX_CANDIDATES,
-    "Steps in one search for missing events": backtracking.MAX_BACKTRACKING_STEPS,
-    "Steps in one exhaustive search for missing events": exhaustive.MAX_EXHAUSTIVE_STEPS,
     "Violations in one trace": MAX_VIOLATIONS,
     "Trace lines that `explain` searches": traces.MAX_LINES,
     "Characters of free text for `explain`": free_text.MAX_LENGTH,

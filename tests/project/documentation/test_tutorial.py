@@ -103,7 +103,7 @@ def test_the_sample_log_becomes_a_trace(tmp_path):
     files = examples / "cluster.yaml", examples / "cluster.log"
 
     assert run("export", *files, "--to", "trace", "--output", trace).returncode == 0
-    assert "(1 event, " in run("check", trace).stdout
+    assert "line 2 needs an event that the log omits" in run("check", trace).stdout
 
 
 @pytest.mark.parametrize("path", PAGES, ids=lambda path: path.stem)

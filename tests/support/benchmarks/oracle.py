@@ -122,7 +122,6 @@ def shapes_table(rounds: int) -> Table:
         worst_html = max(hard, key=lambda name: whole_process(hard[name], *html))
         for name, path, options in (
             ("shared root, states unobserved", HARD / "slow-shared-5.jsonl", ()),
-            ("missing lifecycle events", HARD / "slow-missing-207.jsonl", ()),
             (f"worst generated ({worst})", hard[worst], ()),
             (f"both as HTML: worst generated ({worst_html})", hard[worst_html], html),
         ):
