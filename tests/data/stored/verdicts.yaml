@@ -4,18 +4,18 @@
 # The verdict, then optionally the rule and the line of the first violation.
 check:
   trace-clocks.jsonl: conforms
-  trace-log.jsonl: conforms
+  trace-log.jsonl: undecided # was conforms; it needs an event that the log omits
   trace-observed.jsonl: conforms
   trace-page.jsonl: violates # the rule that is reported for line 32 can vary between runs
   trace-page.jsonl --reading live-pair: violates CKPT-RESTORE-BEFORE-ONLINE at 9
   trace-page.jsonl --reading mscs-page: conforms
   trace-reading.jsonl: unspecified CKPT-DELETED-WITH-RESOURCE at 2
-  trace-reading.jsonl --reading reading.toml: conforms
-  0.2.0/trace.jsonl: conforms
+  trace-reading.jsonl --reading reading.toml: undecided # was conforms; it needs an assumption
+  0.2.0/trace.jsonl: undecided # was conforms; it needs an event that the log omits
   0.3.0/trace-query.jsonl: conforms
   0.3.0/trace-query.jsonl --reading mscs-page: conforms
   0.3.0/trace.jsonl: conforms
-  0.4.0/trace-failed.jsonl: conforms
+  0.4.0/trace-failed.jsonl: undecided # was conforms; no line writes or reads data
   0.4.0/trace-failed.jsonl --strict: violates CKPT-ONLINE-STATES at 2
   0.4.0/trace-lost.jsonl: conforms
   0.4.0/trace-lost.jsonl --strict: conforms
@@ -25,10 +25,10 @@ check:
   0.4.0/trace-saved.jsonl: violates CKPT-LOCAL-REGISTRY at 4
   0.4.0/trace.jsonl: conforms
   0.5.0/trace-delay.jsonl: violates CKPT-CAPTURE-ONLINE at 4
-  0.5.0/trace-late.jsonl: conforms
+  0.5.0/trace-late.jsonl: undecided # was conforms; it needs an assumption
   0.5.0/trace-late.jsonl --strict: violates CKPT-CAPTURE-ONLINE at 4
   0.5.0/trace-lost.jsonl: violates CKPT-CAPTURE-ONLINE at 5
-  0.5.0/trace-pending.jsonl: conforms
+  0.5.0/trace-pending.jsonl: undecided # was conforms; it needs an assumption
   0.5.0/trace-pending.jsonl --strict: violates CKPT-CAPTURE-ONLINE at 4
   0.5.0/trace-slice.jsonl: violates CKPT-CAPTURE-ONLINE at 5
   0.6.0/trace-application.jsonl: conforms
@@ -38,8 +38,8 @@ check:
   0.6.0/trace-operator.jsonl --strict: conforms
   0.6.0/trace-saved.jsonl: violates CKPT-LOCAL-REGISTRY at 345
   0.6.0/trace-slice.jsonl: violates CKPT-CAPTURE-ONLINE at 6
-  0.6.0/trace-subkey.jsonl: conforms
-  0.6.0/trace-subkey.jsonl --strict: conforms
+  0.6.0/trace-subkey.jsonl: undecided # was conforms; the read leaves out a written subkey
+  0.6.0/trace-subkey.jsonl --strict: undecided # was conforms; the read leaves out a written subkey
   0.7.0/header.jsonl 0.7.0/N1.jsonl 0.7.0/N2.jsonl.gz: conforms
   0.7.0/header.jsonl 0.7.0/N1.jsonl 0.7.0/N2.jsonl.gz --strict: conforms
   0.7.0/trace-machine.jsonl: violates CKPT-RESTORE-BEFORE-ONLINE at 3
@@ -57,8 +57,8 @@ check:
   0.8.0/trace-watched.jsonl --strict: conforms
   0.9.0/header.jsonl 0.9.0/N1.jsonl 0.9.0/N2.jsonl: conforms
   0.9.0/header.jsonl 0.9.0/N1.jsonl 0.9.0/N2.jsonl --strict: conforms
-  0.9.0/trace-logger.jsonl: conforms
-  0.9.0/trace-logger.jsonl --strict: conforms
+  0.9.0/trace-logger.jsonl: undecided # was conforms; no line reads data after the write
+  0.9.0/trace-logger.jsonl --strict: undecided # was conforms; no line reads data after the write
   0.9.0/trace-lost.jsonl: violates CKPT-CAPTURE-ONLINE at 6
   0.9.0/trace-lost.jsonl --strict: violates CKPT-CAPTURE-ONLINE at 6
   0.9.0/trace-no-write.jsonl: violates CKPT-RESTORE-BEFORE-ONLINE at 3
@@ -66,8 +66,8 @@ check:
   0.9.0/trace-query.jsonl: conforms
   0.9.0/trace-unknown.jsonl: conforms
   0.9.0/trace-unknown.jsonl --strict: conforms
-  0.10.0/trace-failure.jsonl: conforms
-  0.10.0/trace-failure.jsonl --strict: conforms
+  0.10.0/trace-failure.jsonl: undecided # was conforms; its only write is lost
+  0.10.0/trace-failure.jsonl --strict: undecided # was conforms; its only write is lost
   0.10.0/trace-lost.jsonl: violates CKPT-KB-SAVE-AT-OFFLINE at 6
   0.10.0/trace-lost.jsonl --strict: violates CKPT-KB-SAVE-AT-OFFLINE at 6
   0.10.0/trace-refused.jsonl: conforms
@@ -92,14 +92,14 @@ check:
   0.15.0/trace-reading.jsonl --reading windows-observed: violates CKPT-RESTORE-BEFORE-ONLINE at 4
   0.15.0/trace-short-forms.jsonl: conforms
   0.16.0/trace-alternative.jsonl: undecided
-  0.16.0/trace-assumption.jsonl: conforms
+  0.16.0/trace-assumption.jsonl: undecided # was conforms; it needs an assumption
   0.16.0/trace-container.jsonl: conforms
-  0.16.0/trace-equal-tree.jsonl: conforms
-  0.16.0/trace-equal-tree.jsonl --strict: conforms
+  0.16.0/trace-equal-tree.jsonl: undecided # was conforms; no line writes or reads data
+  0.16.0/trace-equal-tree.jsonl --strict: undecided # was conforms; no line writes or reads data
   0.16.0/trace-first-copy.jsonl: conforms
   0.16.0/trace-first-copy.jsonl --strict: conforms
-  0.17.0/trace-log.jsonl: conforms
-  0.17.0/trace-log.jsonl --reading 0.17.0/reading.toml: conforms
+  0.17.0/trace-log.jsonl: undecided # was conforms; it needs an event that the log omits
+  0.17.0/trace-log.jsonl --reading 0.17.0/reading.toml: undecided # was conforms; it needs an event that the log omits
   0.17.0/trace-lost.jsonl: violates CKPT-CAPTURE-ONLINE at 5
   0.17.0/trace-saved.jsonl: conforms
   0.17.0/trace-saved.jsonl --reading mscs-page: violates CKPT-CAPTURE-ONLINE at 3
