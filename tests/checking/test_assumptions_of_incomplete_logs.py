@@ -1,4 +1,4 @@
-"""A log that declares `missing` events, and that strict mode rejects, never passes outright."""
+"""A log that declares `missing` events, and that strict mode rejects, is undecided."""
 
 from pathlib import Path
 
@@ -23,12 +23,13 @@ def stored(name):
 
 @pytest.mark.parametrize("missing", ["registry", "lifecycle", "ownership", "hindrances"])
 @pytest.mark.parametrize("name", ["restore-does-nothing.bad", "write-lost-after-restore.bad"])
-def test_a_pass_that_needs_no_missing_event_keeps_its_assumption(name, missing):
+def test_a_log_that_needs_no_missing_event_still_needs_its_assumption(name, missing):
     log = stored(name)
     report = checked(log, missing)
 
     assert not checked(log, missing, strict=True).passed
-    assert str(report).splitlines()[0].endswith("but only under an assumption")
+    assert report.status == 3
+    assert "unless the cluster was slow" in report.traces[0].decisive
     assert "violates CKPT-" in report.traces[0].assumptions[0].text
 
 
@@ -37,5 +38,5 @@ def test_a_pass_that_needs_no_missing_event_keeps_its_assumption(name, missing):
 def test_only_the_log_with_a_skipped_restore_needs_an_assumption(view, restores):
     report = checked(generated(17, view, restores=restores), "ownership")
 
-    assert report.passed
+    assert report.status == (0 if restores else 3)
     assert len(report.traces[0].assumptions) == (0 if restores else 1)

@@ -74,6 +74,7 @@ def test_a_refusal_whose_cause_the_line_states_is_not_inferred():
     assert (trace.verdict, trace.inferred) == ("conforms", ())
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("lines", "right", "wrong"),
     [
@@ -108,6 +109,7 @@ def test_a_refused_backup_cannot_be_restored():
     assert checked("1 backup 112, 2 restore N1").verdict == "violates"
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("roots", "wanted"), [([KEY], "conforms"), ([], "violates")])
 def test_the_observation_of_a_refused_call_is_checked(roots, wanted):
     line = UNFORCED | {"returned": 5086, "observed": {"checkpoints": {"A": roots}}}
@@ -138,6 +140,7 @@ def test_pseudonyms_keep_two_spellings_of_a_backup_together():
     assert checked(Pseudonyms().whole_trace(log, "log")).verdict == "conforms"
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("before", "after", "is_lost"),
     [

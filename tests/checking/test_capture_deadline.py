@@ -25,7 +25,7 @@ def test_strict_mode_rejects_exactly_the_late_captures(tmp_path, name):
     assert {compare(tmp_path, name, seed) for seed in range(12)} == {True, False}
 
 
-def test_root_that_is_never_quiet_passes_only_under_an_assumption(tmp_path):
+def test_root_that_is_never_quiet_needs_an_assumption(tmp_path):
     """No write is a minute older than the next one."""
     never_saved = {"stored": {"R": {A: {A: {"v": 0}}}}}
     write = {"call": "RegSetValueEx", "node": "N1", "key": A, "name": "v", "observed": never_saved}
@@ -34,5 +34,5 @@ def test_root_that_is_never_quiet_passes_only_under_an_assumption(tmp_path):
 
     report = only(busy_trace(tmp_path, LAYOUTS["separate"], [online, *lines]))
 
-    assert report.verdict == "conforms"
+    assert report.verdict == "undecided"
     assert [(entry.kind, entry.line) for entry in report.assumptions] == [("late capture", 10)]

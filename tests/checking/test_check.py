@@ -27,7 +27,6 @@ from tests.support.commands import run, unwrapped
 DATA = Path(__file__).parents[1] / "data" / "realistic"
 FAILURE = str(DATA / "unlogged-failure.jsonl")
 ROWS = {
-    "missing-writes": "unlogged events",
     "unobserved-online": "pending",
     "unlogged-failure": "resource failure",
 }
@@ -67,13 +66,12 @@ def test_the_first_lines_name_the_assumption(name, kind):
     """The advice that follows does not claim a violation."""
     path = DATA / f"{name}.jsonl"
     done = run("check", str(path))
-    first, second, *rest = done.stdout.splitlines()
-    third = next(line for line in rest if not line.startswith(("  assumed ", "    ")))
+    first, second, *_ = done.stdout.splitlines()
 
-    assert (done.returncode, done.stderr) == (0, "")
-    assert ", but only under " in first
-    assert second.startswith("  assumed ")
-    assert third.startswith("  to decide      record ")
+    assert (done.returncode, done.stderr) == (3, "")
+    assert first.startswith("undecided ")
+    assert "; to decide, record " in first
+    assert second.startswith("  allowed if ")
     assert "The trace violates" not in unwrapped(done.stdout)
     assert {assumption.kind for assumption in _report(path).assumptions} == {kind}
 
@@ -124,6 +122,7 @@ FAILED_RESTORE = {"logged": [{"id": 1024, "resource": "Payroll"}]}
         ((STARTED, STALE, OPEN, _moved(2, **FAILED_RESTORE)), []),
     ],
 )
+@pytest.mark.usefixtures("by_the_rules")
 def test_only_needed_and_unobserved_assumptions_are_listed(lines, expected):
     """The plugin lists the same ones."""
     trace, oracle = _trace(*lines), CheckpointOracle([WINDOWS_OBSERVED])
@@ -145,23 +144,23 @@ def test_suggested_observation_decides_the_verdict():
 @pytest.mark.parametrize(
     ("flags", "options", "status"),
     [
-        ((), {}, 0),
-        (("--reading", "windows-observed"), {"reading": "windows-observed"}, 0),
-        (("--evidence",), {"evidence": True}, 0),
+        ((), {}, 3),
+        (("--reading", "windows-observed"), {"reading": "windows-observed"}, 3),
+        (("--evidence",), {"evidence": True}, 3),
         (("--no-assume-failures",), {"assume_failures": False}, 1),
         (("--reading", "mscs-page"), {"reading": "mscs-page"}, 1),
-        (("--reading", "all", "--assume-failures"), {"reading": "all", "assume_failures": True}, 0),
+        (("--reading", "all", "--assume-failures"), {"reading": "all", "assume_failures": True}, 3),
     ],
 )
 def test_library_returns_the_same_report_as_the_command(flags, options, status):
-    """The report names the option whenever it decides the verdict."""
+    """The report names the option whenever it decides whether the rules allow the trace."""
     done = run("check", FAILURE, "--format", "json", *flags)
     report = clusckpt.check(FAILURE, **options)
     (trace,) = report.traces
 
     assert (done.returncode, report.status) == (status, status)
     assert msgspec.json.decode(done.stdout, type=CheckReport) == report
-    assert "assume-failures" in (trace.advice[-1] if status else trace.assumptions[0].text)
+    assert "assume-failures" in (trace.advice[-1] if status == 1 else trace.assumptions[0].text)
 
 
 def test_the_plugin_assumes_failures_only_on_request():

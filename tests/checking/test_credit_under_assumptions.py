@@ -1,4 +1,4 @@
-"""A line that conforms only under an assumption does not test the rule that it would violate."""
+"""A line that is allowed only under an assumption does not test the rule that it would violate."""
 
 import json
 
@@ -41,22 +41,22 @@ def moved(name, *, found):
 
 LOST, KEPT = moved("App", found=1), moved("App", found=2)
 CASES = {
-    "no assumption": (KEPT, 0),
-    "a lost write": (LOST, 3),
-    "read twice": ([*LOST, LOST[-1]], 3),
-    "two lost writes": ([*LOST, *moved("Web", found=1)], 3),
-    "a later line tests it": ([*LOST, *moved("Web", found=2)], 0),
-    "an earlier line tests it": ([*KEPT, *moved("Web", found=1)], 0),
+    "no assumption": (KEPT, True),
+    "a lost write": (LOST, False),
+    "read twice": ([*LOST, LOST[-1]], False),
+    "two lost writes": ([*LOST, *moved("Web", found=1)], False),
+    "a later line tests it": ([*LOST, *moved("Web", found=2)], True),
+    "an earlier line tests it": ([*KEPT, *moved("Web", found=1)], True),
 }
 
 
 @pytest.mark.parametrize("case", CASES)
 def test_a_required_rule_needs_a_line_without_an_assumption(tmp_path, case):
-    lines, status = CASES[case]
+    lines, is_tested = CASES[case]
     trace = tmp_path / "trace.jsonl"
     trace.write_text("\n".join(map(json.dumps, [HEADER, *lines])), encoding="utf-8")
     plain, required = run("check", trace), run("check", "--require", RULE, trace)
 
-    assert (plain.returncode, required.returncode) == (0, status)
-    assert ("but only under" in plain.stdout) == (lines is not KEPT)
-    assert (f"required, but not tested: {RULE}" in required.stdout) == bool(status)
+    assert plain.returncode == required.returncode == (0 if lines is KEPT else 3)
+    assert ("allowed if" in plain.stdout) == (lines is not KEPT)
+    assert (f"required, but not tested: {RULE}" in required.stdout) != is_tested

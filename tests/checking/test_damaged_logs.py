@@ -85,7 +85,7 @@ BOTH_WAYS = pytest.mark.parametrize(("n2", "verdict"), [(KEPT, "conforms"), (LOS
         ("duplicate-stopped", "violates, duplicate"),
         ("mid-run", "violates, no start"),
         ("mixed-time-origins", "violates, times"),
-        ("threads-as-clocks", "conforms, clocks"),
+        ("threads-as-clocks", "undecided, clocks"),
     ],
 )
 def test_small_traces(name, expected):
@@ -143,9 +143,10 @@ def test_corrupt_and_oversized_gzip_are_errors(monkeypatch):
 
     assert "corrupt gzip" in result(HEADER, packed[:-8] + b"1234" + packed[-4:])
     assert "more than 1000 bytes" in result(HEADER, gzip.compress(b" " * 1001))
-    assert result(HEADER, gzip.compress(b" " * 1000)) == "conforms, no events"
+    assert result(HEADER, gzip.compress(b" " * 1000)) == "undecided, no events"
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("unit", [1, 10**3, 10**6, 10**9])
 @pytest.mark.parametrize(("gap", "verdict"), [(2, "conforms"), (100, "violates")])
 def test_unit_of_time_changes_no_verdict(unit, gap, verdict):
@@ -156,8 +157,8 @@ def test_unit_of_time_changes_no_verdict(unit, gap, verdict):
 
 
 def test_doubtful_units_get_a_warning():
-    assert result(HEADER + write(33 * 10**15, 2)) == "conforms, times"
-    assert result(HEADER.replace("0.5", "500") + write(1777636800000, 2)) == "conforms, times"
+    assert result(HEADER + write(33 * 10**15, 2)) == "undecided, times"
+    assert result(HEADER.replace("0.5", "500") + write(1777636800000, 2)) == "undecided, times"
 
 
 @pytest.mark.gate_cases("345")
@@ -294,6 +295,7 @@ def test_a_loggers_field_does_not_replace_ours():
     assert result(HEADER + N1 + write(6, 2, error="x")) == 'f0:5: "error" without "returned"'
 
 
+@pytest.mark.usefixtures("by_the_rules")
 def test_defects_are_named_only_if_they_can_matter():
     three = HEADER.replace('"N2"]', '"N2", "N3"]')
 

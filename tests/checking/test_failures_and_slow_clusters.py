@@ -106,6 +106,7 @@ REQUESTS = [
 ]
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("call", REQUESTS, ids=lambda call: call["call"])
 @pytest.mark.parametrize("times", [{}, {"at": 1, "done": 1}], ids=["in order", "timed"])
 def test_a_refused_request_changes_nothing(call, times):
@@ -137,6 +138,7 @@ def test_a_failed_request_does_not_excuse_an_offline_change(status):
     assert checked(tiny_log(*lines, "9 Started A N1 7")).verdict == "violates"
 
 
+@pytest.mark.usefixtures("by_the_rules")
 def test_a_capture_that_found_the_quorum_full_is_not_overdue():
     full = {"at": 9, "call": "QuorumChange", "quorum": "full"}
     lines = "1 Started A N1", "2 set N1 5", "100 Stopped A N1", "110 Started A N2 1"
@@ -145,6 +147,7 @@ def test_a_capture_that_found_the_quorum_full_is_not_overdue():
     assert checked(tiny_log(*lines, full | {"at": 90})).verdict == "violates"
 
 
+@pytest.mark.usefixtures("by_the_rules")
 def test_status_5_can_still_be_that_of_a_failed_restore():
     deny = {"call": "RegSetKeySecurity", "node": "N1", "key": KEY, "writable": False}
     poll = {"call": "Observe", "observed": {"states": {"A": "Failed"}}}

@@ -337,7 +337,7 @@ def test_a_second_process_logs_a_poll_a_death_a_request_and_a_crash(language, tm
     ]
     assert lines[0]["observed"] == {"states": {"Fax": "Online"}, "owners": {"FAX": "N1"}}
     assert lines[-1]["at"] < lines[0]["at"] < lines[-1]["done"]
-    assert app.check() == "conforms"
+    assert app.check() == "undecided"  # Nothing is read after the write.
 
     monitor.write_text(json.dumps(lines[0] | {"observed": {"owners": {"FAX": "N2"}}}) + "\n")
     app.execute(app.set_up, app.example.splitlines()[-1])

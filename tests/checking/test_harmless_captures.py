@@ -50,6 +50,7 @@ LOGS = {
 }
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("form", [list, with_times])
 @pytest.mark.parametrize(("header", "lines", "status"), LOGS.values(), ids=LOGS)
 def test_only_a_capture_that_replaces_no_data_needs_no_change(header, lines, status, form):

@@ -26,12 +26,13 @@ EXPECTED = {
     "good-crash.operator": "conforms",
     "good-self.application": "conforms",
     "merge.application": "violates",
-    "merge.operator": "violates",
+    "merge.operator": "undecided",  # It has only requests and polls.
     "no-save-at-stop.application": "violates",
     "no-save-at-stop.operator": "conforms",
-    "move-offline-pending": "conforms",
+    "move-offline-pending": "undecided",  # It has no data.
     "skew-concatenated-lost-write": "violates",
 }
+IF_STRICT = EXPECTED | {"merge.operator": "violates"}
 MERGED = [name for name in EXPECTED if "." in name]
 
 KEY, OTHER = "Software\\Acme", "Software\\Other"
@@ -103,7 +104,10 @@ ONLINE = {"call": "OnlineClusterResource", "resource": "R", "returned": 0, "at":
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize("name", EXPECTED)
 def test_recorded_run(name, strict):
-    assert outcome(HISTORIES / f"{name}.jsonl", strict=strict) == EXPECTED[name]
+    assert (
+        outcome(HISTORIES / f"{name}.jsonl", strict=strict)
+        == (IF_STRICT if strict else EXPECTED)[name]
+    )
 
 
 @pytest.mark.parametrize("name", MERGED)
@@ -142,11 +146,11 @@ def test_replay_of_an_iterator_finds_a_later_notation():
 
 
 def test_write_during_a_move_that_returned_997():
-    assert outcome(HISTORIES / "write-during-move.jsonl") == "conforms, pending"
+    assert outcome(HISTORIES / "write-during-move.jsonl") == "undecided, pending"
 
 
 def test_late_capture_after_a_clock_stepped_back():
-    assert outcome(HISTORIES / "time-goes-backwards.jsonl") == "conforms, late capture"
+    assert outcome(HISTORIES / "time-goes-backwards.jsonl") == "undecided, late capture"
 
 
 def test_report_on_a_time_out_points_to_the_unknown_outcome():
@@ -425,6 +429,7 @@ CASES = {
 }
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("lines", "expected"), CASES.values(), ids=CASES)
 def test_small_history(lines, expected):
     assert outcome(trace_of(*lines)) == expected
@@ -479,7 +484,8 @@ def test_missing_events_with_an_unknown_outcome_are_never_a_violation():
 @pytest.mark.parametrize(
     ("observed", "expected"),
     [
-        ({"registry": {"N2": {KEY: {}}}}, "conforms"),
+        ({"registry": {"N2": {KEY: {}}}}, "undecided"),
+        ({"registry": {"N2": {KEY: {}}}, "exact": False}, "conforms"),
         ({"registry": {"N2": {KEY: {}}}, "exact": True}, "violates"),
         ({"registry": {"N2": {KEY: {"v": 1}}}, "exact": True}, "violates"),
         ({"registry": {"N2": {KEY.upper(): {"V": 1, "new": 2}}}, "exact": True}, "conforms"),

@@ -24,6 +24,10 @@ def read(node, value, key=KEY):
     return seen(registry={node: {key: {"Who": value}}})
 
 
+def polled(node, state="Online"):
+    return seen(states={"Agent A": state}, owners={"Pay": node})
+
+
 def timed(*lines):
     return [line | {"at": 100 * n, "done": 100 * n + 1} for n, line in enumerate(lines)]
 
@@ -72,8 +76,9 @@ IN_B = {
         [control("ADD", input="Software"), seen(stored={"Agent A": {"Software": {KEY: WHO_A1}}})],
         3,
     ),
-    "right in its own site": ([move("A1"), read("A1", "A1")], 0),
-    "wrong in its own site": ([move("A1"), read("A1", "B1")], 1),
+    "not polled in its own site": ([move("A1"), read("A1", "A1")], 3),
+    "right in its own site": ([move("A1"), polled("A1"), read("A1", "A1")], 0),
+    "wrong in its own site": ([move("A1"), polled("A1"), read("A1", "B1")], 1),
     "another key": ([read("B1", "A1"), read("B1", "A1", "Own")], 1),
     "another list": ([read("B1", "A1"), seen(checkpoints={"Agent A": []})], 1),
 }
@@ -107,194 +112,50 @@ def test_a_service_on_two_nodes_is_still_a_violation():
 
 @pytest.mark.parametrize(("value", "status"), [("A1", 3), ("B1", 0)])
 def test_a_first_copy_need_not_come_from_the_idle_node(value, status):
-    assert report([ONLINE, move("A1"), read("A1", value)], owner="B1").status == status
+    lines = [ONLINE, move("A1"), polled("A1"), read("A1", value)]
+
+    assert report(lines, owner="B1").status == status
 
 
 def write(node):
     return {"call": "RegSetValueEx", "node": node, "key": KEY, "name": "Who", "value": "new"}
 
 
-ONLY_B_WORKS = seen(states={"Agent A": "Offline", "Agent B": "Online", "Payroll": "Online"})
-IS_ON_B1 = seen(owners={"Pay": "B1"})
-CRASH = {"call": "NodeCrash", "node": "B1"}
-TIMEOUT = {"returned": 1460}
-A_IS_ONLINE = seen(states={"Agent A": "Online"})
-A_IS_OFFLINE = seen(states={"Agent A": "Offline"})
-FAILED_START = ONLINE | {"resource": "Agent A", "returned": 5038}
-STOP = ONLINE | {"call": "OfflineClusterResource"}
-PENDING, IS_ONLINE = {"returned": 997}, seen(states={"Payroll": "Online"})
-AT_HOME = [write("A1"), read("A1", "new")]
+def started(node, second):
+    return {"call": "Started", "resource": "Agent A", "node": node, "at": second}
+
+
 SURVIVES = [write("B1"), move("A1"), read("A1", "new")]
+LOST = [write("B1"), move("A1"), read("A1", "A1")]
+ON_A1, ON_B1 = polled("A1"), polled("B1")
 
 WITHOUT_OWNERS = {
-    "polled": ([ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES], 3),
-    "polled later": ([ONLINE, move("B1"), *SURVIVES, move("B1"), A_IS_OFFLINE], 3),
-    "failed start": ([ONLINE, move("B1"), FAILED_START, *SURVIVES], 3),
-    "polled during a start": ([ONLINE | PENDING, A_IS_OFFLINE, IS_ONLINE, *AT_HOME], 0),
-    "polled during a timed move": (
-        [
-            ONLINE | {"at": 1, "done": 2},
-            move("B1") | {"at": 10, "done": 20},
-            A_IS_OFFLINE | {"at": 15, "done": 15},
-            read("B1", "A1") | {"at": 30, "done": 30},
-        ],
+    "never polled": ([ONLINE, move("B1"), *SURVIVES], 3),
+    "polled on both nodes": ([ONLINE, ON_A1, move("B1"), ON_B1, *SURVIVES], 0),
+    "a loss between such nodes": ([ONLINE, ON_A1, move("B1"), ON_B1, *LOST], 1),
+    "polled at the end": ([ONLINE, move("B1"), *SURVIVES, ON_A1, move("B1"), ON_B1], 0),
+    "polled with times": (timed(ONLINE, ON_A1, move("B1"), ON_B1, *SURVIVES), 0),
+    "polled on one node": ([ONLINE, ON_A1, move("B1"), *SURVIVES], 3),
+    "a loss from the other node": ([ONLINE, ON_A1, move("B1"), *LOST], 3),
+    "polled without the owner": (
+        [ONLINE, ON_A1, move("B1"), seen(states={"Agent A": "Online"}), *SURVIVES],
+        3,
+    ),
+    "polled as offline": ([ONLINE, ON_A1, move("B1"), polled("B1", "Offline"), *SURVIVES], 3),
+    "used only where it was polled": (
+        [ONLINE, ON_A1, write("A1"), move("B1"), move("A1"), read("A1", "new")],
         0,
     ),
-    "polled as a timed move begins": (
-        [
-            ONLINE | {"at": 1, "done": 2},
-            A_IS_OFFLINE | {"at": 9, "done": 15},
-            move("B1") | {"at": 10, "done": 20},
-            write("A1") | {"at": 30, "done": 30},
-        ],
-        0,
-    ),
-    "online at the next poll": (
-        [ONLINE, move("B1"), A_IS_OFFLINE, A_IS_ONLINE, *SURVIVES],
-        0,
-    ),
-    "online after the next move": (
-        [ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES, A_IS_ONLINE],
-        3,
-    ),
-    "polled after a timed move": (
-        timed(ONLINE, move("B1"), A_IS_OFFLINE, *SURVIVES),
-        3,
-    ),
-    "online within a move that is logged at its end": (
-        [
-            ONLINE | {"at": 1, "done": 2},
-            move("B1") | {"at": 10, "done": 20},
-            A_IS_OFFLINE | {"at": 30, "done": 30},
-            write("B1") | {"at": 40, "done": 40},
-            A_IS_ONLINE | {"at": 49, "done": 55},
-            move("A1") | {"at": 50, "done": 60},
-            read("A1", "new") | {"at": 70, "done": 70},
-        ],
-        3,
-    ),
-    "the polls come first in the file": (
-        [
-            A_IS_OFFLINE | {"at": 30, "done": 30},
-            ONLINE | {"at": 1, "done": 2},
-            move("B1") | {"at": 10, "done": 20},
-            write("B1") | {"at": 40, "done": 40},
-        ],
-        3,
-    ),
-    "online after a move with an error": (
-        [ONLINE, move("B1"), A_IS_OFFLINE, write("B1"), move("A1") | TIMEOUT, A_IS_ONLINE],
-        3,
-    ),
-    "polled with its dependent as the move home begins": (
-        [
-            *timed(ONLINE, move("B1"), ONLY_B_WORKS),
-            move("A1") | {"at": 300, "done": 310},
-            ONLY_B_WORKS | {"at": 301, "done": 301},
-            write("A1") | {"at": 400, "done": 400},
-        ],
-        0,
-    ),
-    "the dependent was polled within its start": (
-        [
-            ONLINE | {"at": 1, "done": 9},
-            seen(states={"Payroll": "OnlinePending"}) | {"at": 5, "done": 5},
-            move("B1") | {"at": 10, "done": 20},
-            A_IS_OFFLINE | {"at": 30, "done": 30},
-            write("B1") | {"at": 40, "done": 40},
-        ],
-        3,
-    ),
-    "online after a crash": (
-        [ONLINE, move("B1"), A_IS_OFFLINE, write("B1"), CRASH, A_IS_ONLINE],
-        3,
-    ),
-    "polled in the second in which the move returns": (
-        [
-            ONLINE | {"at": 1, "done": 2},
-            move("B1") | {"at": 10, "done": 20},
-            A_IS_OFFLINE | {"at": 20, "done": 20},
-            write("B1") | {"at": 40, "done": 40},
-        ],
-        3,
-    ),
-    "idle after a refused move home": (
-        [ONLINE, write("A1"), move("B1"), move("A1") | {"returned": 5}, ONLY_B_WORKS],
-        0,
-    ),
-    "idle after a crash of its own node": (
-        [
-            ONLINE,
-            write("A1"),
-            CRASH | {"node": "A1"},
-            ONLY_B_WORKS,
-            IS_ON_B1,
-        ],
-        0,
-    ),
-    "idle after a move that takes place despite an error": (
-        [
-            ONLINE,
-            move("B1") | {"returned": 258},
-            ONLY_B_WORKS,
-            IS_ON_B1,
-            write("B1"),
-        ],
-        3,
-    ),
-    "online on the old node while a move is pending": (
-        [ONLINE, move("B1") | {"returned": 997}, A_IS_ONLINE, ONLY_B_WORKS, IS_ON_B1, write("B1")],
-        3,
-    ),
-    "the old owner is polled while a move is pending": (
-        [
-            *(ONLINE, A_IS_ONLINE, write("A1"), move("B1") | {"returned": 997}),
-            *(seen(owners={"Pay": "A1"}), ONLY_B_WORKS, IS_ON_B1),
-        ],
-        0,
-    ),
-    "polled in full before a pending move home has begun": (
-        [
-            *(ONLINE, move("B1"), write("B1"), move("A1") | {"returned": 997}),
-            seen(**ONLY_B_WORKS["observed"], owners={"Pay": "B1"}),
-            seen(states={"Agent A": "Online"}, owners={"Pay": "A1"}),
-        ],
-        3,
-    ),
-    "stopped for a pending move, after a poll of its dependent": (
-        [
-            *(ONLINE, A_IS_ONLINE, write("A1"), move("B1") | {"returned": 997}),
-            seen(states={"Payroll": "Online"}, owners={"Pay": "A1"}),
-            seen(states={"Agent A": "Offline"}, owners={"Pay": "A1"}),
-            IS_ON_B1,
-        ],
-        0,
-    ),
-    "idle after a move to any other node": (
-        [ONLINE, write("A1"), move(None), ONLY_B_WORKS, move("A1"), read("A1", "new")],
-        0,
-    ),
-    "polled within the time that a crash is given": (
-        [
-            *timed(ONLINE),
-            seen(states={"Payroll": "Online"}, owners={"Pay": "B1"}) | {"at": 90, "done": 90},
-            seen(states={"Agent A": "Offline"}, owners={"Pay": "B1"}) | {"at": 91, "done": 91},
-            CRASH | {"node": "A1", "at": 31, "done": 92},
-            write("B1") | {"at": 200, "done": 200},
-        ],
-        3,
-    ),
-    "slower than its dependent": ([ONLINE, ONLY_B_WORKS, A_IS_ONLINE, *AT_HOME], 0),
-    "never seen idle": ([ONLINE, move("B1"), *SURVIVES], 0),
-    "offline before the start": ([A_IS_OFFLINE, ONLINE, write("A1"), read("A1", "new")], 0),
-    "offline after the stop": ([ONLINE, write("A1"), STOP, A_IS_OFFLINE, read("A1", "new")], 0),
-    "used only at home": (
-        [ONLINE, write("A1"), move("B1"), A_IS_OFFLINE, move("A1"), read("A1", "new")],
+    "started where it is used": (
+        [started("A1", 1), write("A1") | {"at": 2}, read("A1", "new") | {"at": 3}],
         0,
     ),
 }
 
 
 @pytest.mark.parametrize(("lines", "status"), WITHOUT_OWNERS.values(), ids=WITHOUT_OWNERS)
-def test_an_alternative_that_can_run_anywhere_is_idle_where_it_is_seen_so(lines, status):
-    assert report(lines, sites=(None, None)).status == status
+def test_an_alternative_may_be_idle_wherever_no_line_shows_it_online(lines, status):
+    result = report(lines, sites=(None, None))
+
+    assert result.status == status
+    assert ('of the alternative "Agent A"' in str(result)) == (status == 3)

@@ -76,6 +76,7 @@ RAN, KEPT = [FIRST, stopped(5, "A", "N1")], started(402, "A", "N1", Port=9)
 CRASH = {"at": 5, "call": "NodeCrash", "node": "N1"}
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("lines", "verdict"),
     [

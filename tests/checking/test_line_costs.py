@@ -33,6 +33,7 @@ def units(tmp_path, lines):
     return budget.spent
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.gate_cases("backups-300", "open_keys-500", "big_tree")
 @pytest.mark.parametrize("name", ["backups-300", "file_server-200", "open_keys-500", "big_tree"])
 def test_a_legal_trace_with_much_state_passes_in_strict_mode(name):
@@ -152,6 +153,7 @@ def _after_a_crash(seen_later, count=40):
     return [header, start, *writes("N1", "v"), crash, *writes("N2", "w")[:5], *looks]
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("seen_later", "verdict"),
     [
@@ -176,6 +178,6 @@ def test_the_guess_follows_the_later_observations(tmp_path):
 def test_the_benchmark_prints_a_row_for_each_shape(capsys, monkeypatch):
     monkeypatch.setattr(line_costs, "BASE", DATA / "nothing-lost.jsonl")
 
-    assert line_costs.main(["--rounds", "1", "--events", "60", "--scale", "0.05"]) == 0
+    assert line_costs.main(["--rounds", "1", "--events", "400", "--scale", "0.05"]) == 0
     printed = capsys.readouterr().out
     assert all(name in printed for name in line_costs.SHAPES)

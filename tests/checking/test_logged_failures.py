@@ -29,7 +29,7 @@ def entry(resource=None, about=None, number=1024):
 
 
 def test_the_failure_of_another_resource_excuses_nothing():
-    assert verdicts(SAMPLE) == ("conforms", True, "violates")
+    assert verdicts(SAMPLE) == ("undecided", True, "violates")
 
 
 @pytest.mark.parametrize("one_resource", [False, True])
@@ -59,7 +59,7 @@ def test_each_failed_restore_needs_an_event(logged, unrestored, is_excused, one_
     registry = {"N2": {key: {"v": 5} for key in unrestored}}
     lines[-1]["observed"] = {"logged": logged, "registry": registry}
 
-    expected = ("conforms", False, "conforms") if is_excused else ("conforms", True, "violates")
+    expected = ("conforms", False, "conforms") if is_excused else ("undecided", True, "violates")
     assert verdicts(save(tmp_path / "trace.jsonl", [header, *lines])) == expected
 
 

@@ -128,7 +128,7 @@ def test_a_trace_without_events_gets_a_warning(tmp_path):
     text = "the trace has no events; check that the logs are written, and pass them too"
 
     for report in (check(), check(empty)):
-        assert report.status == 0
+        assert report.status == 3
         assert f"warning {HEADER}:1: {text}" in str(report)
     assert check(DATA / "ticks.jsonl").traces[0].warnings == ()
 

@@ -13,6 +13,8 @@ from tests.support.selection import sampled
 from tests.support.simulation.runs import VIEWS, Run
 from tests.support.simulation.stray_writes import PlainLog
 
+pytestmark = pytest.mark.usefixtures("by_the_rules")
+
 NOTE = re.compile(r"lost the write of <trace 1>:(\d+), as <trace 1>:(\d+) shows; that is allowed")
 ONLINE = "1-2 online A 0"
 

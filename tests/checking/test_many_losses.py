@@ -15,6 +15,6 @@ def test_the_count_of_further_losses_says_whether_it_is_complete(deaths, rest):
 
     report = clusckpt.check(tiny_log(*lines), strict=True, other_readings=False)
 
-    assert report.passed
+    assert report.traces[0].verdict == "undecided"  # No write has survived.
     assert str(report).count("lost 1 write") == 10
     assert rest in str(report)

@@ -1,4 +1,4 @@
-"""A pass says which of Microsoft's rules it tested, and which option would be stricter."""
+"""A report says which of Microsoft's rules it tested, and which option would be stricter."""
 
 import json
 from html import unescape
@@ -16,39 +16,39 @@ CORRECT = DOCS / "examples" / "seven-rules" / "correct"
 FORMATS = pytest.mark.parametrize("form", ["text", "junit", "html"])
 
 
-def passing_report(*arguments):
+def report_of(*arguments, status=0):
     done = run("check", *arguments)
-    assert done.returncode == 0
+    assert done.returncode == status
     return unwrapped(unescape(done.stdout))
 
 
 @FORMATS
-def test_a_pass_under_an_assumption_names_strict(form):
-    text = passing_report(DATA / "no-restore.jsonl", "--format", form)
+def test_a_log_that_needs_an_assumption_gets_advice_and_no_credit(form):
+    text = report_of(DATA / "no-restore.jsonl", "--format", form, status=3)
 
-    assert_facts(text, "use --strict", "Microsoft's rules tested: none")
+    assert_facts(text, "to decide, record", "Microsoft's rules tested: none")
 
 
 def test_an_outright_pass_lists_the_rules_by_number_and_needs_no_option():
-    text = passing_report(CORRECT / "3-restore.jsonl")
+    text = report_of(CORRECT / "3-restore.jsonl")
 
     assert "restore (rule 3)" in text
     assert " --" not in text
 
 
 def test_a_pass_says_how_rule_7_was_tested():
-    text = passing_report(CORRECT / "7-control-codes.jsonl")
+    text = report_of(CORRECT / "7-control-codes.jsonl")
 
     assert_facts(text, "control codes (rule 7)", "only through the resource's state")
 
 
 def test_a_pass_under_some_readings_lists_the_rules_too():
-    assert "Microsoft's rules" in passing_report(DATA / "stale-copy.jsonl", "--reading", "all")
+    assert "Microsoft's rules" in report_of(DATA / "stale-copy.jsonl", "--reading", "all")
 
 
 def test_a_lagging_copy_gets_a_remark_and_the_same_verdict_line():
     path = DATA / "stale-copy.jsonl"
-    text = passing_report("--strict", path)
+    text = report_of("--strict", path)
 
     assert text.startswith(f"conforms {path} (3 events, windows-observed) ")
     assert_facts(text, f"write at {path}:3", "default reading allows", "--reading mscs-page")
@@ -87,14 +87,14 @@ ADD = {
 def test_the_remark_appears_if_the_named_reading_rejects_the_copy(tmp_path, lines, lags):
     path = trace_file(tmp_path, online(), *lines)
 
-    assert ("--reading mscs-page" in passing_report("--strict", path)) is lags
+    assert ("--reading mscs-page" in report_of("--strict", path)) is lags
     assert run("check", "--strict", "--reading", "mscs-page", path).returncode == int(lags)
 
 
 def test_an_overdue_copy_is_excused_by_the_assumption_and_not_by_the_reading(tmp_path):
-    text = passing_report(trace_file(tmp_path, online(997), write(2), DELAY, stored(1)))
+    text = report_of(trace_file(tmp_path, online(997), write(2), DELAY, stored(1)), status=3)
 
-    assert "--strict" in text
+    assert "allowed if R was still pending" in text
     assert "--reading" not in text
 
 
@@ -122,5 +122,5 @@ def test_no_loss_is_claimed_that_a_later_read_refutes(tmp_path, lines, is_lost):
 
     trace = only(path)
 
-    assert trace.verdict == "conforms"
+    assert trace.verdict == ("conforms" if lines[0] == read(100) else "undecided")
     assert sum("A0 lost v = 1 " in text for text in trace.advice) == int(is_lost)

@@ -228,6 +228,7 @@ def test_an_assumed_failure_explains_the_error_of_its_call(call, state, verdict)
     """Without the assumption, nothing made the resource fail."""
     started = [{"call": "OnlineClusterResource", "resource": "R", "returned": 0}] * (call is MOVE)
     seen = {"states": {"R": state}, "owners": {"G": call.get("node", "N1")}}
+    seen |= {"registry": {"N1": {"Software\\Other": None}}}
     trace = _trace(*started, call | {"returned": 5038, "observed": seen})
 
     for route in (by_library, by_plugin):

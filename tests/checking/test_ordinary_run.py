@@ -1,4 +1,4 @@
-"""A trace passes outright only if the ordinary run explains it. The results are model-labelled."""
+"""A trace passes only if the ordinary run explains it. The results are model-labelled."""
 
 from pathlib import Path
 from unittest.mock import Mock
@@ -29,18 +29,17 @@ CONDITIONAL = {
     "lost-write-8": ("pending", "R0 was still pending after line 2", 12),
     "lost-write-12": ("pending", "R0 was still pending after line 2", 16),
     "no-delay-crash": ("late capture", "a change was not captured in 24 hours", 4),
-    "missing-ownership-stale": ("unlogged events", "an unlogged event, just before line 10", 10),
 }
 
 
 @pytest.mark.parametrize("name", CONDITIONAL)
-def test_pass_outside_the_ordinary_run_is_conditional(name):
+def test_a_trace_outside_the_ordinary_run_is_undecided(name):
     """The assumption names the cause, and the line that strict mode rejects."""
     kind, cause, line = CONDITIONAL[name]
     report, strict = only(DATA / f"{name}.jsonl"), only(DATA / f"{name}.jsonl", strict=True)
 
     (assumption,) = report.assumptions
-    assert (report.verdict, assumption.kind) == ("conforms", kind)
+    assert (report.verdict, assumption.kind) == ("undecided", kind)
     assert assumption.text.startswith(cause)
     assert (strict.verdict, strict.violations[0].line) == ("violates", line)
     assert f"otherwise line {line} violates {strict.violations[0].rule}" in assumption.text
@@ -48,18 +47,18 @@ def test_pass_outside_the_ordinary_run_is_conditional(name):
 
 
 @pytest.mark.parametrize("form", ["text", "junit", "html"])
-def test_every_format_says_that_a_pass_is_conditional(form):
+def test_every_format_says_what_would_allow_a_trace(form):
     """Strict mode then fails in each."""
     path = DATA / "crash-lost-write.jsonl"
     result, strict = (run("check", path, "--format", form, *more) for more in ([], ["--strict"]))
 
-    assert (result.returncode, strict.returncode) == (0, 1)
-    assert "but only under an assumption" in result.stdout
+    assert (result.returncode, strict.returncode) == (3, 1)
+    assert "R0 had not started again after line 3" in result.stdout
     assert "clusckpt check --strict" in strict.stdout
 
 
 def test_assumption_does_not_depend_on_the_length_or_on_finding_a_cause():
-    """No cause is searched for in a long trace, and the pass is still conditional."""
+    """No cause is searched for in a long trace, which still needs an assumption."""
     trace = load_trace(DATA / "crash-lost-write.jsonl")
     filler = [TraceLine(0, RegSetValueEx("N1", "Software\\Other", "n", 1))] * causes.MAX_LINES
     lines = [replace(line, number=n) for n, line in enumerate([*filler, *trace.lines], 2)]
@@ -76,7 +75,7 @@ def test_strict_slice_reproduces_the_violation_and_is_no_test_vector(tmp_path):
 
     (written,) = tmp_path.iterdir()
     assert result.returncode == 1
-    assert (check(written).status, check(written, strict=True).status) == (0, 1)
+    assert (check(written).status, check(written, strict=True).status) == (3, 1)
 
 
 def write(value, node="N1", **more):
@@ -135,8 +134,9 @@ QUERY = {
         ([online(at=0), write(2, at=100), write(3, at=200), crash(1, at=201)], ["late capture"]),
     ],
 )
+@pytest.mark.usefixtures("by_the_rules")
 def test_strict_mode_rejects_exactly_the_conditional_passes(tmp_path, lines, kinds):
-    """Each trace conforms."""
+    """The rules allow each trace."""
     path = trace_file(tmp_path, *lines)
     report, strict = only(path), only(path, strict=True)
 
@@ -146,6 +146,7 @@ def test_strict_mode_rejects_exactly_the_conditional_passes(tmp_path, lines, kin
     assert not strict.assumptions
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("seconds", "expected"), [(5, "violates"), (600, "conforms")])
 def test_stated_capture_delay_decides(tmp_path, seconds, expected):
     """A bound in the header is a fact, so no assumption is left."""
@@ -164,19 +165,20 @@ def test_stated_capture_delay_proves_nothing_if_writes_are_missing(tmp_path):
     lines = online(at=0), write(2, at=100), crash(1, at=200)
     report = only(trace_file(tmp_path, *lines, capture_delay=5, missing=["registry"]))
 
-    assert report.verdict == "conforms"
+    assert report.verdict == "undecided"
     assert report.assumptions
+    assert 'remove "missing"' in report.decisive
 
 
 def test_trace_past_the_budget_is_undecided_with_the_ordinary_finding():
     """The budget is of work, so the result is the same on every run."""
-    path = DATA.with_name("hard") / "slow-missing-207.jsonl"
+    path = DATA / "lost-write-12.jsonl"
 
-    report = only(path, budget=0.03)
+    report = only(path, budget=0.02)
 
     assert report.verdict == "undecided"
-    assert "--budget; in the ordinary run, line 24 violates" in report.decisive
-    assert only(path, budget=0.03) == report
+    assert "--budget; in the ordinary run, line 16 violates" in report.decisive
+    assert only(path, budget=0.02) == report
     assert only(path, budget=1e-6, strict=True).verdict == "undecided"
 
 
@@ -201,11 +203,13 @@ def test_violation_fits_on_one_screen(tmp_path):
     assert [violation.line for violation in report.violations] == [5]
 
 
-def test_diagnosis_agrees_with_an_assumed_crash():
-    """The loss shows only at the move after the crash."""
-    steps = "\n".join(only(DATA / "missing-ownership-stale.jsonl").recovery)
+def test_a_loss_that_needs_an_unlogged_crash_is_undecided():
+    """Strict mode takes the log as complete."""
+    path = DATA / "missing-ownership-stale.jsonl"
+    strict = only(path, strict=True)
 
-    assert "The node crashed within seconds of the change" in steps
+    assert only(path).decisive.startswith("line 10 needs an event that the log omits")
+    assert (strict.verdict, strict.violations[0].line) == ("violates", 10)
 
 
 def test_error_in_the_assumptions_gives_no_pass(monkeypatch):
@@ -221,7 +225,7 @@ def test_error_in_the_assumptions_gives_no_pass(monkeypatch):
 
 def test_error_in_another_part_is_reported_and_raises_in_these_tests(tmp_path, monkeypatch):
     """The first line is then not that of a plain pass."""
-    path = trace_file(tmp_path, online())
+    path = trace_file(tmp_path, online(), write(2), move(seen(2)))
     monkeypatch.setattr(verdict, "basis_of", Mock(side_effect=KeyError("planted")))
     with pytest.raises(KeyError):
         check(path)

@@ -28,9 +28,10 @@ def compare(name, seed):
     assert strict.verdict == ("conforms" if is_unconditional else "violates")
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.gate_cases("*-2")
 @pytest.mark.parametrize("seed", range(4))
 @pytest.mark.parametrize("name", READINGS)
 def test_strict_mode_passes_exactly_the_unconditional_passes(name, seed):
-    """The default verdict stays that of the reference follower."""
+    """The verdict of the rules stays that of the reference follower."""
     compare(name, seed)

@@ -87,11 +87,13 @@ def test_a_random_trace_passes_in_python_and_from_a_file(reading, seed, tmp_path
 
 def with_unsaved_keys(reading="mscs-page"):
     cluster = clusckpt.ReferenceCluster(
-        resources={"A": []}, containers={"A": [BOX]}, reading=reading
+        resources={"A": [KEY]}, containers={"A": [BOX]}, reading=reading
     )
     cluster.online("A")
     cluster.generate_keys("N1", BOX, "rotated")
     cluster.move("A", "N2")
+    cluster.set_value("N2", KEY, "v", 2)  # A trace must show a write that survives.
+    cluster.move("A", "N1")
     return cluster
 
 

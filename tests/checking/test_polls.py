@@ -12,6 +12,8 @@ from clusckpt_spec.formats.trace import Trace
 from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import tiny_log
 
+pytestmark = pytest.mark.usefixtures("by_the_rules")
+
 DATA = Path(__file__).parents[1] / "data" / "polls"
 LOGS = sorted([*DATA.glob("cases/*"), *DATA.glob("corrected/*"), *DATA.glob("keep/**/*.jsonl")])
 

@@ -23,6 +23,7 @@ def checked(trace, setting, **options):
     return report.status, " ".join(str(report).split())
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.gate_cases("A4 at*", "A7*", "A9*", "A24*", "A29*", "A32*", "exclude*", "most*")
 @pytest.mark.parametrize("setting", HISTORIES)
 def test_a_history_that_tells_a_choice_from_the_default(setting):
@@ -113,6 +114,7 @@ def test_a_write_that_shows_the_stop_itself_is_not_lost_in_a_pass():
     assert checked(tiny_log(*lines), "A3 captured", strict=True)[0] == 3
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     "lines",
     [
@@ -180,6 +182,7 @@ def test_a_read_that_leaves_out_a_lost_value_violates_beside_an_excluded_key(fla
     assert checked(tiny_log("1 Started A N1", *lines), "exclude-keys")[0] == 1
 
 
+@pytest.mark.usefixtures("by_the_rules")
 def test_one_path_in_two_views_is_checked_if_copies_are_sent_at_once():
     beta = "Software\\Beta"
     other_view = control(3, "ADD", beta) | {

@@ -26,6 +26,7 @@ RESTORE = RuleID.RESTORE_BEFORE_ONLINE
 CLUSTER = SmallCluster(resources={"R": [KEY]})
 START = {"call": "OnlineClusterResource", "resource": "R", "returned": 0}
 WRITE = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "name": "Port", "value": 2}
+READ = {"call": "Observe", "observed": {"registry": {"N1": {KEY: {}}}}}
 
 
 def moved(tree, **flags):
@@ -134,30 +135,31 @@ def test_a_root_that_was_added_in_the_32_bit_view_counts(save):
 
 @pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
 def test_every_format_says_what_to_log(save, form):
-    plain = run("check", save(), "--format", form)
-    result = run("check", save(), "--format", form, "--require", RESTORE)
+    path = save(START, READ)
+    plain = run("check", path, "--format", form)
+    result = run("check", path, "--format", form, "--require", RESTORE)
 
     assert (plain.returncode, result.returncode) == (0, 3)
     assert_facts(unwrapped(result.stdout), RESTORE, "start on another node", "whole_tree")
 
 
-def test_junit_skips_a_trace_that_tested_nothing_and_has_an_error_for_the_rule(save):
-    paths = save(WRITE), save(START, name="started.jsonl")
+def test_junit_skips_a_pass_that_tested_no_rule_and_has_an_error_for_the_rule(save):
+    paths = save(READ), save(START, READ, name="started.jsonl"), save(WRITE, name="unread.jsonl")
     text = run("check", *paths, "--format", "junit", "--require", RESTORE).stdout
     cases = ET.fromstring(text).findall("testcase")  # noqa: S314 - our own
 
-    assert [case[0].tag for case in cases] == ["skipped", "system-out", "error"]
+    assert [case[0].tag for case in cases] == ["skipped", "system-out", "error", "error"]
 
 
 @pytest.mark.parametrize(("form", "has_all"), [("junit", False), ("json", True), ("html", True)])
 def test_only_json_and_html_check_a_pass_under_every_reading(save, form, has_all):
-    assert ("kb174070" in run("check", save(START), "--format", form).stdout) == has_all
+    assert ("kb174070" in run("check", save(START, READ), "--format", form).stdout) == has_all
 
 
 @pytest.mark.parametrize(("port", "status"), [(2, 0), (7, 1)])
 def test_one_trace_is_enough_and_a_violation_comes_first(save, port, status):
     other = save(START, WRITE, moved({KEY: {"Port": port}}), name="other.jsonl")
-    report = clusckpt.check(save(START), other, require=[RESTORE], other_readings=False)
+    report = clusckpt.check(save(START, READ), other, require=[RESTORE], other_readings=False)
 
     assert (report.status, report.required_not_tested) == (status, ())
 

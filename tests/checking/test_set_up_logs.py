@@ -51,8 +51,8 @@ def check(tmp_path):
 RESULTS = {
     "failed-delete-hides-lost-write": ["conforms"],
     "observe-with-node": ["conforms"],
-    "shipped-twice": ["conforms", "duplicate"],
-    "signed-dword": ["conforms"],
+    "shipped-twice": ["undecided", "duplicate"],  # Nothing is read after the write.
+    "signed-dword": ["undecided"],  # The same.
     "silent-delete-of-missing-value": ["violates", "no target"],
 }
 
@@ -159,6 +159,7 @@ def test_the_node_of_a_line_names_its_clock(event):
             parsed(*lines, event | {"at": 1, "node": node})
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("node", "verdict"), [("N1", "violates"), ("N2", "conforms")])
 def test_skew_does_not_apply_to_a_read_on_the_node_of_the_write(node, verdict, check):
     read = started(3, Port=1) | {"call": "Observe", "node": node}

@@ -49,6 +49,12 @@ FIRST_VIOLATION = {
 }
 """`test_whole_trees_and_failed_writes.py` has the lost subkeys, once the log shows whole trees."""
 
+UNDECIDED = {
+    "small/crash-after-stopped-logged": "no read shows a write that survived",
+    "small/lost-subkey": "leaves out",
+    "small/threads-as-clocks": "no read shows a write that survived",
+}
+
 DEFECTS = {
     "small/cut-last-line": "cut line",
     "small/duplicate-stopped": "duplicate",
@@ -73,7 +79,9 @@ def text_of(name):
 def test_verdict(name, line, strict):
     report = report_on(name, strict=strict)
 
-    assert (report.verdict, report.assumptions) == ("violates" if line else "conforms", ())
+    verdict = "violates" if line else "undecided" if name in UNDECIDED else "conforms"
+    assert (report.verdict, report.assumptions) == (verdict, ())
+    assert UNDECIDED.get(name, "") in report.decisive
     assert next((violation.line for violation in report.violations), None) == line
     assert next((warning.kind for warning in report.warnings), None) == DEFECTS.get(name)
     assert report.slice is None or len(report.slice.lines) <= 16

@@ -10,5 +10,5 @@ LOG = Path(__file__).parents[1] / "data" / "dependents" / "provider-restarts.jso
 def test_the_stop_of_a_dependent_does_not_explain_a_restart_of_its_provider():
     done = run("check", LOG)
 
-    assert done.returncode == 0
+    assert done.returncode == 3  # Its only write is lost.
     assert "A is taken to have failed on N1" in unwrapped(done.stdout)

@@ -1,4 +1,4 @@
-"""A rule is tested by an observed value, and a pass names the values that were never read."""
+"""A rule is tested by an observed value, and a read must not leave out a written one."""
 
 import json
 from collections import defaultdict
@@ -16,6 +16,7 @@ DATA = Path(__file__).parents[1] / "data" / "tested-values"
 KEY = "Software\\Acme"
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("seeds", [range(100), repeated(range(100, 1000))], ids=["few", "many"])
 def test_only_a_correct_cluster_gets_credit_for_a_rule(seeds, tmp_path):
     found = defaultdict(dict)
@@ -76,14 +77,14 @@ def test_unrelated_writes_before_the_read_keep_the_credit(bug, view, tmp_path):
     assert outcome(scenario.log(bug), rule, tmp_path) != "credit"
 
 
-def advice_on(path):
+def undecided(path):
     report = clusckpt.check(path, other_readings=False)
-    assert report.status == 0
-    return " ".join(report.traces[0].advice)
+    assert report.status == 3
+    return report.traces[0]
 
 
-def test_a_pass_names_a_value_that_no_read_mentions():
-    assert_facts(advice_on(DATA / "lost_value.jsonl"), "1 written value", "Host", "whole_tree")
+def test_the_report_names_a_value_that_no_read_mentions():
+    assert_facts(undecided(DATA / "lost_value.jsonl").decisive, "leaves out", "Host", "whole_tree")
 
 
 WRITE = {"at": 2.5, "node": "N1", "key": KEY}
@@ -94,24 +95,27 @@ READ = {"at": 10, "call": "Observe"}
     ("line", "note"),
     [
         (READ | {"observed": {"registry": {"N2": {KEY: {"HOST": "db"}}}}}, ""),
-        (READ | {"observed": {"registry": {"N2": {KEY: {}}}}}, "1 written value"),
-        (READ | {"at": 2.5, "observed": {"registry": {"N1": {KEY: {"Host": "db"}}}}}, "1 written"),
+        (READ | {"observed": {"registry": {"N2": {KEY: {}}}}}, "before a start;"),
+        (
+            READ | {"at": 2.5, "observed": {"registry": {"N1": {KEY: {"Host": "db"}}}}},
+            "before a start;",
+        ),
         (WRITE | {"call": "RegDeleteValue", "name": "host"}, ""),
-        (WRITE | {"call": "RegSetValueEx", "name": "User", "value": 1}, "2 written values"),
+        (WRITE | {"call": "RegSetValueEx", "name": "User", "value": 1}, "and 1 other value"),
     ],
 )
-def test_the_note_counts_what_had_to_survive_and_was_not_read_afterwards(line, note, tmp_path):
+def test_the_report_counts_what_had_to_survive_and_was_not_read_afterwards(line, note, tmp_path):
     path = tmp_path / "log.jsonl"
     path.write_text(f"{(DATA / 'lost_value.jsonl').read_text()}{json.dumps(line)}\n")
 
-    advice = advice_on(path)
+    (report,) = clusckpt.check(path, other_readings=False).traces
 
-    assert note in advice
-    assert ("never mention" in advice) == bool(note)
+    assert report.verdict == ("undecided" if note else "conforms")
+    assert note in report.decisive
 
 
 def test_a_loss_under_an_assumed_late_capture_is_not_called_early():
-    advice = advice_on(DATA / "lost_delete.jsonl")
+    advice = " ".join(undecided(DATA / "lost_delete.jsonl").advice)
 
     assert "lost 1 write" in advice
     assert "was due" not in advice

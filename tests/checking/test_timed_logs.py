@@ -8,6 +8,8 @@ import clusckpt
 from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import KEY, guard_examples, tiny_log
 
+pytestmark = pytest.mark.usefixtures("by_the_rules")
+
 DATA = Path(__file__).parents[1] / "data" / "logs"
 BOX = "1\\Provider\\Box"
 

@@ -1,4 +1,4 @@
-"""`whole_tree`, the subkeys that a report names as unobserved, and writes that return an error."""
+"""`whole_tree`, reads that leave out a subkey, and writes that return an error."""
 
 import json
 from contextlib import suppress
@@ -55,13 +55,6 @@ def read(tree, **fields):
     }
 
 
-def unobserved(keys):
-    return (
-        f"subkeys that were written but not observed after a restore: {keys}; to detect their "
-        'loss, read the key with all its subkeys and add "whole_tree": true to the observation'
-    )
-
-
 @pytest.fixture
 def check(tmp_path):
     """Return the report on a file, and assert that every other route gives the same verdict."""
@@ -98,7 +91,7 @@ def check(tmp_path):
         ([write(DEEP), call("RegDeleteTree", DEEP)], {DEEP: None}, "violates"),
         ([write(DEEP), call("RegDeleteTree", DEEP)], {SUB: {}}, "conforms"),
         ([write(DEEP), call("RegDeleteTree", SUB)], {DEEP: None}, "conforms"),
-        ([write(SUB, view="32"), write(f"{KEY}2", node="N2")], {}, "conforms"),
+        ([write(SUB, view="32"), write(f"{KEY}2", node="N2"), write(KEY, value=0)], {}, "conforms"),
     ],
 )
 def test_whole_tree(check, writes, tree, verdict):
@@ -138,10 +131,11 @@ def test_slice_and_pseudonyms_keep_the_violation(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("name", "key"),
-    [("small/lost-subkey", "Software\\A\\Sub"), ("runs/bad-prune", "A\\Enabled2269")],
+    ("name", "verdict", "key"),
+    [("small/lost-subkey", "undecided", "Software\\A\\Sub"), ("runs/bad-prune", "conforms", "")],
 )
-def test_lost_subkey_is_named_or_violates(name, key):
+def test_a_lost_subkey_violates_if_the_reads_are_whole_trees(name, verdict, key):
+    """Otherwise only a subkey with a value makes a read ambiguous. `bad-prune` loses empty ones."""
     text = (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
     exact, whole = (
         clusckpt.check(
@@ -152,33 +146,30 @@ def test_lost_subkey_is_named_or_violates(name, key):
         for field in ('"exact"', '"whole_tree"')
     )
 
-    assert (exact.verdict, whole.verdict) == ("conforms", "violates")
-    assert key in exact.advice[-1]
+    assert (exact.verdict, whole.verdict) == (verdict, "violates")
+    assert key in exact.decisive
 
 
 @pytest.mark.parametrize(
-    ("lines", "keys"),
+    ("lines", "key"),
     [
         ([write(SUB), MOVE, read({})], SUB),
         ([write(SUB), MOVE, read({}, exact=True)], SUB),
-        ([write(SUB, observed={"registry": {"N1": {SUB: {"v": 1}}}}), MOVE], SUB),
+        ([write(SUB, observed={"registry": {"N1": {SUB: {"v": 1}}}}), MOVE, read({})], SUB),
         ([write(SUB), MOVE, read({SUB.upper(): {"v": 1}})], None),
+        ([write(SUB), MOVE, read({}, whole_tree=False)], None),
         ([write(SUB, returned="unknown"), MOVE, read({}, whole_tree=True)], None),
-        ([write(SUB)], None),
-        ([write(KEY), write(f"{KEY}2\\Sub"), write(SUB, view="32"), MOVE], None),
-        ([write(DEEP), call("RegDeleteTree", SUB), MOVE], None),
-        ([write(DEEP), call("RegDeleteTree", SUB, returned="unknown"), MOVE], DEEP),
-        ([write(DEEP), call("RegDeleteTree", SUB), write(DEEP), MOVE], DEEP),
-        (
-            [*(write(f"{SUB}{n}") for n in range(300)), MOVE],
-            ", ".join(f"{SUB}{n}" for n in range(5)) + " and 295 more",
-        ),
+        ([write(KEY, value=0), write(f"{KEY}2\\Sub"), write(SUB, view="32"), MOVE, read({})], None),
+        ([write(DEEP), call("RegDeleteTree", SUB), MOVE, read({})], None),
+        ([write(DEEP), call("RegDeleteTree", SUB), write(DEEP), MOVE, read({})], DEEP),
+        ([*(write(f"{SUB}{n}") for n in range(30)), MOVE, read({})], "and 29 other values"),
     ],
 )
-def test_unobserved_subkeys(check, lines, keys):
+def test_a_read_that_leaves_out_a_subkey_is_undecided(check, lines, key):
     report = check(text_of(*lines))
 
-    assert (report.verdict, report.advice) == ("conforms", (unobserved(keys),) if keys else ())
+    assert (report.verdict, report.advice) == ("undecided" if key else "conforms", ())
+    assert not key or f"{key}," in report.decisive.replace(";", ",")
 
 
 @pytest.mark.gate_cases("*-header0", "line1-*")
@@ -199,7 +190,9 @@ def test_failed_write_changes_nothing(check, header, line, effect):
     assert (report.verdict, report.assumptions) == ("conforms", ())
     assert report.advice == ("the write of line 3 failed, and so tested no capture",)
     assert "CKPT-CAPTURE-ONLINE" not in report.rests_on.rules
-    assert check(text_of(line, MOVE, read(effect), **header)).verdict == "violates"
+    # With missing events, only a value that nobody wrote is a certain violation.
+    verdict = "undecided" if "missing" in header and "value" not in line else "violates"
+    assert check(text_of(line, MOVE, read(effect), **header)).verdict == verdict
 
 
 @pytest.mark.parametrize(("value", "verdict"), [(0, "conforms"), (1, "violates")])
@@ -211,7 +204,9 @@ def test_observation_of_a_failed_write_is_checked(check, value, verdict):
 
 @pytest.mark.parametrize(("name", "verdict"), [("v", "violates"), ("other", "conforms")])
 def test_deletion_that_finds_nothing_asserts_absence(check, name, verdict):
-    assert check(text_of(call("RegDeleteValue", KEY, name=name, returned=2))).verdict == verdict
+    deletion = call("RegDeleteValue", KEY, name=name, returned=2)
+
+    assert check(text_of(deletion, MOVE, read({}))).verdict == verdict
 
 
 @pytest.mark.parametrize(

@@ -13,6 +13,7 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli.app import app
 from clusckpt.oracle.explanation import basis
 from clusckpt_spec.formats.check import CheckReport
+from tests.support.by_the_rules import without_doubts
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
 from tests.support.releases.stored import has_all
@@ -89,9 +90,15 @@ def test_violation_notes_that_ms_cmrp_would_allow_it() -> None:
     assert "  note     ms-cmrp would allow it, but the default reading does not\n" in (
         result.stdout
     )
-    assert _run(LOST, "--reading", "all").stdout.startswith(
-        "allowed only under readings {ms-cmrp} "
-    )
+
+
+def test_a_loss_that_only_some_readings_allow() -> None:
+    """That verdict is a pass, so a trace with nothing but the loss is undecided."""
+    assert _run(LOST, "--reading", "all").stdout.startswith("undecided ")
+    with without_doubts():
+        assert _run(LOST, "--reading", "all").stdout.startswith(
+            "allowed only under readings {ms-cmrp} "
+        )
 
 
 @pytest.mark.parametrize("lines_before", [0, 60])
@@ -176,12 +183,15 @@ def test_long_trace_without_observations_reports_no_rule_tested(tmp_path: Path) 
     """The trace has 300 writes and no observation."""
     path = _written(tmp_path, *[WRITE] * 300)
 
-    assert "but no rule was tested" in _run(path, "--reading", "mscs-page").stdout
+    assert "rules tested   none; no return value" in _run(path, "--reading", "mscs-page").stdout
 
 
 @pytest.mark.parametrize(
     ("last", "told"),
-    [(WRITE, "but no rule was tested"), (ONLINE, "rules tested   none (the first 6 lines)")],
+    [
+        (WRITE, "rules tested   none; no return value"),
+        (ONLINE, "rules tested   none (the first 6 lines)"),
+    ],
 )
 def test_rule_coverage_past_the_limit_is_reported_as_partial(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, last: dict[str, object], told: str
@@ -221,7 +231,7 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
     (document,) = json.loads(_run(path, "--format", "json").stdout)["traces"]
 
     verdict, tested, unobserved, by_number = _run(path).stdout.splitlines()
-    assert verdict == f"conforms {path} (3 events, windows-observed), but no rule was tested"
+    assert verdict.startswith(f"undecided {path}: no line reads any data after the write of line 3")
     assert_facts(tested, "  rules tested   none", "no return value or observation")
     assert by_number == "  Microsoft's rules tested: none"
     assert_facts(
@@ -235,7 +245,8 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
 
 def test_failed_state_is_treated_as_an_unrelated_failure(tmp_path: Path) -> None:
     """The trace does not need to record the failure event."""
-    path = _written(tmp_path, ONLINE | {"observed": {"states": {"Probe App": "Failed"}}})
+    seen = {"states": {"Probe App": "Failed"}, "registry": {"NODE-C": {"Software\\Other": None}}}
+    path = _written(tmp_path, ONLINE | {"observed": seen})
     result = _run(path)
 
     assert result.exit_code == 0

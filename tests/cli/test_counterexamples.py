@@ -13,6 +13,7 @@ def _run(*arguments: str) -> tuple[int, str]:
     return result.exit_code, result.output
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_each_trace_is_allowed_under_its_reading(tmp_path: Path) -> None:
     """Each trace file is named after its reading and its rule."""

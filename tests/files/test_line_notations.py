@@ -10,6 +10,7 @@ from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.explanation.initial_values import header_hint
+from clusckpt.pytest_plugin import CheckpointOracle
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.values import RawValue
@@ -108,14 +109,15 @@ def test_the_schema_allows_the_notations():
     assert not validator.is_valid(WRITE | {"value": [1]})
 
 
-def test_the_plugin_accepts_the_notations(checkpoint_oracle):
+def test_the_plugin_accepts_the_notations():
     """`saw` takes a datetime, a tuple and `extra`."""
-    checkpoint_oracle.begin(parsed().header)
+    oracle = CheckpointOracle()
+    oracle.begin(parsed().header)
     at = datetime(2024, 5, 1, 12, tzinfo=UTC)
-    checkpoint_oracle.saw(
+    oracle.saw(
         "RegSetValueEx", node="N1", key=KEY, name="v", value=("a",), returned=0, at=at, extra=[7]
     )
-    (line,) = checkpoint_oracle.trace.lines
+    (line,) = oracle.trace.lines
 
     assert (line.at, line.extra, line.event.value.type) == (1714564800, [7], "REG_MULTI_SZ")
 

@@ -555,6 +555,7 @@ FORBIDDEN = {
 }
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("name", ALLOWED)
 def test_an_outcome_that_the_text_allows_passes_without_an_assumption(name):
     assert is_accepted(ALLOWED[name])
@@ -567,6 +568,7 @@ def test_an_outcome_that_the_text_forbids_is_rejected_at_its_line(name):
     assert not is_accepted(FORBIDDEN[name])
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [

@@ -10,7 +10,6 @@ from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.factored.pace import Unfinished
 from clusckpt.oracle.following.follower import Follower
-from clusckpt.oracle.following.missing.exhaustive import shortest_run
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt.oracle.following.ordinary.unfinished import unfinished_work
 from clusckpt_model.names import fold
@@ -31,6 +30,8 @@ from clusckpt_spec.formats.trace import (
     TraceLine,
 )
 from tests.support.selection import sampled
+
+pytestmark = pytest.mark.usefixtures("by_the_rules")
 
 HISTORIES = Path(__file__).parents[1] / "data" / "histories"
 RULES = WINDOWS_OBSERVED_RULES
@@ -188,7 +189,6 @@ def test_only_997_leaves_the_group_on_the_old_node(returned, seen):
 
     assert verdict(checked) == (OUTRIGHT if is_allowed else VIOLATES)
     assert (explicit.kind is VerdictKind.CONFORMS) is is_allowed
-    assert (shortest_run(checked.header, checked.lines, RULES) is not None) is is_allowed
 
 
 @pytest.mark.parametrize("settled", [False, True])
@@ -206,7 +206,6 @@ def test_a_settled_header_rules_out_a_slow_move():
 
     assert verdicts(checked) == (VIOLATES, VIOLATES)
     assert Follower(checked.header, RULES).follow_all(checked.lines).kind is VerdictKind.VIOLATES
-    assert shortest_run(checked.header, checked.lines, RULES) is None
 
 
 def test_online_alone_does_not_hold_a_resource_on_the_old_node():

@@ -14,8 +14,8 @@ DATA = Path(__file__).parents[1] / "data" / "pictures"
 
 
 @cache
-def page_of(path):
-    return run("check", path, "--format", "html").stdout
+def page_of(path, *options):
+    return run("check", path, *options, "--format", "html").stdout
 
 
 def transfers_in(page):
@@ -58,7 +58,7 @@ def test_a_duration_stays_on_one_line_with_its_unit():
 
 
 def test_the_banner_begins_with_the_plain_sentence():
-    page = page_of(DATA / "lost-port.jsonl")
+    page = page_of(DATA / "lost-port.jsonl", "--strict")
 
     _, sentence, rules = HtmlReader(re.search(r'(?s)<p class="verdict.*?</p>', page)[0]).text
 

@@ -5,6 +5,7 @@ from enum import StrEnum
 from random import Random
 
 import pytest
+from clusckpt.pytest_plugin.survival import Reason
 
 from clusckpt import ReferenceCluster
 from clusckpt.pytest_plugin import SmallCluster

@@ -96,7 +96,7 @@ def test_status_and_advice_of_a_review(files, status, advice):
         ("review 14-cluster-exe.txt", 3, "encrypted passwords"),
         ("review 15-separator.yaml", 1, "has a backslash"),
         ("check 08-event-names-container.jsonl", 2, r"Type\Name\Key"),
-        ("check 13-missing-provider.jsonl", 0, "taken as refused"),
+        ("check 13-missing-provider.jsonl", 3, "taken as refused"),  # It has no data.
         ("check 13-other-rsa-provider.jsonl", 1, "NTE_BAD_KEYSET"),  # a stated limit
     ],
 )

@@ -161,4 +161,4 @@ def test_doubled_carriage_returns_hide_no_finding():
 
 
 def test_lone_carriage_returns_hide_no_violation():
-    assert run("check", edited("lone-cr.jsonl", "\n", "\r")).returncode == 1
+    assert run("check", "--strict", edited("lone-cr.jsonl", "\n", "\r")).returncode == 1

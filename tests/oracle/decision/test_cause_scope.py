@@ -13,5 +13,5 @@ def test_a_later_pause_does_not_change_the_reported_capture_delay(tmp_path):
     report = only(trace_file(tmp_path, online(), write, crash, *reads))
 
     (assumption,) = report.assumptions
-    assert (report.verdict, assumption.kind, assumption.line) == ("conforms", "late capture", 5)
+    assert (report.verdict, assumption.kind, assumption.line) == ("undecided", "late capture", 5)
     assert "not captured in 60 minutes" in assumption.text

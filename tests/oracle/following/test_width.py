@@ -65,7 +65,7 @@ def test_the_explanation_comes_from_an_accepted_run():
     """The write landed while the online was pending; no restore failed."""
     output = check(KIT / "43-old-value-conforms.jsonl", "--diagnose")
 
-    assert output.startswith("conforms")
+    assert output.startswith("undecided")
     assert "changed while the resource was pending" in output
     assert "could not restore" not in output
 
@@ -107,6 +107,7 @@ def test_many_nested_roots_are_decided(tmp_path, legal):
     assert output.startswith("conforms" if legal else "violates")
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("value", "expected"), [(0, "conforms"), (7, "conforms"), (9999, "violates")]
 )

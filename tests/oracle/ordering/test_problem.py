@@ -23,6 +23,7 @@ def test_only_an_entry_about_the_checkpoint_excuses_a_failed_restore(entry, verd
     assert only(log, strict=True).verdict == verdict
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("quorum", "verdict"), [("full", "conforms"), ("online", "violates")])
 def test_a_full_quorum_excuses_a_lost_save(quorum, verdict):
     change = {"at": 2, "done": 2, "call": "QuorumChange", "quorum": quorum}
@@ -31,6 +32,7 @@ def test_a_full_quorum_excuses_a_lost_save(quorum, verdict):
     assert only(log, strict=True).verdict == verdict
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("skew", "verdict"), [(5, "conforms"), (0, "violates")])
 def test_the_capture_delay_allows_for_the_skew(skew, verdict):
     crash = {"at": 65, "done": 65, "call": "NodeCrash", "node": "N1", "clock": "N2"}
@@ -45,4 +47,5 @@ def test_a_resource_without_a_log_may_be_slow_beside_one_that_has_a_log():
     log = tiny_log("1 Started A N1", "2 online B", "300 set N2 5", "301 read N2 2")
 
     assert only(log, strict=True).verdict == "violates"
-    assert only(log).verdict == "conforms"
+    assert only(log).verdict == "undecided"
+    assert only(log).assumptions

@@ -44,6 +44,7 @@ STORIES = {
 }
 
 
+@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("lines", "allowed", "forbidden"), STORIES.values(), ids=STORIES)
 def test_step_is_taken_as_the_hidden_step_that_it_names(lines, allowed, forbidden):
     logs = (tiny_log(*START, *lines, last, cluster=PREFERS_N2) for last in (allowed, forbidden))

@@ -128,7 +128,7 @@ def big_tree(size):
         line = cluster.write()
         if number % 400 == 398:
             node = cluster.owner
-            seen = cluster.arrival(["Software\\App\\Fixed"])
+            seen = cluster.arrival(["Software\\App\\Fixed"]) | {"whole_tree": False}
             line = {"call": "NodeCrash", "node": node, "observed": seen}
         elif number % 400 == 399:
             line = {"call": "NodeJoin", "node": cluster.other}

@@ -12,6 +12,7 @@ from collections import Counter
 from pathlib import Path
 
 import clusckpt
+from tests.support.by_the_rules import without_doubts
 from tests.support.oracle.simulator import FAILED, OFFLINE, ONLINE, STYLES, Run, simulate
 
 PENDING_TEXT = r"\b(R\d+) was still pending"
@@ -20,16 +21,19 @@ VERDICTS = ("unconditional", "conditional", "violates", "undecided")
 
 
 def check(run, folder, **options):
-    """Return the oracle's report on a run."""
+    """Return the oracle's report on whether the rules allow a run."""
     path = Path(folder) / f"{run.seed}.jsonl"
     path.write_text(run.text(), encoding="utf-8")
-    return clusckpt.check(path, other_readings=False, **options).traces[0]
+    with without_doubts():
+        return clusckpt.check(path, other_readings=False, **options).traces[0]
 
 
 def classify(report):
     """Return one of `VERDICTS`."""
     if report.verdict == "conforms":
         return "conditional" if report.assumptions else "unconditional"
+    if "needs an event that the log omits" in report.decisive:
+        return "conditional"
     return "violates" if report.verdict == "violates" else "undecided"
 
 
