@@ -107,7 +107,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         errors=errors_so_far(),
         differences=review.given.differences,
         cautions=(*review.cautions, *cautions),
-        checkpoints=tuple(checkpoints_in(review.given.cluster)),
+        checkpoints=tuple(checkpoints_in((review.real or review).given.cluster)),
         has_pseudonyms=review.options.has_pseudonyms,
     )
 

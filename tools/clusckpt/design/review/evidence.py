@@ -1,15 +1,17 @@
 """Warnings from evidence about the running cluster: logs, saved checkpoints, registry contents."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+from itertools import product
 from typing import Final
 
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.coverage.gaps import Gap
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.importers.facts import Sighting, SightingKind, StartOrStop
-from clusckpt_model.names import fold, is_under
+from clusckpt_model.names import Folded, fold, is_under
 from clusckpt_model.placement import reachable, sets_of_alternatives
-from clusckpt_spec.formats.cluster import Resource
+from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import Failover, ReviewDocument
 
 FAILED_RESTORE = AdviceText(
@@ -177,42 +179,47 @@ def _place(sighting: Sighting) -> str:
 
 def _overwritten_edits(given: ReviewInput, *, only_after_stop: bool = False) -> Iterator[str]:
     """Yield the checkpoints that a script restores over its own edits."""
-    for edit in (edit for facts in given.facts for edit in facts.early_edits):
-        for resource in given.cluster.resources:
-            start = StartOrStop(is_start=True, resource=edit.resource, group=edit.group)
-            roots = [
-                own.key for own in resource.registry_checkpoints if is_under(own.key, edit.key)
-            ]
-            if roots and _names(start, resource):
-                before, after = (
-                    _steps_of(resource, own, given) for own in (edit.before, edit.after)
-                )
-                is_stopped = bool(before) and not before[-1].is_start
-                # A stop after the edit saves it, and an earlier start has been reported.
-                if is_stopped or not (only_after_stop or after):
-                    yield from (f"{resource.name}: {key}" for key in roots)
+    edits = [edit for facts in given.facts for edit in facts.early_edits if not edit.recreated]
+    needs = _needed_resources(given.cluster) if edits else {}
+    for edit, resource in product(edits, given.cluster.resources):
+        roots = [own.key for own in resource.registry_checkpoints if is_under(own.key, edit.key)]
+        if not roots:
+            continue
+        start = StartOrStop(is_start=True, resource=edit.resource, group=edit.group)
+        affects = partial(_may_affect, resource, needs)
+        before = [*filter(affects, edit.before)]
+        after = [*filter(affects, edit.after)]
+        stop = before[-1] if before and not before[-1].is_start else None
+        if stop and not _is_unclear(stop):
+            is_lost = affects(start)
+        else:
+            # A stop after the edit saves it, and an earlier start has been reported.
+            is_lost = affects(start) and not (_is_unclear(start) or after)
+            is_lost &= bool(stop) or not only_after_stop
+        if is_lost:
+            yield from (f"{resource.name}: {key}" for key in roots)
 
 
-def _names(step: StartOrStop, resource: Resource) -> bool:
-    return fold(step.resource) == fold(resource.name) or fold(step.group) == fold(resource.group)
-
-
-def _steps_of(
-    resource: Resource, steps: Iterable[StartOrStop], given: ReviewInput
-) -> list[StartOrStop]:
-    """Return the steps that may start or stop a resource. It stops with each of its providers."""
+def _needed_resources(cluster: Cluster) -> dict[Folded, set[Folded]]:
+    """Return each resource with those without which it cannot run, including itself."""
     providers = {
         fold(own.name): [] if sets_of_alternatives(own) else [*map(fold, own.dependencies)]
-        for own in given.cluster.resources
+        for own in cluster.resources
     }
-    needed = reachable([fold(resource.name)], providers)
-    return [
-        step
-        for step in steps
-        if _names(step, resource)
-        or not (step.resource or step.group)
-        or (not step.is_start and fold(step.resource) in needed)
-    ]
+    return {name: reachable([name], providers) for name in providers}
+
+
+def _is_unclear(step: StartOrStop) -> bool:
+    return not (step.resource or step.group)
+
+
+def _may_affect(resource: Resource, needs: Mapping[Folded, set[Folded]], step: StartOrStop) -> bool:
+    """A start also starts the providers of its resource, and a stop also stops the dependents."""
+    if _is_unclear(step) or fold(step.group) == fold(resource.group):
+        return True
+    if step.is_start:
+        return fold(resource.name) in needs.get(fold(step.resource), ())
+    return fold(step.resource) in needs[fold(resource.name)]
 
 
 def _recreated_roots(given: ReviewInput) -> Iterator[str]:

@@ -5,7 +5,7 @@ makes a conflict live. The failure of two nodes is listed only if it makes a con
 neither single failure does.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, date, datetime
 from itertools import combinations
@@ -281,10 +281,10 @@ def _with_versions(union: Review, given: ReviewInput, versions: Versions) -> Rev
     ended = _ended_by_script(findings, real_findings)
     remaining = {part.fingerprint for f in findings if f.conflicts for part in f.real_parts}
     before_script = [ended_by_script(f, is_partial=f.fingerprint in remaining) for f in ended]
-    fingerprints = {finding.fingerprint for finding in ended}
-    findings = most_severe_first(
-        (*ended, *(f for f in findings if not _is_remainder(f, fingerprints)))
-    )
+    # A collision that keeps its fingerprint already has the worst severity of any version.
+    by_fingerprint = {f.fingerprint: f for f in (*findings, *ended)}
+    by_fingerprint |= {f.fingerprint: f for f in findings if f.conflicts}
+    findings = most_severe_first(by_fingerprint.values())
     colliding = {name for finding in ended for name in finding.cause.resources}
     if real.undecided:
         before_script += decided_by_script(findings, union.undecided, real.undecided)
@@ -306,14 +306,6 @@ def _ended_by_script(findings: Iterable[Finding], real: Iterable[Finding]) -> li
         for finding in real
         if not left.issuperset(pair_id(pair) for _, pair in finding.conflicts)
     ]
-
-
-def _is_remainder(finding: Finding, ended: Collection[str]) -> bool:
-    """Return whether a finding has only what is left of some real ones, given by fingerprint."""
-    parts = [part for part in finding.real_parts if part.fingerprint in ended]
-    is_new = finding.proposed or len(parts) < len(finding.real_parts)
-    is_no_worse = any(not is_worse(finding.severity, part.severity) for part in parts)
-    return finding.fingerprint in ended or (is_no_worse and not is_new)
 
 
 def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Unreadable]:

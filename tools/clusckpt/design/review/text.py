@@ -192,7 +192,7 @@ def _headline(review: ReviewDocument) -> str:
         (sum(finding.accepted is not None for finding in review.findings), "accepted", "accepted"),
         (losses, "loss", "losses"),
         (warnings, "warning", "warnings"),
-        (len(review.advice) - warnings, "note", "notes"),
+        (len(review.advice) - losses - warnings, "note", "notes"),
         (len(review.undecided), "pair undecided", "pairs undecided"),
         (len(not_known_names(review)), "resource not proved", "resources not proved"),
         (sum(bool(move.unknown) for move in review.failovers), "move unknown", "moves unknown"),

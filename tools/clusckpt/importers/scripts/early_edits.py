@@ -15,16 +15,16 @@ from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Action, Change, EarlyEdit, StartOrStop
 from clusckpt.importers.powershell.syntax import (
     Script,
-    ancestors,
     arguments_of,
+    is_inside,
     name_of,
-    source_of,
+    piped_into,
     words_of,
 )
 from clusckpt.importers.powershell.values import Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput
-from clusckpt_model.names import is_under
+from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 if TYPE_CHECKING:
@@ -38,7 +38,8 @@ _RECREATES = re.compile(
     r"new-item\s.*-fo|remove-item\s|reg\s+delete\s(?!.*\s/v)",
     re.IGNORECASE | re.DOTALL,
 )
-_TESTS_A_KEY = re.compile(r"if\s*+\([^{]*?(?:test-path|get-item)", re.IGNORECASE)
+_CONDITIONAL = frozenset({"if_statement", "catch_clause"})
+_WHAT_IF = re.compile(r"\s-whatif(?!\S)", re.IGNORECASE)
 _STARTS_OR_STOPS = re.compile(r"(start|stop)-cluster(resource|group)")
 _SIGNATURE = Signature("name wait", "ignorelocked choosebestnode")
 
@@ -53,14 +54,17 @@ def early_edits(
     """
     written: list[tuple[int, str]] = []
     recreated: list[str] = []
+    tested: set[str] = set()
     places: dict[StartOrStop, int] = {}  # of the latest of each, in that order
     for command in script.commands:
         name = name_of(command)
         evaluator = Evaluator(variables)
+        if name in {"test-path", "get-item"}:
+            tested.update(map(fold, _written_keys(command, evaluator)))
         if _WRITES.fullmatch(name):
             keys = [*_written_keys(command, evaluator)]
             written += ((command.start_byte, key) for key in keys)
-            recreated += keys if keys and _recreates(command) else ()
+            recreated += (key for key in keys if _recreates(command, is_tested=fold(key) in tested))
         for edit in edits.get(command, ()):
             if edit.action is Action.ADD_CHECKPOINT and isinstance(
                 edit.checkpoint, RegistryCheckpoint
@@ -69,7 +73,7 @@ def early_edits(
                 recreated = [key for key in recreated if not is_under(key, edit.checkpoint.key)]
         if step := _start_or_stop(command, evaluator):
             since = places.get(step, -1)
-            if step.is_start and (step.resource or step.group):
+            if step.is_start:
                 for place, key in written:
                     if place > since:
                         before = tuple(other for other, at in places.items() if at < place)
@@ -83,17 +87,24 @@ def early_edits(
 def _start_or_stop(command: Node, evaluator: Evaluator) -> StartOrStop | None:
     if not (action := _STARTS_OR_STOPS.fullmatch(name_of(command))):
         return None
-    target = ""
+    is_start = action[1] == "start"
+    # After `Get-ClusterGroup G1 | Get-ClusterResource`, the command is about the whole group.
+    source: Node | None = command
+    while source is not None and name_of(source) != "get-clustergroup":
+        source = piped_into(source)
+    kind = "group" if source else action[2]
     with suppress(UnclearInput, RecursionError):
-        target = evaluator.resource(command, evaluator.bind(command, _SIGNATURE), "name")
-    return StartOrStop(action[1] == "start", **{action[2]: target})
+        named = source or command
+        target = evaluator.resource(named, evaluator.bind(named, _SIGNATURE), "name")
+        return StartOrStop(is_start, **{kind: target})
+    return StartOrStop(is_start)
 
 
-def _recreates(command: Node) -> bool:
-    conditions = (source_of(node) for node in ancestors(command) if node.type == "if_statement")
+def _recreates(command: Node, *, is_tested: bool) -> bool:
+    """`is_tested` says that the script has asked whether the key exists, to create it if not."""
     text = f"{name_of(command)} {arguments_of(command)}"
-    is_guarded = name_of(command) == "new-item" and any(map(_TESTS_A_KEY.match, conditions))
-    return bool(_RECREATES.match(text)) and not (is_guarded or "-whatif" in text.lower())
+    is_guarded = is_tested and name_of(command) == "new-item" and is_inside(command, _CONDITIONAL)
+    return bool(_RECREATES.match(text)) and not (is_guarded or _WHAT_IF.search(text))
 
 
 def _written_keys(command: Node, evaluator: Evaluator) -> Iterator[str]:
