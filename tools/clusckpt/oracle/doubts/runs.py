@@ -219,6 +219,9 @@ class Runs:
         if node not in group.owners:
             self._move(line, group, frozenset({node}), "failure", is_pending=True)
         group.owners = frozenset({node})
+        for member in group.members:
+            if member.run:
+                member.run.is_inferred = False
 
     def _poll(self, line: TraceLine, seen: Observation) -> None:
         owners = {fold(name): fold(node) for name, node in seen.owners.items()}

@@ -64,7 +64,7 @@ class _Value:
     Attributes:
         old: its data before the `changes`.
         changes: those that no read after a start has shown yet.
-        omitted: the numbers of its writes that are in `Writes.omissions`.
+        is_in_first_copy: whether its only change came before its checkpoint was added.
         is_disturbed: whether something else may have replaced the last change: a write that does
             not count, another instance or a backup. A read then shows no loss.
     """
@@ -73,7 +73,7 @@ class _Value:
     name: Folded
     old: Data
     changes: list[Change] = field(default_factory=list)
-    omitted: list[int] = field(default_factory=list)
+    is_in_first_copy: bool = False
     is_disturbed: bool = False
 
 
@@ -249,7 +249,7 @@ class Writes:
                 value = self._value(resource, path, name)
                 run = resource.run or Run(added, is_pending=False)
                 value.changes[:] = [Change(line, new, run, may_be_early=True)]
-                value.is_disturbed = True
+                value.is_disturbed = value.is_in_first_copy = True
                 data.recent[value] = None
                 self._has_write_inside = self.has_write_before_addition = True
 
@@ -325,6 +325,9 @@ class Writes:
             # During a move, the resource may still be running on the node of its last write.
             value.is_disturbed |= is_owner or bool(run and run.is_pending)
             return
+        if value.is_in_first_copy and value.changes:
+            value.old = value.changes[0].data
+        value.is_in_first_copy = False
         if value.is_disturbed or (not self._is_timed and len(value.changes) > 1):
             del value.changes[0 if value.is_disturbed else 1 :]
         value.is_disturbed = False
@@ -431,15 +434,13 @@ class Writes:
         for write in [change.line for change in value.changes[-1:]]:
             if isinstance(write.event, events.RegSetValueEx) and not is_partial:
                 self.omissions.setdefault(write.number, Omission(write, line, node, value.old))
-                value.omitted.append(write.number)
 
     def _compare(self, line: TraceLine, run: Run, value: _Value, shown: Data) -> None:
         changes = value.changes
-        while value.omitted:
-            self.omissions.pop(value.omitted.pop(), None)
         if not changes:
             value.old = value.old if value.is_disturbed else shown
             return
+        self.omissions.pop(changes[-1].line.number, None)
         kept = len(changes)
         while kept and not _is_same(changes[kept - 1].data, shown):
             kept -= 1
