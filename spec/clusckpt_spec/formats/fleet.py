@@ -62,7 +62,8 @@ class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     `fingerprint` is the ID that a baseline uses. `rule` and `title` name the rule or the warning.
     `resources` lists the colliding resources, or the places that the warning applies to. `keys`
     lists the shared roots, `nodes` those that can host both resources, and `conflicts` counts the
-    colliding pairs. `accepted` is the baseline's reason. `repair` lists its commands, in order.
+    colliding pairs. `accepted` is the baseline's reason. `repair` lists its commands, in order,
+    without the checks of the repair script, and `changes` says in words what they do.
     If the finding is more severe than what the cluster has today, `differences` says why.
     """
 
@@ -79,6 +80,7 @@ class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     accepted: str = ""
     repair: tuple[str, ...] = ()
     differences: tuple[str, ...] = ()
+    changes: tuple[str, ...] = ()
 
 
 class SeverityCount(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -113,7 +115,8 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
     first of those. `severities` has the totals, `keys` the widely shared keys, and `names` the
     repeated cluster names. `alerts` counts the clusters with each headline warning. `errors` lists
     the outputs that are missing because of an error. `accepted` counts the findings and warnings
-    that a baseline accepts, and `notes` names those whose acceptance has expired.
+    that a baseline accepts, and `notes` names those whose acceptance has expired. `passed` names
+    clusters that are not `listed`, and `keys_left_out` counts the shared keys that `keys` lacks.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -133,3 +136,5 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
     errors: tuple[str, ...] = ()
     accepted: int = 0
     notes: tuple[str, ...] = ()
+    passed: tuple[str, ...] = ()
+    keys_left_out: int = 0

@@ -9,6 +9,7 @@ from clusckpt.checking import descriptions
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.checking.line_names import for_readers
 from clusckpt.checking.results import CheckedTrace
+from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.common import Step, default_budget, is_planned, work_budget
 from clusckpt.oracle.decision import count_checkpoints
 from clusckpt.oracle.following import follower_for
@@ -25,12 +26,14 @@ DIAGRAM_SHARE: Final = 0.5
 """The budget of a diagram, relative to the full search. The steps past it are left blank."""
 
 SYMBOLS: Final = {
-    "conforms": "✔",
-    "allowed only under readings": "◐",
     "violates": "✖",
-    "unspecified": "?",
+    "unreadable": "?",
     "undecided": "?",
+    "unspecified": "?",
+    "allowed only under readings": "◐",
+    "conforms": "✔",
 }
+"""The symbol of each result, the worst first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,12 +70,29 @@ def draw_trace(checked: CheckedTrace) -> Drawing:
             diagram = build_diagram(header, first[:MAX_STEPS], checked.rules, follower)
         if checked.slice is None or all(step.cells is not None for step in diagram.steps):
             rest = max(0, report.explained - len(diagram.steps))
-            return Drawing(header, replace(diagram, steps_left_out=rest))
+            return Drawing(header, _with_verdict(replace(diagram, steps_left_out=rest), checked))
     with work_budget(units):
         diagram = build_diagram(
             checked.slice.trace.header, checked.numbered_slice(), checked.rules, follower
         )
-    return Drawing(header, diagram, is_slice=True)
+    return Drawing(header, _with_verdict(diagram, checked), is_slice=True)
+
+
+def _with_verdict(diagram: Diagram, checked: CheckedTrace) -> Diagram:
+    """Mark the violations of the report, and no others. The replay only supplies the cells."""
+    report = checked.judgement.by_the_rules.deciding_report
+    # A line can have several steps. The first that the replay rejects is marked, or else the last.
+    places = {step.line: step.number for step in diagram.steps}
+    places |= {step.line: step.number for step in reversed(diagram.steps) if step.violation}
+    violations = {places.get(found.line): found for found in reversed(report.violations)}
+    steps = (
+        replace(step, violation=violations[step.number])
+        if step.number in violations
+        else replace(step, violation=None, wrong={})
+        for step in diagram.steps
+    )
+    is_certain = checked.judgement.kind is JudgementKind.VIOLATES
+    return replace(diagram, steps=tuple(steps), is_doubtful=not is_certain)
 
 
 def _is_drawn(run: Iterable[TraceLine]) -> Callable[[TraceLine], bool]:
@@ -89,6 +109,7 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         styles=[*PAGE_STYLES, STYLE],
         scripts=[SCRIPT],
         subjects=[_template_context(f"t{number}", *pair) for number, pair in pairs],
+        worst=_worst_result(report),
         together=report.together,
         untested=[*descriptions.describe_untested(report)],
         unreadable=[unreadable_error(entry).message for entry in report.unreadable],
@@ -97,6 +118,15 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         cause_text=CauseText.of,
         words=descriptions,
     )
+
+
+def _worst_result(report: CheckReport) -> str:
+    results: set[str] = {trace.verdict for trace in report.traces}
+    if report.unreadable:
+        results.add("unreadable")
+    if any(descriptions.describe_untested(report)):
+        results.add("undecided")
+    return min(results, key=[*SYMBOLS].index, default="unreadable")
 
 
 def _template_context(name: str, trace: TraceReport, drawing: Drawing) -> Mapping[str, object]:

@@ -4,7 +4,7 @@ A diagram has one lane for each node, one lane for the quorum, and one row for e
 coordinates; `layout` and `svg` compute those.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import TypeGuard
@@ -33,7 +33,7 @@ class MoveKind(StrEnum):
     RESTORE = "restore"
     """Data is copied from the quorum to the owner."""
     LOST = "lost"
-    """Data is overwritten or deleted, and no other copy remains."""
+    """A restore destroys an offline change, an uncaptured write or another instance's values."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,22 +70,39 @@ def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapsho
     return {**after, **kept}
 
 
-def losses(before: Snapshot, after: Snapshot, event: AnyEvent) -> Iterator[DataMove]:
-    """Yield the contents that were overwritten or deleted and of which no copy remains.
+def saved_contents(before: Snapshot, after: Snapshot) -> Iterator[Copy]:
+    """Yield the contents that a step shows to have been saved: as a stored copy, or as restored."""
+    for place, cell in after.items():
+        if place.root is not None and _is_content(cell):
+            others = (own for other, own in before.items() if other.subject != place.subject)
+            if place.kind == "copy" or cell in others:
+                yield cell
 
-    A write by an application is not a loss, and neither is a capture that replaces an older stored
-    copy.
+
+def losses(
+    before: Snapshot, after: Snapshot, event: AnyEvent, saved: Container[Copy]
+) -> Iterator[DataMove]:
+    """Yield the trees that a restore has destroyed, and of which no copy remains.
+
+    A tree that was `saved` is only stale, unless its resource goes on running on that node. Then
+    another instance has overwritten it.
     """
     if is_write(event):
         return
     remaining = {place: cell for place, cell in after.items() if place.root is not None}
     for place, content in before.items():
-        if place.root is None or not _is_content(content):
+        if place.root is None or place.kind == "copy" or not _is_content(content):
             continue
         now = remaining.get(place)
         if now is None or now == content or not _is_known(now):
             continue
-        if place.kind == "copy" and now != NOTHING:
+        name = place.root.resource
+        is_running = all(
+            (seen.get(Place("state", name)), seen.get(Place("owner", name)))
+            == ("Online", place.subject)
+            for seen in (before, after)
+        )
+        if content in saved and not is_running:
             continue
         if not any(
             cell == content or (other.root == place.root and not _is_known(cell))
@@ -179,6 +196,7 @@ class Diagram:
         steps_left_out: the number of omitted steps.
         roots_left_out: the number of omitted checkpoints.
         is_likely: whether too many states were possible, so that only likely ones are drawn.
+        is_doubtful: whether its violations are only possible ones, because the verdict is another.
     """
 
     reading: str
@@ -191,3 +209,4 @@ class Diagram:
     steps_left_out: int = 0
     roots_left_out: int = 0
     is_likely: bool = False
+    is_doubtful: bool = False

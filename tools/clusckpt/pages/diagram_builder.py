@@ -24,6 +24,7 @@ from clusckpt.pages.diagram import (
     MoveKind,
     carry_forward,
     losses,
+    saved_contents,
 )
 from clusckpt.pages.snapshots import (
     MAX_STATES,
@@ -168,6 +169,8 @@ class DiagramBuilder:
         self._states = [state]
         self._transfers: dict[Root, Transfers] = {}
         self.before: Snapshot = take_snapshot([state], scope)
+        # No line has written the initial trees, so a restore loses nothing by replacing one.
+        self._saved: set[Cell] = {*self.before.values()}
 
     def step(self, number: int, replayed: ReplayedLine) -> DiagramStep:
         """Return the diagram step for a line, and keep its snapshot for the next call."""
@@ -187,6 +190,7 @@ class DiagramBuilder:
         states = [candidate.state for candidate in replayed.possible]
         self._record_names(states)
         after = take_snapshot(states, self.scope)
+        self._saved.update(saved_contents(self.before, after))
         step = replace(
             plain,
             cells=self.cells(after),
@@ -264,7 +268,7 @@ class DiagramBuilder:
 
     def _moves(self, after: Snapshot, replayed: ReplayedLine) -> tuple[DrawnMove, ...]:
         """Return the data movements of the roots that are drawn."""
-        event = replayed.line.event
+        lost = losses(self.before, after, replayed.line.event, self._saved)
         return tuple(
             DrawnMove(
                 kind=move.kind,
@@ -274,7 +278,7 @@ class DiagramBuilder:
                 place=self._drawn(move.place),
                 tree=self._drawn(Place("tree", move.node, move.root)),
             )
-            for move in (*self._transfers_in(replayed), *losses(self.before, after, event))
+            for move in (*self._transfers_in(replayed), *lost)
             if move.root in self.roots
         )
 

@@ -7,7 +7,7 @@ from typing import Final
 from clusckpt.files.messages import escaped
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.snapshots import NOWHERE, UNCERTAIN, Place, Root, first_of_name
-from clusckpt.pages.text_wrap import BOLD, wrap_text
+from clusckpt.pages.text_wrap import BOLD, wrap_name
 from clusckpt_model.names import Folded
 
 TEXT_WIDTH: Final = 336
@@ -56,7 +56,7 @@ class Lane:
     @property
     def short_title(self) -> str:
         """The title, truncated to the width of the lane."""
-        return wrap_text(escaped(self.title), self.width, 1, TITLE_SIZE * BOLD)[0]
+        return wrap_name(escaped(self.title), self.width, 1, TITLE_SIZE * BOLD)[0]
 
 
 def lanes(diagram: Diagram) -> tuple[Lane, ...]:
@@ -134,10 +134,10 @@ def _lane(
 
 def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
     if place.root is None:
-        return tuple(wrap_text(escaped(diagram.names[place.subject]), COLUMN, 3, HEADING_SIZE))
+        return tuple(wrap_name(escaped(diagram.names[place.subject]), COLUMN, 3, HEADING_SIZE))
     numbers = _numbers(diagram, place.root, alone=place.kind == "copy")
     given = escaped(diagram.roots[place.root]).rstrip("\\").rsplit("\\", 1)[-1]
-    (short,) = wrap_text(given, COLUMN, 1, HEADING_SIZE)
+    (short,) = wrap_name(given, COLUMN, 1, HEADING_SIZE)
     # The checkpoints of two resources have two numbers, but on a node they are one key.
     noun = place.root.noun
     listed = " = ".join(numbers)

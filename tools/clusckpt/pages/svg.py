@@ -170,15 +170,16 @@ def chart(diagram: Diagram) -> Chart:
         above = _as_previous(row, step.cells)
     spans = tuple(_spans(rows))
     end = min((span.x - 3 for span in spans), default=TEXT_WIDTH)
-    rows = [_with_narrow_text(row, end - NARROW_CUT - NARROW_START) for row in rows]
+    narrow = end - NARROW_CUT - NARROW_START
+    rows = [_with_narrow_text(row, narrow, is_doubtful=diagram.is_doubtful) for row in rows]
     return Chart(width(columns), above.end, HEADING, columns, tuple(rows), spans)
 
 
-def _with_narrow_text(row: Row, room: float) -> Row:
+def _with_narrow_text(row: Row, room: float, *, is_doubtful: bool) -> Row:
     """Add as much of a step's sentence as fits. The panel of the selected step has the rest."""
     if row.step is None:
         return row
-    last = ["✖ violation"] if row.step.violation else []
+    last = [f"✖ {'possible ' * is_doubtful}violation"] if row.step.violation else []
     count = int((row.height - 8) // NARROW_LINE) - len(last)
     lines = wrap_text(_IN_PARENTHESES.sub("", row.step.sentence), room, count, NARROW_SIZE)
     if row.step.answer and len(lines) < count:

@@ -42,6 +42,20 @@ def wrap_text(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) 
     return [*lines, rest]
 
 
+def wrap_name(name: str, width: float, max_lines: int, size: float = TEXT_SIZE) -> list[str]:
+    """Like `wrap_text`, but the last line keeps the end, in which similar names usually differ.
+
+    >>> wrap_name("PRD-EUW-SQLCLUSTER-01", 120, 1)
+    ['PRD-…ER-01']
+    """
+    *lines, last = wrap_text(name, width, max_lines, size)
+    if last.endswith("…") and not name.endswith("…"):
+        half = (width / size - _width("…")) / 2
+        tail = name[len(name) - _fitting_length(name[::-1], half) :]
+        last = f"{last[: _fitting_length(last[:-1], half)]}…{tail}"
+    return [*lines, last]
+
+
 def _fitting_length(text: str, room: float) -> int:
     """Return how many characters of a text fit into `room` ems."""
     for index, letter in enumerate(text):

@@ -1,14 +1,23 @@
 """Render the summary of a fleet as an HTML report."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from itertools import groupby
+from pathlib import Path
 from typing import Final
 
-from clusckpt.design.fleet.rows import GRADES
-from clusckpt.design.fleet.summary import GRADE_TEXT, severity_text, status_line, worst_text
+from clusckpt.design.fleet.rows import GRADES, MAX_NAMES
+from clusckpt.design.fleet.summary import (
+    GRADE_TEXT,
+    RESULTS,
+    severity_text,
+    status_line,
+    worst_text,
+)
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
+from clusckpt.files.messages import shell_command
 from clusckpt.pages.html_frame import PAGE_STYLES, render_template
-from clusckpt_spec.formats.fleet import FindingRow, FleetSummary
+from clusckpt_spec.formats.fleet import ClusterRow, FindingRow, FleetSummary
 
 VERDICTS: Final = {FOUND: "violates", NOT_DECIDED: "undecided", HOLDS: "conforms"}
 """The CSS class for each exit status."""
@@ -35,6 +44,10 @@ def fleet_page(summary: FleetSummary) -> str:
         grade_text=GRADE_TEXT,
         worst_text=worst_text,
         grades=GRADES,
+        results=RESULTS,
+        verdicts=VERDICTS,
+        max_names=MAX_NAMES,
+        script_command=partial(_script_command, summary.folder),
     )
 
 
@@ -44,10 +57,18 @@ def _sections(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object
     left_open = [row for row in summary.listed if row.error or row.reasons]
     yield "severities", "Findings by severity", summary.severities
     yield "keys", "Keys shared in several clusters", summary.keys
-    yield "worst", "Worst clusters", worst
-    yield "open", "Open clusters", left_open
+    yield "worst", "Clusters that need attention", summary.listed
+    yield "open", "Missing or unreadable information", left_open
+    yield "passed", "Other clusters, which passed", summary.passed
     yield "names", "Duplicate cluster names", summary.names
     yield "repairs", "Repairs", worst
+
+
+def _script_command(folder: str, row: ClusterRow) -> str:
+    """Return the command that writes a cluster's repair script. It changes no cluster itself."""
+    place = str(Path(folder, row.cluster))
+    options = "--format", "powershell", "--output", "repair.ps1"
+    return shell_command(("clusckpt", "review", "./" * place.startswith("-") + place, *options))
 
 
 def _by_cluster(findings: Sequence[FindingRow]) -> dict[str, list[FindingRow]]:

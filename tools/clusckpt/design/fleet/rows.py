@@ -162,4 +162,16 @@ def _finding_row(place: str, finding: Finding | Advice) -> FindingRow:
             if not standing(finding).is_current
             else ()
         ),
+        changes=tuple(_changes(finding))[:MAX_NAMES],
     )
+
+
+def _changes(finding: Finding) -> Iterator[str]:
+    if finding.repair and finding.repair.refusal:
+        yield "none; a review of this cluster alone gives the reason and the alternatives"
+    elif finding.repair:
+        yield from (
+            f"give {new.resource} its own name: {new.after}" for new in finding.repair.names
+        )
+        for new in finding.repair.owners:
+            yield f"restrict {new.resource} to {', '.join(new.after)}"

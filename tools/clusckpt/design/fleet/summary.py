@@ -61,6 +61,8 @@ def summarize(folder: str, results: Results, baseline: Baseline | None = None) -
     listed = worst_first(results.clusters())
     detailed = (results.findings_of(row.cluster) for row in listed[:MAX_DETAILED] if row.worst)
     errors = (f"{row.cluster}: {text}" for row in results.clusters() for text in row.errors)
+    passed = (row.cluster for row in results.clusters() if not _needs_attention(row))
+    keys = shared_keys(results.findings())
     return FleetSummary(
         format=FLEET_FORMAT,
         folder=folder,
@@ -71,7 +73,9 @@ def summarize(folder: str, results: Results, baseline: Baseline | None = None) -
         hold=statuses[HOLDS],
         unusable=sum(bool(row.error) for row in results.clusters()),
         severities=severities(results.clusters()),
-        keys=shared_keys(results.findings()),
+        keys=keys[:MAX_KEYS],
+        keys_left_out=len(keys[MAX_KEYS:]),
+        passed=tuple(islice(passed, MAX_CLUSTERS - len(listed))),
         names=duplicate_names(results.clusters()),
         listed=listed,
         findings=tuple(chain.from_iterable(islice(rows, MAX_FINDINGS) for rows in detailed)),
@@ -121,7 +125,7 @@ def shared_keys(rows: Iterable[FindingRow]) -> tuple[SharedKey, ...]:
             for key in row.keys:
                 tallies.setdefault(fold(key), _KeyTally(key)).add(row.cluster)
     several = (tally for tally in tallies.values() if tally.clusters > 1)
-    top = nsmallest(MAX_KEYS, several, key=lambda tally: (-tally.clusters, tally.text))
+    top = sorted(several, key=lambda tally: (-tally.clusters, tally.text))
     return tuple(SharedKey(tally.text, tally.clusters, tuple(tally.examples)) for tally in top)
 
 
@@ -140,8 +144,11 @@ def duplicate_names(rows: Iterable[ClusterRow]) -> tuple[SameName, ...]:
 
 def worst_first(rows: Iterable[ClusterRow]) -> tuple[ClusterRow, ...]:
     """Return the clusters that need attention, worst first."""
-    noted = (row for row in rows if row.status != HOLDS or row.worst not in UNLISTED)
-    return tuple(nsmallest(MAX_CLUSTERS, noted, key=_rank))
+    return tuple(nsmallest(MAX_CLUSTERS, filter(_needs_attention, rows), key=_rank))
+
+
+def _needs_attention(row: ClusterRow) -> bool:
+    return row.status != HOLDS or row.worst not in UNLISTED
 
 
 @dataclass(slots=True)
@@ -167,11 +174,24 @@ def _counts(row: ClusterRow) -> tuple[int, ...]:
 
 
 def _rank(row: ClusterRow) -> tuple[object, ...]:
-    """Sort by findings, then headline warnings, then inconclusive parts, then other advice."""
+    """Sort by result, findings, headline warnings, inconclusive parts, and then other advice."""
     *collisions, advice, notes = (-number for number in _counts(row))
     left_open = -row.unreadable, -row.undecided, -row.not_known
-    return *collisions, -len(row.alerts), not row.error, *left_open, advice, notes, row.cluster
+    result = [*RESULTS].index(row.status)
+    return (
+        result,
+        *collisions,
+        -len(row.alerts),
+        not row.error,
+        *left_open,
+        advice,
+        notes,
+        row.cluster,
+    )
 
+
+RESULTS: Final = {FOUND: "failed", NOT_DECIDED: "undecided", HOLDS: "passed"}
+"""The word for each exit status, the worst first."""
 
 MAX_ROWS = 20
 """Limit on the printed rows of a table. The rest are counted."""

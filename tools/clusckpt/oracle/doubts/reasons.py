@@ -266,7 +266,8 @@ def _nothing_shown(done: Decision, writes: Writes, lines: BudgetedLines) -> str:
         roots = [root.key for r in header.cluster.resources for root in r.registry_checkpoints]
         return (
             f"every write is outside the checkpoints: the written keys are {listed(keys)}, and the "
-            f"initial checkpoints are {listed(dict.fromkeys(roots))}; to decide, {CHECKPOINT_THE_KEY}"
+            f"initial checkpoints are {listed(dict.fromkeys(roots))}; to decide, "
+            f"{CHECKPOINT_THE_KEY}"
         )
     if writes.first_loss and not writes.has_survivor:
         return _only_losses(writes.first_loss)

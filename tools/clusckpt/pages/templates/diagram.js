@@ -10,11 +10,29 @@
     panel.replaceChildren(...[...told.childNodes].map((node) => node.cloneNode(true)));
     panel.hidden = false;
   };
+  // The browser's own scrolling knows nothing of the lane headings, which cover the top rows.
+  const reveal = (button) => {
+    const diagram = button.closest(".diagram");
+    const row = button.getBoundingClientRect();
+    const top = diagram.getBoundingClientRect().top + diagram.querySelector(".heads").getBoundingClientRect().height;
+    diagram.scrollTop -= Math.max(0, top - row.top);
+  };
+  const openAt = (button) => {
+    const diagram = button.closest(".diagram");
+    const row = button.getBoundingClientRect();
+    // The diagram ends with the window, so that the verdict and the violation are visible together.
+    const room = innerHeight - diagram.getBoundingClientRect().top - scrollY - 16;
+    diagram.style.maxHeight = `${Math.max(room, row.height + 260)}px`;
+    diagram.scrollTop += button.getBoundingClientRect().bottom + 12 - diagram.getBoundingClientRect().bottom;
+    const wrong = diagram.querySelector(".wrong")?.getBoundingClientRect();
+    if (wrong) diagram.scrollLeft += Math.max(0, wrong.right + 24 - diagram.getBoundingClientRect().right);
+  };
   const move = (button, by) => {
     const all = [...button.closest(".trace").querySelectorAll(".step")];
     const next = all[all.indexOf(button) + by];
     if (next) {
       next.focus();
+      reveal(next);
       choose(next);
     }
   };
@@ -39,5 +57,11 @@
     if (first) {
       choose(first);
     }
+    if (first?.matches(".violating")) {
+      openAt(first);
+    }
+  }
+  if (!location.hash) {
+    document.querySelector(".trace:has(.verdict.violates) .step.violating")?.scrollIntoView({ block: "nearest" });
   }
 })();

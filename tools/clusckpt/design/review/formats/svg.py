@@ -17,7 +17,7 @@ from clusckpt.design.review.formats.design_map import (
 from clusckpt.design.review.formats.summary import SYMBOLS
 from clusckpt.files.messages import shortened
 from clusckpt.pages.html_frame import COLOURS, render_template
-from clusckpt.pages.text_wrap import BOLD, TEXT_SIZE, wrap_text
+from clusckpt.pages.text_wrap import BOLD, TEXT_SIZE, wrap_name
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 
@@ -183,4 +183,4 @@ def _css_class(finding: MappedFinding, *, live: bool) -> str:
 
 
 def _lines(text: str, max_lines: int, size: float = TEXT_SIZE) -> tuple[str, ...]:
-    return tuple(wrap_text(text, WIDTH - PAD, max_lines, size))
+    return tuple(wrap_name(text, WIDTH - PAD, max_lines, size))

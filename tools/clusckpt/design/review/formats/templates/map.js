@@ -11,18 +11,23 @@ const clusterMap = (place, map, choose) => {
   const FONT = "system-ui, Segoe UI, Noto Sans, DejaVu Sans, sans-serif";
   const pen = document.createElement("canvas").getContext("2d");
 
-  // Text in lines that fit a box: broken after a blank or backslash if there is one, and cut after the last line.
+  // Text in lines that fit a box: broken after a blank or backslash if there is one, and cut in the last
+  // line, which keeps the end, in which similar names usually differ.
   const fitted = (text, width, most, font = "14px") => {
     pen.font = `${font} ${FONT}`;
     const fits = (part) => pen.measureText(part).width <= width - 16;
     const lines = [];
     let rest = text;
     while (!fits(rest)) {
-      const last = lines.length === most - 1;
       const letters = [...rest];
-      while (letters.length > 1 && !fits(letters.join("") + (last ? "…" : ""))) letters.pop();
+      if (lines.length === most - 1) {
+        const ends = (length) => `${letters.slice(0, length).join("")}…${letters.slice(-length).join("")}`;
+        let length = Math.floor(letters.length / 2);
+        while (length > 1 && !fits(ends(length))) length -= 1;
+        return [...lines, ends(length)].join("\n");
+      }
+      while (letters.length > 1 && !fits(letters.join(""))) letters.pop();
       const begun = letters.join("");
-      if (last) return [...lines, `${begun}…`].join("\n");
       const end = Math.max(begun.lastIndexOf(" "), begun.lastIndexOf("\\")) + 1 || begun.length;
       lines.push(rest.slice(0, end));
       rest = rest.slice(end);
@@ -63,8 +68,14 @@ const clusterMap = (place, map, choose) => {
     autoungrabify: true, autounselectify: true, maxZoom: 2, minZoom: 0.1,
   });
   cy.on("tap", ".shared, edge", (event) => choose(event.target.data("finding")));
-  cy.on("mouseover", ".shared, edge", () => place.classList.add("pointing"));
-  cy.on("mouseout", ".shared, edge", () => place.classList.remove("pointing"));
+  // A resource with several findings selects the next one at each click.
+  cy.on("tap", ".resource", (event) => {
+    const lines = event.target.connectedEdges();
+    const next = lines.toArray().findIndex((line) => line.hasClass("chosen")) + 1;
+    choose(lines[next % lines.length].data("finding"));
+  });
+  cy.on("mouseover", ".shared, .resource, edge", () => place.classList.add("pointing"));
+  cy.on("mouseout", ".shared, .resource, edge", () => place.classList.remove("pointing"));
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => cy.style(style()));
 
   const sizes = () => {

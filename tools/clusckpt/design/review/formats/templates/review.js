@@ -41,6 +41,7 @@
     const one = document.createElement("a");
     one.href = `#finding-${id}`;
     one.textContent = "Show details";
+    one.addEventListener("click", () => { article(id).open = true; });
     return one;
   };
   const showDetails = () => {
@@ -103,7 +104,7 @@
   const filter = () => {
     const wanted = new FormData(filters);
     const severities = wanted.getAll("severity"), node = wanted.get("node");
-    const text = wanted.get("text").trim().toLowerCase();
+    const text = wanted.get("text").trim().toLowerCase().replace(/^(.*\\)?(hklm:?|hkey_local_machine)(\\|$)/, "");
     shown = map.shared.filter((one) => severities.includes(one.severity)
       && (node === "" || one.nodes.includes(Number(node)))
       && article(one.id).dataset.names.toLowerCase().includes(text));
@@ -118,5 +119,7 @@
   filters?.addEventListener("submit", (event) => event.preventDefault());
 
   new ResizeObserver(() => { drawing.cy.resize(); draw(); }).observe(section.querySelector(".drawing"));
-  choose(map.shared[0].id);
+  const linked = () => map.shared.find((one) => location.hash === `#finding-${one.id}`);
+  addEventListener("hashchange", () => linked() && choose(linked().id));
+  choose((linked() ?? map.shared[0]).id);
 })();
