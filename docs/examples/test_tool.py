@@ -36,4 +36,5 @@ def test_settings_follow_the_resource(checkpoint_cluster, checkpoint_oracle):
     oracle.saw(CaptureDelayPasses())
     tool.move(second)
     seen = {second: {KEY: tool.registry[second]}}
-    oracle.saw(MoveClusterGroup("G", second), states={"SQL": "Online"}, registry=seen, exact=True)
+    online = {"SQL": "Online"}
+    oracle.saw(MoveClusterGroup("G", second), states=online, registry=seen, whole_tree=True)

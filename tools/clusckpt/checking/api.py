@@ -43,7 +43,7 @@ def check(
         evidence: whether to list the choices for ambiguous rules that a trace supports or refutes.
         other_readings: whether the other readings check every trace too. If false, they check only
             violations, which is several times faster.
-        strict: whether to fail a trace that needs an assumption, such as an unfinished start.
+        strict: whether a trace violates if only a slow cluster or an unseen event can excuse it.
         budget: a factor for the amount of work after which a trace is undecided.
         require: the IDs of rules that some trace must test. Otherwise the status is 3.
 

@@ -102,7 +102,7 @@ Strict = Annotated[
     bool,
     typer.Option(
         "--strict",
-        help="Fail a trace that needs an assumption, such as a start that was still pending. Use "
+        help="Report a violation where only a slow cluster or an unseen event could excuse it. Use "
         "this if you waited for each operation and logged every event.",
     ),
 ]
@@ -158,7 +158,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
     """Check traces against the reference model and report rule violations.
 
     Example: clusckpt check trace.jsonl
-    Example: clusckpt check header.jsonl N1.jsonl N2.jsonl.gz --strict
+    Example: clusckpt check header.jsonl N1.jsonl N2.jsonl.gz
     Example: clusckpt check trace.jsonl --format html --output report.html
 
     The default reading is windows-observed, which is based on published field reports. The report
