@@ -165,9 +165,9 @@ def check(  # noqa: PLR0913 - each parameter is an option
     notes when another reading would allow a rejected trace.
 
     Each violation shows the observed result (got), the valid results (allowed), and the rule with
-    its source (because). For a conforming trace, the report lists what had to be assumed and
-    the rules that were tested. The rules allow some losses, such as that of an offline change, so
-    --diagnose can find a lost setting in a conforming trace too.
+    its source (because). A pass lists the rules that were tested, and an undecided trace says
+    what to log. The rules allow some losses, such as that of an offline change, so --diagnose can
+    find a lost setting in a conforming trace too.
 
     Exit status: 0 conforms, 1 violation, 2 unreadable trace (the others are still checked),
     3 undecided, unspecified, or a required rule was not tested.
