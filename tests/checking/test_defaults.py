@@ -328,10 +328,11 @@ def test_an_undecided_violation_keeps_its_causes_and_its_slice(tmp_path):
     done = run("check", *files("unseen-a.ok"), "--slice", tmp_path)
     (report,) = clusckpt.check(files("unseen-a.ok"), other_readings=False).traces
     (saved,) = tmp_path.glob("*.jsonl")
+    rule = "CKPT-RESTORE-BEFORE-ONLINE"
 
     assert done.returncode == 3
-    assert_facts(done.stdout, "may violate CKPT-LOCAL-REGISTRY", "  causes ", "  slice ")
-    assert [(found.rule, found.line) for found in report.violations] == [("CKPT-LOCAL-REGISTRY", 6)]
+    assert_facts(done.stdout, f"may violate {rule}", "  causes ", "  slice ")
+    assert [(found.rule, found.line) for found in report.violations] == [(rule, 6)]
     assert clusckpt.check(saved, strict=True, other_readings=False).status == 1
 
 

@@ -39,7 +39,7 @@ from clusckpt.explain.output import format_answer
 from clusckpt.explain.traces import incident_in_trace, unsearched_parts
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import quoted
+from clusckpt.files.messages import escaped, quoted
 from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
@@ -333,7 +333,8 @@ def _description(incident: Incident, text: str | None) -> str:
                 "no lost setting is described; pass a description in quotes, --then with other "
                 "options, or --file with a trace that loses this setting"
             )
-            raise typer.BadParameter(message, param_hint="DESCRIPTION")
+            lines = (message, *map(escaped, incident.notes))
+            raise typer.BadParameter("\n".join(lines), param_hint="DESCRIPTION")
     return text or ""
 
 

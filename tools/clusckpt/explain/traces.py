@@ -171,7 +171,7 @@ def incident_in_run(
         follow_watched(create(header, rules, keep_going=True), run, [watcher])
     ).violation
     if report is not None and found is not None:
-        reported = {(violation.line, violation.rule) for violation in report.violations}
+        reported = {(own.line, own.as_found.rule) for own in report.violations}
         if (found.line, found.rule) not in reported:
             return None
     return watcher.incident()

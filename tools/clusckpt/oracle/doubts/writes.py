@@ -295,8 +295,12 @@ class Writes:
         self._has_write_inside |= bool(covering)
         if not covering:
             self._uncovered[node, path, name] = line, new
+        runs = [own.run for own in covering if own.run and node in self._runs.owners(own)]
+        awaits_other_instance = len(runs) > 1 and any(run.is_pending for run in runs)
         for resource in covering:
-            self._change(line, node, resource, self._value(resource, path, name), new)
+            value = self._value(resource, path, name)
+            self._change(line, node, resource, value, new)
+            value.is_disturbed |= awaits_other_instance
 
     def _resources_covering(self, path: FoldedPath) -> list[Resource]:
         if path not in self._covering:
@@ -449,7 +453,8 @@ class Writes:
         is_written = is_latest or not value.is_disturbed
         if is_written and changes[max(kept - 1, 0)].run is not run:
             self.has_survivor |= not _is_same(shown, value.old)
-        if not (is_latest or value.is_disturbed):
+        # A write's own line can show a concurrent write that is followed after it.
+        if not (is_latest or value.is_disturbed or changes[kept].line is line):
             loss = Loss(changes[kept], line)
             self.first_loss = self.first_loss or loss
             # A timed log may hide the move with which another instance overwrites the value.

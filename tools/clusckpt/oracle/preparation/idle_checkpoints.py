@@ -177,7 +177,7 @@ def _is_about(violation: Violation, roots: list[FoldedPath]) -> bool:
     if violation.is_about_status:  # That of a write or an addition shows whether a key exists.
         return violation.event.startswith(("Reg", ClusterResourceControl.__name__))
     if mismatch is None:
-        return violation.rule not in _ABOUT_STATES
+        return violation.as_found.rule not in _ABOUT_STATES
     match mismatch.part, mismatch.where:
         case Part.CONTAINER, str(given):
             return _container(given) in roots

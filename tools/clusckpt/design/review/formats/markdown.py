@@ -138,7 +138,6 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         yield from (code(caution), "")
     yield from _section("Errors", map(code, review.errors))
     yield from _section("Baseline", map(code, review.notes))
-    yield from _section(TO_ACCEPT, map(code, baseline_entries(review)[:MAX_NAMES]))
     findings = open_findings(review)
     detailed = detailed_findings(findings)
     for finding in detailed:
@@ -192,6 +191,7 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
         free.append(code(name) + remark + warning)
     yield from _section(NO_COLLISION, free)
     yield from _section(MAY_READ, map(code, possible_readers(review, cluster)))
+    yield from _section(TO_ACCEPT, map(code, baseline_entries(review)[:MAX_NAMES]))
     if is_long(review):
         yield from (
             "For the complete lists, run:",
