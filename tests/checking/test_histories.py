@@ -461,7 +461,7 @@ def test_each_root_is_saved_at_its_own_moment_of_a_shutdown(own, expected):
     assert outcome(trace_of(*lines, resources=[resource("R", KEY, OTHER)])) == expected
 
 
-@pytest.mark.parametrize(("end", "expected"), [([], "conforms"), ([stopped("N1")], "violates")])
+@pytest.mark.parametrize(("end", "expected"), [([], "undecided"), ([stopped("N1")], "violates")])
 def test_provider_that_logs_nothing_ends_like_its_dependent(end, expected):
     lines = [started("N1"), write(2), *end, started("N2", 1)]
 

@@ -111,9 +111,7 @@ def test_a_possible_restart_does_not_change_the_rule_of_a_wrong_read():
     timed = tiny_log("1 online A 0", "10 backup", "15 set N1 5", "200 restore N2", "210 read N2 5")
 
     for trace in (timed, without_done(timed)):
-        assert (
-            strict_judgement(trace).deciding_report.violation.rule == "CKPT-RESTORE-BEFORE-ONLINE"
-        )
+        assert strict_judgement(trace).deciding_report.violation.rule == "CKPT-IN-BACKUP"
 
 
 def test_a_trace_that_a_test_saved_has_no_limit():

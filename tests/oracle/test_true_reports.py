@@ -169,7 +169,7 @@ BLAME = {
 def test_blamed_rules_are_those_whose_situation_occurred(name, tmp_path):
     lines, rule, other = BLAME[name]
 
-    found = violation_of(tmp_path, lines)
+    found = violation_of(tmp_path, lines).as_found
 
     assert (found.rule, found.or_else and found.or_else.rule) == (rule, other)
 

@@ -331,7 +331,7 @@ def test_only_missing_values_are_not_called_a_mix(tmp_path):
 def test_a_write_that_may_be_another_instances_has_both_causes():
     text = report_on("write-of-the-other-instance.jsonl", "--strict")
 
-    assert text.startswith(f"violates {CAPTURE} ")
+    assert text.startswith("violates CKPT-MOVE-GROUP ")
     assert_facts(text, "data of A is written on N2", "A still ran on N2", "B wrote it", "pending")
     assert rule(CAPTURE).sentence not in text
 

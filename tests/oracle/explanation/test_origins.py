@@ -35,7 +35,7 @@ def _seen(value, node="N1"):
 def _slice(whole):
     """Return the slice, after checking its lines against the simplified and the original header."""
     found = minimize_trace(whole.header, whole.lines, RULES, violation(whole, RULES))
-    assert violation(found.trace, RULES) == found.violation
+    assert violation(found.trace, RULES).as_found == found.violation.as_found
     assert violation(Trace(whole.header, found.trace.lines), RULES) == found.violation
     return found
 

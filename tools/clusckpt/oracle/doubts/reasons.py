@@ -269,8 +269,8 @@ def _nothing_shown(done: Decision, writes: Writes, lines: BudgetedLines) -> str:
             f"initial checkpoints are {listed(dict.fromkeys(roots))}; to decide, "
             f"{CHECKPOINT_THE_KEY}"
         )
-    if writes.first_loss and not writes.has_survivor:
-        return _only_losses(writes.first_loss)
+    if not writes.has_survivor and (loss := writes.first_loss or _loss_by_the_times(header, lines)):
+        return _only_losses(loss)
     wanted = _ABOUT_DATA if write else _ABOUT_CHECKPOINTS
     if writes.has_read or _has_tested(done, wanted, lines):
         return ""
@@ -280,6 +280,13 @@ def _nothing_shown(done: Decision, writes: Writes, lines: BudgetedLines) -> str:
             f"{_READ} after the next start"
         )
     return f"no line writes or reads any data; to decide, record a write, a move, and then {_READ}"
+
+
+def _loss_by_the_times(header: Header, lines: BudgetedLines) -> Loss | None:
+    """Return a loss that the accepted run hides, because `skew` let a write follow the stop."""
+    if not header.skew:
+        return None
+    return Writes(header).follow_all(sorted(lines, key=lambda line: line.at or 0)).first_loss
 
 
 def _only_losses(loss: Loss) -> str:
