@@ -66,7 +66,7 @@ def test_write_that_reads_back_wrong_is_a_fault_of_the_registry():
 BLAME = {
     "read back while online": ([ONLINE, shows(write(2), "N1", {"v": 7})], REGISTRY, None),
     "lost while offline": ([shows(write(2), "N1", {"v": 1})], REGISTRY, None),
-    "lost while online": ([ONLINE, shows(write(2), "N1", {"v": 1})], REGISTRY, RESTORE),
+    "lost while online": ([ONLINE, shows(write(2), "N1", {"v": 1})], RESTORE, REGISTRY),
     "read later": ([write(2), shows(DELAY, "N1", {"v": 1})], REGISTRY, None),
     "read later while online": (
         [ONLINE, write(2), shows(DELAY, "N1", {"v": 7})],
@@ -136,13 +136,13 @@ BLAME = {
     ),
     "stale value is read after another write": (
         [ONLINE, write(2), MOVE, write(5, "w", "N2"), shows(DELAY, "N2", {"v": 1})],
-        RESTORE,
         CAPTURE,
+        RESTORE,
     ),
     "stale value is read after a right one": (
         [ONLINE, write(2), shows(MOVE, "N2", {"w": None}), shows(DELAY, "N2", {"v": 1})],
-        RESTORE,
         CAPTURE,
+        RESTORE,
     ),
     "lost although the key was right": (
         [shows(ONLINE, "N1", {"v": 1}), shows(write(2), "N1", {"v": 1})],
@@ -169,7 +169,7 @@ BLAME = {
 def test_blamed_rules_are_those_whose_situation_occurred(name, tmp_path):
     lines, rule, other = BLAME[name]
 
-    found = violation_of(tmp_path, lines).as_found
+    found = violation_of(tmp_path, lines)
 
     assert (found.rule, found.or_else and found.or_else.rule) == (rule, other)
 

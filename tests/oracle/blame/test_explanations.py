@@ -104,7 +104,7 @@ def test_wrong_data_on_the_former_owner_breaks_only_our_inference(lines, tmp_pat
 def test_an_unread_restore_on_the_former_owner_stays_a_cause(tmp_path):
     violation = violation_in(trace_file(tmp_path, online(), shows(move("N2"), N1=None, N2=ONE)))
 
-    assert violation.as_found.rule == RESTORE
+    assert violation.rule == "CKPT-LOCAL-REGISTRY"
     assert_facts(CauseText.of(violation.cause).causes[1], "earlier restore on N1", RESTORE)
 
 

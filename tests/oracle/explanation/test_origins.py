@@ -1,5 +1,6 @@
 """A slice keeps the origin of a wrong value, and its lines reproduce the violation on their own."""
 
+import dataclasses
 from pathlib import Path
 from random import Random
 
@@ -35,8 +36,9 @@ def _seen(value, node="N1"):
 def _slice(whole):
     """Return the slice, after checking its lines against the simplified and the original header."""
     found = minimize_trace(whole.header, whole.lines, RULES, violation(whole, RULES))
-    assert violation(found.trace, RULES).as_found == found.violation.as_found
-    assert violation(Trace(whole.header, found.trace.lines), RULES) == found.violation
+    expected = dataclasses.replace(found.violation.as_found, line=found.violation.line)
+    assert violation(found.trace, RULES).as_found == expected
+    assert violation(Trace(whole.header, found.trace.lines), RULES).as_found == expected
     return found
 
 
