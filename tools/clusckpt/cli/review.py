@@ -236,7 +236,13 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
         from clusckpt.cli.review_fleet import FleetOptions, run_fleet_review
         from clusckpt.design.fleet.task import Task
 
-        options = FleetOptions(fleet, glob, jobs, timeout, scheduler, parquet, form, output, known)
+        repeated: tuple[str, ...] = (
+            () if repair is RepairStrategy.NAMES else (f"--repair={repair}",)
+        )
+        repeated += (f"--baseline={baseline}",) if baseline else ()
+        options = FleetOptions(
+            fleet, glob, jobs, timeout, scheduler, parquet, form, output, known, repeated
+        )
         raise typer.Exit(run_fleet_review(options, Task(repair, fail_on, accepted)))
     given = read_design(files or (), stand_ins)
     pseudonyms = open_pseudonyms(stand_ins)

@@ -1,7 +1,7 @@
 """`clusckpt review --fleet`: review many clusters in parallel and summarize the results."""
 
 import os
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
@@ -36,12 +36,7 @@ from clusckpt.files.secondary_output import errors_so_far, secondary_output
 from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.fleet import FleetSummary
 
-WRITERS: Final[Mapping[str, Callable[[Console, FleetSummary], None]]] = {
-    ReviewFormat.TEXT: lambda console, summary: console.print(fleet_text(summary), soft_wrap=False),
-    ReviewFormat.JSON: lambda console, summary: write_json(console, msgspec.to_builtins(summary)),
-    ReviewFormat.HTML: lambda console, summary: write_verbatim(console, fleet_page(summary)),
-}
-"""The function that writes the summary, for each supported format."""
+FORMATS: Final = ReviewFormat.TEXT, ReviewFormat.JSON, ReviewFormat.HTML
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +52,7 @@ class FleetOptions:
     form: ReviewFormat
     output: Path | None
     baseline: Baseline | None
+    repair_options: tuple[str, ...]
 
 
 def run_fleet_review(options: FleetOptions, task: Task) -> int:
@@ -67,8 +63,8 @@ def run_fleet_review(options: FleetOptions, task: Task) -> int:
             written.
         typer.BadParameter: The format is not supported, or `--parquet` lacks `--output`.
     """
-    if options.form not in WRITERS:
-        message = f"{options.form} is not available with --fleet; choose from {', '.join(WRITERS)}"
+    if options.form not in FORMATS:
+        message = f"{options.form} is not available with --fleet; choose from {', '.join(FORMATS)}"
         raise typer.BadParameter(message, param_hint="--format")
     if options.parquet and options.output is None:
         message = "no output folder; specify one with --output"
@@ -80,8 +76,17 @@ def run_fleet_review(options: FleetOptions, task: Task) -> int:
         stderr_console().print(f"clusckpt: interrupted; {saved}")
         return INTERRUPTED
     with open_output(None) as console:
-        WRITERS[options.form](console, summary)
+        _write(console, summary, options)
     return summary.status
+
+
+def _write(console: Console, summary: FleetSummary, options: FleetOptions) -> None:
+    if options.form is ReviewFormat.JSON:
+        write_json(console, msgspec.to_builtins(summary))
+    elif options.form is ReviewFormat.HTML:
+        write_verbatim(console, fleet_page(summary, options.repair_options))
+    else:
+        console.print(fleet_text(summary), soft_wrap=False)
 
 
 def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
@@ -99,7 +104,8 @@ def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
                 with secondary_output("write the result tables"):
                     write(folder, results)
             with secondary_output("write summary.html"):
-                write_file(folder / "summary.html", fleet_page(_with_errors(summary)).encode())
+                page = fleet_page(_with_errors(summary), options.repair_options)
+                write_file(folder / "summary.html", page.encode())
     return _with_errors(summary)
 
 

@@ -4,7 +4,7 @@ A diagram has one lane for each node, one lane for the quorum, and one row for e
 coordinates; `layout` and `svg` compute those.
 """
 
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import TypeGuard
@@ -12,6 +12,7 @@ from typing import TypeGuard
 from clusckpt.oracle import Violation
 from clusckpt.pages.snapshots import (
     NOTHING,
+    UNKNOWN,
     Blank,
     Cell,
     LegendEntry,
@@ -20,9 +21,9 @@ from clusckpt.pages.snapshots import (
     Scope,
     Snapshot,
 )
-from clusckpt_model.names import Folded
-from clusckpt_model.state import Copy
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_model.names import Folded, fold
+from clusckpt_model.state import CheckpointName, Copy
+from clusckpt_spec.formats.events import AnyEvent, Died, FailClusterResource
 
 
 class MoveKind(StrEnum):
@@ -53,8 +54,7 @@ def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapsho
     The next step is compared with this snapshot, so a loss is drawn at the step where it
     becomes certain. Trees stay uncertain after a write by an application.
 
-    >>> from clusckpt.pages.snapshots import NOTHING, UNKNOWN
-    >>> from clusckpt_model.state import CheckpointKind, CheckpointName
+    >>> from clusckpt_model.state import CheckpointKind
     >>> root = Root(Folded("A"), CheckpointName(CheckpointKind.CRYPTO, Folded("1")))
     >>> copy = Place("copy", root=root)
     >>> from clusckpt_spec.formats.events import NodeCrash
@@ -70,45 +70,70 @@ def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapsho
     return {**after, **kept}
 
 
-def saved_contents(before: Snapshot, after: Snapshot) -> Iterator[Copy]:
-    """Yield the contents that a step shows to have been saved: as a stored copy, or as restored."""
-    for place, cell in after.items():
-        if place.root is not None and _is_content(cell):
-            others = (own for other, own in before.items() if other.subject != place.subject)
-            if place.kind == "copy" or cell in others:
-                yield cell
+class Losses:
+    """Finds the trees that a restore destroys, in the successive snapshots of a trace.
 
-
-def losses(
-    before: Snapshot, after: Snapshot, event: AnyEvent, saved: Container[Copy]
-) -> Iterator[DataMove]:
-    """Yield the trees that a restore has destroyed, and of which no copy remains.
-
-    A tree that was `saved` is only stale, unless its resource goes on running on that node. Then
-    another instance has overwritten it.
+    A tree is *at risk* if it was written while its resource was not online on that node, or if the
+    resource failed there. That ends when its contents turn out to be stored. Any other tree that a
+    restore replaces is only stale, unless its resource goes on running on that node: then another
+    instance has overwritten it.
     """
-    if is_write(event):
-        return
-    remaining = {place: cell for place, cell in after.items() if place.root is not None}
-    for place, content in before.items():
-        if place.root is None or place.kind == "copy" or not _is_content(content):
-            continue
-        now = remaining.get(place)
-        if now is None or now == content or not _is_known(now):
-            continue
-        name = place.root.resource
-        is_running = all(
-            (seen.get(Place("state", name)), seen.get(Place("owner", name)))
-            == ("Online", place.subject)
-            for seen in (before, after)
-        )
-        if content in saved and not is_running:
-            continue
-        if not any(
-            cell == content or (other.root == place.root and not _is_known(cell))
-            for other, cell in remaining.items()
-        ):
-            yield DataMove(MoveKind.LOST, place.root, place.subject, content, place)
+
+    def __init__(self) -> None:
+        """Start with nothing at risk, because no line has written the initial trees."""
+        self._at_risk: set[Place] = set()
+
+    def follow(
+        self, before: Snapshot, after: Snapshot, event: AnyEvent, transfers: Iterable[DataMove]
+    ) -> list[DataMove]:
+        """Take a step with its captures and restores, and return what it has destroyed."""
+        stored: set[Cell] = {move.content for move in transfers}
+        stored.update(cell for place, cell in after.items() if place.kind == "copy")
+        stored.discard(UNKNOWN)
+        lost: dict[tuple[Folded, CheckpointName], DataMove] = {}
+        for place, content in before.items():
+            root, node = place.root, place.subject
+            if root is None or place.kind == "copy" or place not in after:
+                continue
+            if _state_on(before, root, node) == "Online" and _has_failed(after, root, node, event):
+                self._at_risk.add(place)
+            is_changed = after[place] != content and _is_known(after[place])
+            if is_changed and is_write(event):
+                self._at_risk.add(place)
+            elif is_changed:
+                is_unsaved = place in self._at_risk and content not in stored
+                if _is_content(content) and (is_unsaved or _is_overwritten(before, after, place)):
+                    move = DataMove(MoveKind.LOST, root, node, content, place)
+                    lost.setdefault((node, root.name), move)
+                self._at_risk.discard(place)
+            if after[place] in stored or _state_on(after, root, node) == "Online":
+                self._at_risk.discard(place)
+        return [*lost.values()]
+
+
+def _state_on(seen: Snapshot, root: Root, node: Folded) -> Cell | None:
+    """Return the state of a root's resource, if a node owns it."""
+    is_owner = seen.get(Place("owner", root.resource)) == node
+    return seen.get(Place("state", root.resource)) if is_owner else None
+
+
+def _is_overwritten(before: Snapshot, after: Snapshot, place: Place) -> bool:
+    """Return whether another instance has changed the tree of a resource that stays on its node."""
+    if place.root is None:
+        return False
+    states = {_state_on(seen, place.root, place.subject) for seen in (before, after)}
+    # Without a known state, only the stored copy tells this from the resource's own restore.
+    copy = Place("copy", root=place.root)
+    is_foreign = before.get(copy) == before[place] and after.get(copy) != after[place]
+    return states == {"Online"} or (states <= {"Online", UNKNOWN} and is_foreign)
+
+
+def _has_failed(after: Snapshot, root: Root, node: Folded, event: AnyEvent) -> bool:
+    """A restart can follow within the step, so the state alone does not show every failure."""
+    if isinstance(event, FailClusterResource | Died) and fold(event.resource) == root.resource:
+        return True
+    state = after.get(Place("state", root.resource))
+    return state == "Failed" or after.get(Place("node", node)) == "down"
 
 
 def _is_known(cell: Cell) -> bool:

@@ -21,10 +21,9 @@ from clusckpt.pages.diagram import (
     Diagram,
     DiagramStep,
     DrawnMove,
+    Losses,
     MoveKind,
     carry_forward,
-    losses,
-    saved_contents,
 )
 from clusckpt.pages.snapshots import (
     MAX_STATES,
@@ -169,8 +168,7 @@ class DiagramBuilder:
         self._states = [state]
         self._transfers: dict[Root, Transfers] = {}
         self.before: Snapshot = take_snapshot([state], scope)
-        # No line has written the initial trees, so a restore loses nothing by replacing one.
-        self._saved: set[Cell] = {*self.before.values()}
+        self._losses = Losses()
 
     def step(self, number: int, replayed: ReplayedLine) -> DiagramStep:
         """Return the diagram step for a line, and keep its snapshot for the next call."""
@@ -190,7 +188,6 @@ class DiagramBuilder:
         states = [candidate.state for candidate in replayed.possible]
         self._record_names(states)
         after = take_snapshot(states, self.scope)
-        self._saved.update(saved_contents(self.before, after))
         step = replace(
             plain,
             cells=self.cells(after),
@@ -268,7 +265,10 @@ class DiagramBuilder:
 
     def _moves(self, after: Snapshot, replayed: ReplayedLine) -> tuple[DrawnMove, ...]:
         """Return the data movements of the roots that are drawn."""
-        lost = losses(self.before, after, replayed.line.event, self._saved)
+        transfers = self._transfers_in(replayed)
+        lost = self._losses.follow(self.before, after, replayed.line.event, transfers)
+        if replayed.violation:  # The trees are drawn as observed, which no restore explains.
+            lost = []
         return tuple(
             DrawnMove(
                 kind=move.kind,
@@ -278,7 +278,7 @@ class DiagramBuilder:
                 place=self._drawn(move.place),
                 tree=self._drawn(Place("tree", move.node, move.root)),
             )
-            for move in (*self._transfers_in(replayed), *lost)
+            for move in (*transfers, *lost)
             if move.root in self.roots
         )
 

@@ -1,6 +1,6 @@
 """Compute the horizontal layout of a diagram: its lanes and columns, in pixels."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -53,10 +53,10 @@ class Lane:
         """The x coordinate of the centre of the lane."""
         return self.x + self.width / 2
 
-    @property
-    def short_title(self) -> str:
-        """The title, truncated to the width of the lane."""
-        return wrap_name(escaped(self.title), self.width, 1, TITLE_SIZE * BOLD)[0]
+    def short_title(self, others: Iterable["Lane"]) -> str:
+        """Return the title, truncated to the width of the lane."""
+        titles = (escaped(lane.title) for lane in others)
+        return wrap_name(escaped(self.title), titles, self.width, 1, TITLE_SIZE * BOLD)[0]
 
 
 def lanes(diagram: Diagram) -> tuple[Lane, ...]:
@@ -134,10 +134,14 @@ def _lane(
 
 def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
     if place.root is None:
-        return tuple(wrap_name(escaped(diagram.names[place.subject]), COLUMN, 3, HEADING_SIZE))
+        name = escaped(diagram.names[place.subject])
+        return tuple(wrap_name(name, map(escaped, diagram.names.values()), COLUMN, 3, HEADING_SIZE))
     numbers = _numbers(diagram, place.root, alone=place.kind == "copy")
-    given = escaped(diagram.roots[place.root]).rstrip("\\").rsplit("\\", 1)[-1]
-    (short,) = wrap_name(given, COLUMN, 1, HEADING_SIZE)
+    ends = {
+        root: escaped(given).rstrip("\\").rsplit("\\", 1)[-1]
+        for root, given in diagram.roots.items()
+    }
+    (short,) = wrap_name(ends[place.root], ends.values(), COLUMN, 1, HEADING_SIZE)
     # The checkpoints of two resources have two numbers, but on a node they are one key.
     noun = place.root.noun
     listed = " = ".join(numbers)

@@ -5,7 +5,9 @@ a line may end early but never overflows its box.
 """
 
 import unicodedata
+from collections.abc import Iterable
 from functools import cache
+from os.path import commonprefix
 from typing import Final
 
 from clusckpt.files.messages import whole_words
@@ -42,16 +44,23 @@ def wrap_text(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) 
     return [*lines, rest]
 
 
-def wrap_name(name: str, width: float, max_lines: int, size: float = TEXT_SIZE) -> list[str]:
-    """Like `wrap_text`, but the last line keeps the end, in which similar names usually differ.
+def wrap_name(
+    name: str, others: Iterable[str], width: float, max_lines: int, size: float = TEXT_SIZE
+) -> list[str]:
+    """Like `wrap_text`, but keep the place at which a name differs from the most similar other one.
 
-    >>> wrap_name("PRD-EUW-SQLCLUSTER-01", 120, 1)
+    >>> wrap_name("PRD-EUW-SQLCLUSTER-01", ["PRD-EUW-SQLCLUSTER-02"], 120, 1)
     ['PRD-…ER-01']
     """
     *lines, last = wrap_text(name, width, max_lines, size)
-    if last.endswith("…") and not name.endswith("…"):
+    if not last.endswith("…"):
+        return [*lines, last]
+    starts = (commonprefix((name, other)) for other in others if other != name)  # noqa: RUF071 - names
+    shared = max(map(len, starts), default=0)
+    if shared >= len("".join((*lines, last))) - 1:
+        head = name if len(name) <= shared + 2 else f"{name[: shared + 1]}…"
         half = (width / size - _width("…")) / 2
-        tail = name[len(name) - _fitting_length(name[::-1], half) :]
+        tail = head[len(head) - _fitting_length(head[::-1], half) :]
         last = f"{last[: _fitting_length(last[:-1], half)]}…{tail}"
     return [*lines, last]
 

@@ -23,8 +23,10 @@ VERDICTS: Final = {FOUND: "violates", NOT_DECIDED: "undecided", HOLDS: "conforms
 """The CSS class for each exit status."""
 
 
-def fleet_page(summary: FleetSummary) -> str:
+def fleet_page(summary: FleetSummary, repair_options: Sequence[str] = ()) -> str:
     """Return a self-contained HTML report that is readable without JavaScript.
+
+    With `repair_options`, a review of one cluster plans the same repairs as that of the fleet.
 
     >>> empty = FleetSummary("clusckpt-fleet/1", "all", 0, 0, fail=0, open=0, hold=0, unusable=0)
     >>> fleet_page(empty).splitlines()[0]
@@ -47,7 +49,7 @@ def fleet_page(summary: FleetSummary) -> str:
         results=RESULTS,
         verdicts=VERDICTS,
         max_names=MAX_NAMES,
-        script_command=partial(_script_command, summary.folder),
+        script_command=partial(_script_command, summary.folder, repair_options),
     )
 
 
@@ -64,10 +66,10 @@ def _sections(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object
     yield "repairs", "Repairs", worst
 
 
-def _script_command(folder: str, row: ClusterRow) -> str:
+def _script_command(folder: str, repair_options: Sequence[str], row: ClusterRow) -> str:
     """Return the command that writes a cluster's repair script. It changes no cluster itself."""
     place = str(Path(folder, row.cluster))
-    options = "--format", "powershell", "--output", "repair.ps1"
+    options = *repair_options, "--format", "powershell", "--output", "repair.ps1"
     return shell_command(("clusckpt", "review", "./" * place.startswith("-") + place, *options))
 
 

@@ -170,8 +170,8 @@ def _changes(finding: Finding) -> Iterator[str]:
     if finding.repair and finding.repair.refusal:
         yield "none; a review of this cluster alone gives the reason and the alternatives"
     elif finding.repair:
-        yield from (
-            f"give {new.resource} its own name: {new.after}" for new in finding.repair.names
-        )
+        for name in finding.repair.names:
+            noun = "key" if name.kind == "registry" else "container"
+            yield f"give {name.resource} its own {noun}: {name.after}"
         for new in finding.repair.owners:
             yield f"restrict {new.resource} to {', '.join(new.after)}"

@@ -3,7 +3,7 @@
 Each node is a box that contains its resources. Lines connect resources to the keys they share.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from statistics import fmean
 from typing import Final
@@ -154,25 +154,27 @@ def _hosts(
     for node in sorted(by_node, key=lambda owner: (owner is None, owner)):
         title = "unknown owner" if node is None else map_.nodes[node]
         y = hosts[-1].end + 2 * MARGIN if hosts else top
-        lines = _lines(title, 1, TEXT_SIZE * BOLD)
+        lines = _lines(title, map_.nodes, 1, TEXT_SIZE * BOLD)
         hosts.append(Box(MARGIN, y, ROW * len(by_node[node]) + PAD, lines, "host"))
         for row, index in enumerate(by_node[node]):
-            label = _resource_lines(map_.resources[index])
+            label = _resource_lines(map_.resources[index], map_.resources)
             resources[index] = Box(MARGIN, y + PAD + ROW * row, HEIGHT, label, "resource")
     return hosts, resources
 
 
-def _resource_lines(resource: MappedResource) -> tuple[str, ...]:
+def _resource_lines(resource: MappedResource, others: Sequence[MappedResource]) -> tuple[str, ...]:
+    names = (other.name for other in others)
     if resource.group == resource.name:
-        return _lines(resource.name, 2)
-    return (*_lines(resource.name, 1), *_lines(f"in {resource.group}", 1))
+        return _lines(resource.name, names, 2)
+    groups = (f"in {other.group}" for other in others)
+    return (*_lines(resource.name, names, 1), *_lines(f"in {resource.group}", groups, 1))
 
 
 def _key_box(finding: MappedFinding, middle: float, top: float) -> Box:
     """Return the box for a shared key, centred on its resources if there is room."""
     first, *others = finding.label
     texts = (f"{SYMBOLS[finding.severity]} {first}", *others)
-    lines = tuple(line for text in texts for line in _lines(text, 3))
+    lines = tuple(line for text in texts for line in _lines(text, texts, 3))
     height = HEIGHT + LINE * (len(lines) - 1)
     y = max(top, middle - height / 2)
     return Box(MARGIN + WIDTH + GAP, y, height, lines, _css_class(finding, live=bool(finding.live)))
@@ -182,5 +184,7 @@ def _css_class(finding: MappedFinding, *, live: bool) -> str:
     return f"{finding.severity}{' accepted' if finding.accepted else ' live' if live else ''}"
 
 
-def _lines(text: str, max_lines: int, size: float = TEXT_SIZE) -> tuple[str, ...]:
-    return tuple(wrap_name(text, WIDTH - PAD, max_lines, size))
+def _lines(
+    text: str, others: Iterable[str], max_lines: int, size: float = TEXT_SIZE
+) -> tuple[str, ...]:
+    return tuple(wrap_name(text, others, WIDTH - PAD, max_lines, size))

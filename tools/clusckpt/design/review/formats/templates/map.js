@@ -11,8 +11,20 @@ const clusterMap = (place, map, choose) => {
   const FONT = "system-ui, Segoe UI, Noto Sans, DejaVu Sans, sans-serif";
   const pen = document.createElement("canvas").getContext("2d");
 
-  // Text in lines that fit a box: broken after a blank or backslash if there is one, and cut in the last
-  // line, which keeps the end, in which similar names usually differ.
+  const names = [...map.nodes, ...map.resources.flatMap(({ name, group }) => [name, `in ${group}`]),
+    ...map.shared.flatMap(({ label }) => label)];
+  // A name up to the first letter in which it differs from the most similar one.
+  const telling = (name) => {
+    const letters = [...name];
+    let length = 1;
+    for (const other of names.filter((one) => one !== name)) {
+      while (length < letters.length && other.startsWith(letters.slice(0, length).join(""))) length += 1;
+    }
+    return letters.slice(0, length).join("");
+  };
+
+  // Text in lines that fit a box: broken after a blank or backslash if there is one. The last line
+  // is cut at its end, or in the middle if its end would hide what tells it from a similar name.
   const fitted = (text, width, most, font = "14px") => {
     pen.font = `${font} ${FONT}`;
     const fits = (part) => pen.measureText(part).width <= width - 16;
@@ -20,14 +32,16 @@ const clusterMap = (place, map, choose) => {
     let rest = text;
     while (!fits(rest)) {
       const letters = [...rest];
-      if (lines.length === most - 1) {
-        const ends = (length) => `${letters.slice(0, length).join("")}…${letters.slice(-length).join("")}`;
-        let length = Math.floor(letters.length / 2);
-        while (length > 1 && !fits(ends(length))) length -= 1;
-        return [...lines, ends(length)].join("\n");
-      }
-      while (letters.length > 1 && !fits(letters.join(""))) letters.pop();
+      const last = lines.length === most - 1;
+      while (letters.length > 1 && !fits(letters.join("") + (last ? "…" : ""))) letters.pop();
       const begun = letters.join("");
+      if (last) {
+        const head = telling(text);
+        const isHidden = head.length > text.length - rest.length + begun.length;
+        const tail = isHidden ? [...head].slice(-5).join("") + (head === text ? "" : "…") : "";
+        while (letters.length > 1 && !fits(`${letters.join("")}…${tail}`)) letters.pop();
+        return [...lines, `${letters.join("")}…${tail}`].join("\n");
+      }
       const end = Math.max(begun.lastIndexOf(" "), begun.lastIndexOf("\\")) + 1 || begun.length;
       lines.push(rest.slice(0, end));
       rest = rest.slice(end);
