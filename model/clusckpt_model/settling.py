@@ -12,14 +12,20 @@ string hashing, which varies between processes.
 from collections.abc import Callable, Mapping
 from collections.abc import Set as AbstractSet
 from functools import lru_cache
+from itertools import chain
 from typing import Any
 
 from clusckpt_model.names import fold
 from clusckpt_model.registry import RegistryKey, Value
 from clusckpt_model.rules import LogEntry, Rulebook
 from clusckpt_model.state import ClusterState
-from clusckpt_model.steps import Outcome, internal_events
-from clusckpt_model.steps.internal import CaptureStep
+from clusckpt_model.steps import Outcome
+from clusckpt_model.steps.internal import (
+    CaptureStep,
+    late_deletions,
+    owner_changes,
+    steps_of_resources,
+)
 from clusckpt_model.steps.restore import restorable
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import (
@@ -85,7 +91,6 @@ Choose = Callable[[ClusterState, AnyEvent], Outcome | None]
 """Selects one outcome of an event in a state, or returns None if the event is impossible."""
 
 _OWNER_CHANGES = (FailoverClusterGroup, FailbackClusterGroup)
-_RECOVERY_STEPS = (*_OWNER_CHANGES, BringOnline)
 
 
 def settle(
@@ -153,20 +158,17 @@ def _next_internal_step(
     state: ClusterState, rules: Rulebook, done: set[InternalEvent], *, unasked: bool
 ) -> InternalEvent | None:
     """Return the next internal step, if any. Failover and failback take priority."""
-    possible = [
-        event
-        for event in internal_events(state, rules)
-        if event not in done
-        and not _is_timer_capture(state, event)
-        and (unasked or not isinstance(event, _RECOVERY_STEPS))
-    ]
-    return min(possible, key=_rank, default=None)
-
-
-def _rank(event: InternalEvent) -> int:
-    if isinstance(event, _OWNER_CHANGES):
-        return 0
-    return 2 if isinstance(event, DllTerminate) else 1
+    changes = owner_changes(state) if unasked else ()
+    last_resort = None
+    # The events are found lazily, because a crash can enable one for each of many groups.
+    for event in chain(changes, steps_of_resources(state, rules), late_deletions(state, rules)):
+        if event in done or _is_timer_capture(state, event):
+            continue
+        if isinstance(event, DllTerminate):
+            last_resort = last_resort or event
+        elif unasked or not isinstance(event, BringOnline):
+            return event
+    return last_resort
 
 
 def _is_timer_capture(state: ClusterState, event: InternalEvent) -> bool:

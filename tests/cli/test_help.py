@@ -80,7 +80,7 @@ def test_help_shows_defaults_and_limits():
         "[maximum: 3600]",
     ):
         assert part in words
-    assert "violations of other rules are still reported" in words
+    assert "Violations of other rules are still reported" in words
 
 
 def test_commands_are_grouped_by_task():

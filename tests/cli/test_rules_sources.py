@@ -11,6 +11,7 @@ import clusckpt.design.review.document  # noqa: F401 - defines every warning tha
 from clusckpt.cli.app import app
 from clusckpt.cli.rules import REVIEW_ADVICE
 from clusckpt.design.advice.definitions import AdviceText
+from clusckpt.design.review.evidence import _ALWAYS_LOSSES
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
@@ -85,8 +86,11 @@ def test_page_lists_every_warning_with_its_level() -> None:
         page("reference/review-warnings.md"),
         re.MULTILINE,
     )
+    losses = {name for name, level in rows if level == "loss"}
+    levels = [(name, "warning" if name in losses else level) for name, level in rows]
 
-    assert rows == sorted((advice.id, advice.level) for advice in REVIEW_ADVICE)
+    assert levels == sorted((advice.id, advice.level) for advice in REVIEW_ADVICE)
+    assert losses == {*_ALWAYS_LOSSES, "edit-before-start"}
 
 
 def test_microsofts_rules_have_their_numbers():

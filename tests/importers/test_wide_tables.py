@@ -137,7 +137,7 @@ def test_on_a_tie_only_the_rows_whose_cells_agree_are_read(tmp_path):
         ("ja-no-checkpoint.txt", "advice", 1),
         ("ja-disks-apart.txt", "two-failures", 0),
         ("shifted-row.txt", "advice", 3),
-        ("shifted-row.txt", "two-failures", 0),
+        ("shifted-row.txt", "two-failures", 3),
         ("wrapped-or.txt", "two-failures", 3),
         ("role.yaml setdep.cmd", "two-failures", 0),
     ],

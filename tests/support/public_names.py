@@ -8,6 +8,7 @@ MODULES = [
     "clusckpt",
     "clusckpt.examples",
     "clusckpt.files.errors",
+    "clusckpt.logger",
     "clusckpt.pytest_plugin",
     "clusckpt.stateful",
     "clusckpt_proofs.queries",

@@ -21,12 +21,13 @@ import sys
 import threading
 import time
 import uuid
+from collections.abc import Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Mapping
+    from collections.abc import Callable, Iterable, Iterator
 
     Tree = Mapping[str, Mapping[str, Any]]
 
@@ -77,6 +78,9 @@ class Logger:
         self._group_of: dict[str, str] = {}
         self._keys_of: dict[str, list[str]] = {}
         for group, resources in groups.items():
+            if not isinstance(resources, Mapping):
+                message = "the groups must have the form {group: {resource: [key, ...]}}"
+                raise TypeError(message)
             for resource, keys in resources.items():
                 self._group_of[resource] = group
                 listed = [keys] if isinstance(keys, str) else keys

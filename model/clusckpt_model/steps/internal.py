@@ -331,13 +331,28 @@ def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEv
     >>> list(internal_events(crashed.state, MSCS_PAGE_RULES))
     [FailoverClusterGroup(group='GA', node='N2')]
     """
+    yield from steps_of_resources(state, rules)
+    yield from owner_changes(state)
+    yield from late_deletions(state, rules)
+
+
+def steps_of_resources(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:
+    """Yield the enabled starts, stops, captures and restores."""
     for name, resource in sorted(state.resources.items()):
         if resource.state in RUNNING or resource.dirty or resource.doubtful:
             yield from _resource_events(state, rules, name, resource)
         if resource.state in STOPPED and should_auto_start(state, name):
             yield events.BringOnline(resource.name)
+
+
+def owner_changes(state: ClusterState) -> Iterator[InternalEvent]:
+    """Yield the enabled failovers and failbacks."""
     for group in groups_that_may_move(state):
         yield from _group_events(state, group)
+
+
+def late_deletions(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:
+    """Yield the removals of copies that have outlived their resource."""
     if rules.reading.deletes_in_two_steps:
         for name in sorted({key[0] for key in state.copies} - set(state.resources)):
             yield events.DropStoredCopies(name)

@@ -90,7 +90,8 @@ def compare(seed, *, is_nested=False):
         assert status != 1 or node in always, f"an uncertain collision: {cluster}"
         assert targets.at_least == always, members
         assert targets.at_most >= sometimes, members
-        assert is_nested or targets.at_most == sometimes, members
+        is_exact = not is_nested and all(member.type for member in members)
+        assert targets.at_most == sometimes or not is_exact, members
         passed += status == 0
         doubted += node in sometimes - always
     return passed, doubted

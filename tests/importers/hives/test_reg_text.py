@@ -147,11 +147,7 @@ def test_export_resaved_as_utf_8_is_read() -> None:
     [
         (b"REGEDIT5\r\n", 1, "missing .reg file header"),
         (b"REGEDIT4\r\n", None, "no readable key"),
-        (
-            VERSION_5.encode("utf-16")[:-1],
-            2,
-            "a character that was lost because of the file's encoding",
-        ),
+        (VERSION_5.encode("utf-16")[:-1], None, "no readable key"),
         (b"REGEDIT4\n" + b"x\n" * 10_001, 10_003, "more than 10000 unreadable lines"),
     ],
 )

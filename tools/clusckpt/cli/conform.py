@@ -21,8 +21,8 @@ def conform(*args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - the fields of 
     program that violates a rule is shrunk and printed step by step, with the observed result
     (got), the allowed results and the rule (because).
 
-    Exit status: 0 no violation within the budget, 1 violation, 2 invalid option or the adapter did
-    not start, 3 undecided or adapter fault.
+    Exit status: 0 conforms, 1 violation, 2 invalid option or the adapter did not start, 3 undecided
+    or adapter fault.
 
     Test against one reading for a minute and save the failures:
     clusckpt conform --reading mscs-page --budget 60s --artifacts found -- ./adapter --verbose

@@ -99,7 +99,8 @@ class Losses:
                 self._at_risk.add(place)
             is_changed = after[place] != content and _is_known(after[place])
             if is_changed and is_write(event):
-                self._at_risk.add(place)
+                if _is_offline_on(after, root, node):
+                    self._at_risk.add(place)
             elif is_changed:
                 is_unsaved = place in self._at_risk and content not in stored
                 if _is_content(content) and (is_unsaved or _is_overwritten(before, after, place)):
@@ -115,6 +116,13 @@ def _state_on(seen: Snapshot, root: Root, node: Folded) -> Cell | None:
     """Return the state of a root's resource, if a node owns it."""
     is_owner = seen.get(Place("owner", root.resource)) == node
     return seen.get(Place("state", root.resource)) if is_owner else None
+
+
+def _is_offline_on(seen: Snapshot, root: Root, node: Folded) -> bool:
+    """Return whether a write on a node is certainly one that no stop will save."""
+    has_known_owner = seen.get(Place("owner", root.resource)) != UNKNOWN
+    state = _state_on(seen, root, node)
+    return has_known_owner and state in {None, "Offline", "Failed", "OnlinePending"}
 
 
 def _is_overwritten(before: Snapshot, after: Snapshot, place: Place) -> bool:

@@ -37,6 +37,10 @@ WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 - `SQL Server Agent (A)`
 - `SQL Network Name (B)`
 - `SQL Server Agent (B)`
+
+## To accept a finding that is harmless, add its entry to the list `accepted` of a --baseline
+
+- `- {fingerprint: "5decdab214d7", severity: one-failure, reason: WHY, until: "YYYY-MM-DD"}`
 """  # noqa: E501 - Markdown as it is written
 
 CROWD = r"""# Checkpoint review of `Example`
@@ -101,7 +105,7 @@ def test_hostile_names_make_no_markup() -> None:
     inline = {child.type for one in tokens for child in one.children or []}
 
     assert {one.tag for one in tokens} == {"h1", "h2", "p", "ul", "li", "", "code"}
-    assert [one.tag for one in tokens].count("h2") == 4  # the warnings and the node failures
+    assert [one.tag for one in tokens].count("h2") == 6  # warnings, node failures, baseline
     assert inline == {"text", "code_inline", "softbreak", "strong_open", "strong_close"}
 
 
@@ -144,5 +148,5 @@ def test_only_the_first_findings_include_a_repair() -> None:
     told = markdown(reviewed(*pairs).document)
 
     assert told.count("```diff") == 3
-    assert told.count("fingerprint") == 25
+    assert told.partition("## To accept")[0].count("fingerprint") == 25
     assert "- and 5 more; use `--format json` to list all" in told

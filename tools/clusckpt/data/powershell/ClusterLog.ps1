@@ -39,6 +39,9 @@ function Resolve-TracePath([string] $Path) {
     [IO.Path]::Combine((Get-Location -PSProvider FileSystem).ProviderPath, $Path)
 }
 
+if (@($TraceGroups.get_Values()).Where({ $_ -isnot [Collections.IDictionary] })) {
+    throw '-Groups must have the form @{ GROUP = @{ RESOURCE = KEY } }.'
+}
 $TraceScript = $PSCommandPath
 $TraceLog = Resolve-TracePath $TraceLog
 
@@ -83,12 +86,19 @@ function Write-TraceHeader(
 # end, by `return` or by `exit 0`. Otherwise the application counts as having died. Only one process
 # of a resource may use this block.
 function Invoke-TracedResource([string] $TraceResource, [scriptblock] $TraceBlock) {
+    if (-not $TraceBlock) { throw 'Invoke-TracedResource needs a block. Put its { on the same line.' }
     Write-TraceRead $TraceResource Started
     # No catch or finally sees the status of `exit`. But `exit` leaves only the innermost script
     # file, so the block runs in this one. Dot-sourcing keeps the meaning of $script: in the block.
     $traceOwnRun = @{ Block = $TraceBlock; HasReturned = $false }
     . $TraceScript $TraceNode $TraceLog $TraceGroups $traceOwnRun
-    $traceExitStatus = if ($traceOwnRun.HasReturned) { 0 } else { $global:LASTEXITCODE }
+    $traceHasExitedWithZero = $?
+    $traceExitStatus = 0
+    if (-not ($traceOwnRun.HasReturned -or $traceHasExitedWithZero)) {
+        # An error ends the block too, and leaves the status of an earlier command.
+        $traceExitStatus = Get-Variable LASTEXITCODE -Scope Global -ValueOnly -ErrorAction Ignore
+        if (-not $traceExitStatus) { $traceExitStatus = 1 }
+    }
     if ($traceExitStatus -eq 0) { Write-Trace Stopped @{ resource = $TraceResource } }
     if (-not $traceOwnRun.HasReturned) { exit $traceExitStatus }
 }
