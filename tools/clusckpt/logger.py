@@ -21,13 +21,12 @@ import sys
 import threading
 import time
 import uuid
-from collections.abc import Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
+    from collections.abc import Callable, Iterable, Iterator, Mapping
 
     Tree = Mapping[str, Mapping[str, Any]]
 
@@ -78,7 +77,7 @@ class Logger:
         self._group_of: dict[str, str] = {}
         self._keys_of: dict[str, list[str]] = {}
         for group, resources in groups.items():
-            if not isinstance(resources, Mapping):
+            if not hasattr(resources, "items"):
                 message = "the groups must have the form {group: {resource: [key, ...]}}"
                 raise TypeError(message)
             for resource, keys in resources.items():

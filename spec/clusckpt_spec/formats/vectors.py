@@ -90,7 +90,8 @@ class Case(_Part, frozen=True):
     `readings` lists the readings that allow exactly these results, and `rules` the rules that
     determine them. `ambiguities` lists the ambiguities for which a different choice in the first
     reading would change the results. `kills` lists the planted bugs that fail this case regardless
-    of their nondeterministic choices.
+    of their nondeterministic choices. The first `steps_without_stored` steps list every allowed
+    result also for an implementation that does not show whether it has stored a copy yet.
     """
 
     id: CaseID
@@ -101,6 +102,7 @@ class Case(_Part, frozen=True):
     steps: tuple[Step, ...]
     ambiguities: tuple[str, ...] = ()
     kills: tuple[str, ...] = ()
+    steps_without_stored: Index = 0
 
 
 class VectorFile(_Part, frozen=True):

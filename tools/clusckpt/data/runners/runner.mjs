@@ -2,7 +2,7 @@
 // Usage: node runner.mjs VECTORS.json READING COMMAND [ARGUMENT...]
 // Prints one line per case: pass, fail, left (the adapter took another allowed path, or does not
 // show which) or skip (it refused, or lacks a call). Exit status: 1 if a case failed, 2 for a usage
-// error, 3 if no case passed or nothing was observed.
+// error, 3 if no case passed, nothing was observed, or the adapter cannot write, start or move.
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -84,15 +84,19 @@ function canBeShown({ observed }) {
   const states = Object.values(file.observations[observed].states ?? {});
   return observes.includes("states") || !states.some((state) => state.endsWith("Pending"));
 }
+function shown({ observed }) {
+  return { ...file.observations[observed], ...(observes.includes("stored") ? {} : { stored: {} }) };
+}
 // After any error but a refusal, the effect of a call is unknown.
 function afterError({ code, message }, where) {
   const isRefusal = [-32601, -32602, -32000].includes(code);
   return [isRefusal ? "skip" : "fail", `${where}: error ${code}: ${JSON.stringify(message)}`];
 }
-async function run({ start, steps }) {
+async function run({ start, steps, steps_without_stored: stepsWithoutStored = 0 }) {
   const { watch, ...cluster } = file.starts[start];
   const reset = await ask("reset", cluster);
   if (reset.error) return afterError(reset.error, "reset");
+  let isCopyOpen = false;
   for (const [number, step] of steps.entries()) {
     const { call, ...params } = step.event;
     const where = `step ${number + 1}: ${call}`;
@@ -110,11 +114,13 @@ async function run({ start, steps }) {
     const told = (one) => `${one.returned}, ${JSON.stringify(file.observations[one.observed])}`;
     if (right.length === 0) return ["fail", `${got}; allowed: ${allowed.map(told).join(" or ")}`];
     // The later steps hold only for the chosen result, so the answers must rule out every other.
-    const isOther = (one) => one.observed !== step.allowed[step.chosen].observed;
-    const isLast = number === steps.length - 1;
-    if (isLast ? right.every(isOther) : right.some(isOther)) return ["left", got];
+    // A stored copy that is not observed may stay open, for as long as the case says so.
+    const chosen = step.allowed[step.chosen];
+    const isOther = (one) => !same(shown(one), shown(chosen));
+    if (number === steps.length - 1) return right.every(isOther) ? ["left", got] : ["pass", "all steps matched"];
+    isCopyOpen ||= right.some((one) => one.observed !== chosen.observed);
+    if (right.some(isOther) || (isCopyOpen && number + 1 >= stepsWithoutStored)) return ["left", got];
   }
-  return ["pass", "all steps matched"];
 }
 
 const counts = { pass: 0, fail: 0, left: 0, skip: 0 };
@@ -130,10 +136,15 @@ for (const test of file.cases.filter((one) => one.readings.includes(reading))) {
 }
 await ask("shutdown", {});
 console.error(Object.entries(counts).map(([verdict, number]) => `${verdict} ${number}`).join(", "));
+// As in `clusckpt conform`, a pass needs a system in which a written value can move.
+const needed = [["RegSetValueEx"], ["OnlineClusterResource"], ["MoveClusterGroup", "NodeCrash"]];
+const missing = needed.find((calls) => !calls.some((call) => declared.includes(call)));
+const doubt = (counts.pass === 0 && "no case passed") || (!hasObserved && "nothing was observed")
+  || (missing && `the adapter does not declare ${missing.join(" or ")}`);
 if (counts.fail > 0) {
   process.exitCode = 1;
-} else if (counts.pass === 0 || !hasObserved) {
-  console.error(`undecided: ${counts.pass === 0 ? "no case passed" : "nothing was observed"}`);
+} else if (doubt) {
+  console.error(`undecided: ${doubt}`);
   process.exitCode = 3;
 }
 adapter.stdin.end();

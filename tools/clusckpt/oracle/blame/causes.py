@@ -278,6 +278,9 @@ def _with_row(violation: Violation, tree: ClassifiedTree) -> Violation:
     suspects = [_as_suspected(cause, violation) for cause in _looked_up(row.suspects, tree)]
     if tree.has_lost_type:
         suspects.sort(key=lambda cause: cause.needs_wrong_copy)
+    if not any(rule in CAPTURE_RULES for rule in (violation.rule, *violation.suspects)):
+        # The copy is that of the set-up, so no change can have been captured wrongly.
+        suspects.sort(key=lambda cause: cause.rules[0] in CAPTURE_RULES)
     causes = [*suspects, *_looked_up(row.further, tree)]
     if not set(violation.suspects) <= GENERAL_CAUSES.keys():
         # Such a rule follows from the rejected event, and covers each step of a transfer.

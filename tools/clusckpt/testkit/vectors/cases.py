@@ -42,6 +42,7 @@ class GeneratedCase:
     steps: tuple[PathStep, ...]
     ambiguities: tuple[str, ...]
     replays: tuple[tuple[PlantedBug, BugReplay], ...]
+    steps_without_stored: int = 0
 
     @property
     def kills(self) -> tuple[str, ...]:
@@ -124,6 +125,7 @@ class CaseGenerator:
             steps,
             tuple(self._ambiguities(script, readings[0], steps)),
             tuple((bug, self._replay(bug, script, steps)) for bug in bugs),
+            min(self._paths[script.start, name].steps_without_stored(steps) for name in readings),
         )
 
     def _replay(self, bug: PlantedBug, script: Script, steps: tuple[PathStep, ...]) -> BugReplay:

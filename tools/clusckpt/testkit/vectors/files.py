@@ -146,6 +146,7 @@ def _case(generated: GeneratedCase, places: _ObservationTable) -> Case:
         steps=tuple(_step(generated, number, places) for number in range(len(generated.steps))),
         ambiguities=generated.ambiguities,
         kills=generated.kills,
+        steps_without_stored=generated.steps_without_stored,
     )
 
 

@@ -5,6 +5,7 @@ same path, which is computed once.
 """
 
 from dataclasses import dataclass, replace
+from functools import cache
 from hashlib import sha256
 
 import msgspec
@@ -19,6 +20,7 @@ from clusckpt.testkit.vectors.exploration import (
     VisibleResult,
 )
 from clusckpt.testkit.vectors.script import PlannedEvent, Program
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.formats.vectors import Start
 
@@ -68,6 +70,26 @@ class Paths:
             states = found[1]
         return tuple(steps)
 
+    def steps_without_stored(self, steps: tuple[PathStep, ...]) -> int:
+        """Count the first steps of a path whose results are complete if `stored` is not observed.
+
+        After a write, such an observer cannot tell a capture from none. If the path goes on from
+        the capture, and a crash follows, the old value is a further result. After a stop it is not.
+        """
+        explorer = self._explorers[1]
+        states = explorer.initial
+        for count, step in enumerate(steps):
+            try:
+                found = explorer.results(states, step.planned.event)
+            except TooManyStates:
+                return count
+            if not _answers(found) <= _answers(step.results):
+                return count
+            chosen = _without_stored(step.observed)
+            alike = (found[own].states for own in found if _without_stored(own.observed) == chosen)
+            states = frozenset().union(*alike)
+        return len(steps)
+
     def _leg(self, states: list[States], prefix: Program) -> tuple[PathStep, list[States]] | None:
         try:
             usual, allowed = (
@@ -81,6 +103,20 @@ class Paths:
         chosen = _chosen(usual, prefix)
         after = [states_observed_as(found, chosen.observed) for found in (usual, allowed)]
         return PathStep(prefix[-1], allowed, chosen), after
+
+
+@cache
+def _without_stored(observed: bytes) -> bytes:
+    seen = msgspec.json.decode(observed, type=Observation)
+    return msgspec.json.encode(msgspec.structs.replace(seen, stored={}))
+
+
+def _answers(found: Results) -> set[tuple[Status, VisibleResult]]:
+    return {
+        (status, replace(visible, observed=_without_stored(visible.observed)))
+        for visible, reached in found.items()
+        for status in reached.returned
+    }
 
 
 def states_observed_as(found: Results, observed: bytes) -> States:

@@ -63,12 +63,11 @@ def why_no_write_moved(
     `accepted` are the calls that the system supports, and `made` the names of those that it got.
     """
     needed = ([events.RegSetValueEx], [events.OnlineClusterResource], _MOVES)
-    missing = [
-        " or ".join(call.__name__ for call in calls)
+    needs = [
+        f"a successful {' or '.join(call.__name__ for call in calls)}"
         for calls in needed
-        if not any(call in accepted and call.__name__ in made for call in calls)
+        if not any(call in accepted for call in calls)
     ]
-    needs = [f"a successful {call}" for call in missing]
     if "registry" not in capabilities.observes:
         needs.append('"registry" in `observes`')
     if capabilities.nodes == 1:
@@ -76,4 +75,6 @@ def why_no_write_moved(
     reason = "no written value was read on another node after a move or a failover"
     if needs:
         return f"{reason}; that needs {', and '.join(needs)}"
+    if events.MoveClusterGroup not in accepted and events.NodeCrash.__name__ not in made:
+        return f"{reason}; without MoveClusterGroup, that needs a suite that may crash a node"
     return f"{reason}; allow more programs, cases or values, and report each node's registry"
