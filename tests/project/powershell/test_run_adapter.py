@@ -72,6 +72,7 @@ def talk(
             "AllowedRoots": [r"Software\Other,Software\Acme"],
             "Nodes": [nodes],
             "KeepState": True,
+            "AllowNodeCrash": True,
         },
         wildcards=wildcards,
         given="".join(lines),

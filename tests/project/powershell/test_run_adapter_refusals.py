@@ -78,7 +78,8 @@ def test_stopped_node_is_left_alone(state, start_type):
         ("NodeJoin", NodeJoin("N2")),
         ("NodeCrash", NodeCrash("N2")),
     ]
-    result, errors = send(requests, registry, setup=f"$global:StandIn.Nodes[1].State = '{state}'")
+    setup = f"$global:StandIn.Nodes[1].State = '{state}'"
+    result, errors = send(requests, registry, setup=setup, AllowNodeCrash=True)
 
     assert all("N2" in error and "Start or resume it" in error for error in errors)
     assert (result.nodes["N2"], result.registry, result.done) == (state, registry, [])
@@ -87,18 +88,34 @@ def test_stopped_node_is_left_alone(state, start_type):
 def test_disabled_service_of_a_running_node_stays_disabled():
     """The adapter could not restart such a node, so it does not crash it."""
     requests = [RESET, ("NodeJoin", NodeJoin("N2")), ("NodeCrash", NodeCrash("N2"))]
-    result, errors = send(requests, {"N2": {SERVICE: {"Start": 4}}})
+    result, errors = send(requests, {"N2": {SERVICE: {"Start": 4}}}, AllowNodeCrash=True)
 
     assert errors[:2] == ["", ""]
     assert "its cluster service is disabled" in errors[2]
     assert (result.nodes["N2"], result.registry["N2"][SERVICE]) == ("Up", {"Start": 4})
 
 
+@pytest.mark.parametrize("switch", ["AllowNodeCrash", "AllowRoleFailover", None])
+def test_crash_is_declared_and_made_only_with_its_own_switch(switch):
+    """A client that ignores the declared calls cannot stop a node either."""
+    requests = [("initialize", {}), RESET, ("NodeCrash", NodeCrash("N2"))]
+    switches = {switch: True} if switch else {}
+    result, (*_, error) = send(requests, {}, KeepState=True, **switches)
+    calls = json.loads(result.output.splitlines()[0])["result"]["calls"]
+    is_allowed = switch == "AllowNodeCrash"
+
+    assert calls.count("NodeCrash") == is_allowed
+    assert {"MoveClusterGroup", "list_subkeys"} < set(calls)
+    assert ("NodeCrash" in error) != is_allowed
+    assert result.nodes == {"N1": "Up", "N2": "Down" if is_allowed else "Up"}
+
+
 @pytest.mark.parametrize("allowed", [True, False])
 def test_crash_of_a_node_with_other_roles_needs_the_parameter(allowed):
     """Without -AllowRoleFailover, the node stays up and keeps its group."""
     requests = [RESET, ("NodeCrash", NodeCrash("N2"))]
-    result, (_, error) = send(requests, {}, CLUSTER, KeepState=True, AllowRoleFailover=allowed)
+    switches = {"KeepState": True, "AllowNodeCrash": True, "AllowRoleFailover": allowed}
+    result, (_, error) = send(requests, {}, CLUSTER, **switches)
 
     assert ("Cluster Group" in error and "-AllowRoleFailover" in error) != allowed
     assert (result.nodes["N2"], result.groups["Cluster Group"].owner) == (

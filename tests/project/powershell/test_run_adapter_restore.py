@@ -28,6 +28,7 @@ from tests.support.selection import sizes
 
 WINDOWS = {SERVICE: {"Start": 3}, r"Software\WOW6432Node\Microsoft": {"Kept": "yes"}}
 BEFORE = {node: {**tree, **WINDOWS} for node, tree in REGISTRY.items()}
+CRASHES_ALLOWED = {"AllowNodeCrash": True, "AllowRoleFailover": True}
 CRASH = OnlineClusterResource("R [1]"), RegOpenKeyEx("N1", KEY), NodeCrash("N2")
 
 
@@ -56,7 +57,7 @@ def send(*events, ending=(), majority=False, **arguments):
         CLUSTER,
         BEFORE,
         online=("Name",),
-        arguments={"AllowedRoots": [KEY], "AllowRoleFailover": True, **arguments},
+        arguments={"AllowedRoots": [KEY], **CRASHES_ALLOWED, **arguments},
         given=given.decode(),
         majority=majority,
     )
@@ -149,7 +150,7 @@ def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkey
         CLUSTER,
         BEFORE,
         online=("Name",),
-        arguments={"AllowedRoots": [prefix], "Nodes": ["N2,N1"], "AllowRoleFailover": True},
+        arguments={"AllowedRoots": [prefix], "Nodes": ["N2,N1"], **CRASHES_ALLOWED},
     )
     options = ["--suite", "quick", "--allow", "crashes", "--key-prefix", prefix, "--format", "json"]
 

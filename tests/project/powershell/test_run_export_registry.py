@@ -88,9 +88,14 @@ def test_each_run_uses_its_own_hash_key(tmp_path):
 
 
 def test_an_unreachable_node_is_unknown(tmp_path):
-    """The collector finishes, and the review exits 3."""
+    """The collector finishes, and the review exits 3 if no checkpoint is missing."""
     path = tmp_path / "design.json"
-    collect(path, setup=SETUP + "function Invoke-Command { throw 'WinRM cannot connect' }")
+    design = cluster(
+        resource("SQL Server (A)", "A", SETTINGS_OF_A),
+        resource("SQL Server (B)", "B", SETTINGS_OF_B),
+        owners={"B": "N2"},
+    )
+    collect(path, design, SETUP + "function Invoke-Command { throw 'WinRM cannot connect' }")
     review = clusckpt.review(path)
 
     assert review.status == 3

@@ -33,7 +33,7 @@ def functions() -> set[str]:
 
 def test_every_call_has_a_function() -> None:
     """The capabilities list only trace calls, and exactly those have a function."""
-    calls = listed("Calls")
+    calls = [*listed("Calls"), *re.findall(r"\$Calls \+= '(\w+)'", SOURCE)]
     known = {event.__name__ for event in get_args(AnyEvent)}
     internal = {event.__name__ for event in get_args(InternalEvent)}
     helpers = {"Invoke-Call", "Invoke-Method", "Invoke-RegistryWork"}
