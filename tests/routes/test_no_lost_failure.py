@@ -138,7 +138,7 @@ def test_only_the_correct_system_passes(way, runner):
         assert machine_passes(base, way) == (way == "correct")
     elif way.startswith("refuses"):
         status, counts = vector_results(way)
-        assert status == 0
+        assert status == (0 if counts["pass"] else 3)
         assert counts["skip"] >= counts.total() - 1 > 0
     else:
         assert vector_results(way)[0] == (way != "correct")
@@ -147,7 +147,7 @@ def test_only_the_correct_system_passes(way, runner):
 @pytest.mark.parametrize(
     ("way", "status"), [("fails at reset", 1), ("fails at undeclared calls", 0)]
 )
-def test_the_vector_runner_excuses_an_error_only_for_an_undeclared_call(way, status):
+def test_the_vector_runner_fails_at_an_error_and_sends_no_undeclared_call(way, status):
     assert vector_results(way)[0] == status
 
 
@@ -215,7 +215,7 @@ def test_only_the_listed_ways_to_end_pass():
 @pytest.mark.parametrize(
     ("way", "selected", "status"),
     [
-        ("violation", "CKPT-IN-BACKUP", 0),  # The system cannot test it.
+        ("violation", "CKPT-IN-BACKUP", 3),  # The system cannot test it.
         ("one violation", "CKPT-CAPTURE-ONLINE", 0),
         ("violation", "CKPT-INSTANCES", 3),
     ],
@@ -233,12 +233,12 @@ def test_an_unselected_violation_is_named_in_every_format(way, selected, status)
     assert all(entry.verdict != "conforms" for entry in report.rules if entry.rule == broken)
 
 
-def test_a_selected_rule_that_cannot_be_tested_gets_the_only_warning():
+def test_a_selected_rule_that_cannot_be_tested_is_undecided_and_gets_the_only_warning():
     report = conform("correct", "--budget", "1", "--rules", "CKPT-IN-BACKUP")
     (warning,) = [line for line in text(report) if line.startswith("warning")]
 
-    assert report.status == 0
-    assert "--require CKPT-IN-BACKUP" in warning
+    assert (report.status, report.undecided_because) == (3, ("a required rule was not tested",))
+    assert "CKPT-IN-BACKUP is selected, but was never tested" in warning
 
 
 def test_a_crash_that_hides_a_bug_is_not_a_fix():

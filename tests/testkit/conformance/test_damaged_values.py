@@ -208,7 +208,7 @@ def test_a_predicate_that_excludes_every_value_buys_no_pass():
     assert report.verdict == "undecided"
     assert "a predicate excludes them all" in report.undecided_because[0]
     assert "increase" not in str(report)
-    assert conform(LosesEverything, budget=3).verdict == "conforms"
+    assert conform(LosesEverything, budget=3).verdict == "undecided"
 
 
 @pytest.mark.gate_cases("text")
@@ -224,7 +224,7 @@ def test_a_predicate_that_excludes_every_value_buys_no_pass():
 def test_only_a_predicate_for_a_whole_type_gets_a_warning(exclusion, types, count):
     report = conform(Correct, excluded_inputs=(exclusion,))
 
-    assert report.verdict == "conforms"
+    assert report.verdict == ("undecided" if types == ("REG_SZ",) else "conforms")
     assert (report.types_not_written, report.values_excluded) == (types, count)
     assert ("warning: no value of type REG_SZ" in str(report)) == bool(types)
 

@@ -9,13 +9,14 @@ from clusckpt.testkit.conformance import Budget, Plan, report, run
 from clusckpt.testkit.conformance.generators.generations import generation_programs
 from clusckpt.testkit.conformance.generators.situations import requests
 from clusckpt.testkit.conformance.programs.sandbox import SIBLING_BACKUPS
-from clusckpt.testkit.conformance.suites.saved_programs import save_program, saved_programs
+from clusckpt.testkit.conformance.suites.saved_programs import saved_programs
 from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Answer
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
+from tests.support.testkit.conformance.databases import save_program
 from tests.support.testkit.conformance.error_paths import (
     START,
     Refusing,
@@ -132,7 +133,8 @@ def test_other_calls_and_other_programs_stay_strict():
 
 
 def replayed(system, folder):
-    plan = Plan((WINDOWS_OBSERVED,), Budget(1), database=folder)
+    """Run the saved program, and one more that moves a write, which a pass needs."""
+    plan = Plan((WINDOWS_OBSERVED,), Budget(2), database=folder)
     return report(run(system, system.initialize(), plan))
 
 

@@ -8,7 +8,6 @@ from msgspec.structs import replace
 from clusckpt.testkit.conformance import Budget, Plan, Program, report, run
 from clusckpt.testkit.conformance.generators.scenarios.builder import ScenarioParams
 from clusckpt.testkit.conformance.generators.scenarios.containers import CONTAINERS
-from clusckpt.testkit.conformance.suites.saved_programs import save_program
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
@@ -21,6 +20,7 @@ from clusckpt_spec.register import RuleID
 from tests.support.commands import unwrapped
 from tests.support.messages import assert_facts
 from tests.support.stateful.plain_replicator import Replicator, is_under
+from tests.support.testkit.conformance.databases import save_program
 from tests.support.testkit.conformance.error_paths import ROOT, START, session_on
 from tests.support.testkit.conformance.limited_systems import NoRestore
 
@@ -68,7 +68,8 @@ class WholeTrees(ObjectSystem):
 
 
 def report_on(system, tree, folder):
-    calls = events.OnlineClusterResource("R1"), events.MoveClusterGroup("G1", "N2")
+    write = events.RegSetValueEx("N1", ROOT if tree[ROOT] else f"{ROOT}\\Sub", "v", 2)
+    calls = events.OnlineClusterResource("R1"), write, events.MoveClusterGroup("G1", "N2")
     program = Program(ResetParams(START.cluster, {"N1": tree}), calls)
     save_program(folder, RuleID.RESTORE_BEFORE_ONLINE, program)
     return report(run(system, system.initialize(), Plan(budget=Budget(1), database=folder)))

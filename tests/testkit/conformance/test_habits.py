@@ -29,6 +29,7 @@ CAUSES = {
     "PascalCase": ['"jsonrpc"', "lower case", "--timeout"],
     "PascalCase result": ['did you mean "protocol"'],
     "indents": ["indented", "one line"],
+    "omits a node": ["no written value was read on another node", "each node's registry"],
     "drops an empty result": ['neither a "result"'],
     "signed DWORD": ["-1", PLACE, "unsigned", "4294967295"],
     "base64": ['"ap8="', PLACE, '"00ff"'],

@@ -22,7 +22,6 @@ from clusckpt.testkit.conformance import Plan, Program
 from clusckpt.testkit.conformance.generators.search import budget
 from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.conformance.suites.run import run
-from clusckpt.testkit.conformance.suites.saved_programs import save_program
 from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt.testkit.systems.model import ModelSystem
@@ -41,6 +40,7 @@ from clusckpt_spec.formats.trace import OwnChoice
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.selection import sampled
+from tests.support.testkit.conformance.databases import save_program
 
 DATA = Path(__file__).parents[2] / "data" / "choices"
 APP, SUB, OTHER = "Software\\App", "Software\\App\\Sub", "Software\\Other"
@@ -302,7 +302,7 @@ def test_the_full_search_gets_only_the_reduced_program(conform_on):
 
 @pytest.mark.parametrize("max_shrinks", [0, 20])
 def test_a_valid_choice_passes_after_a_brief_search_and_its_program_ends(conform_on, max_shrinks):
-    calls = MOVE, ONLINE, e.NodeCrash("N1")
+    calls = MOVE, ONLINE, write(APP, 7, "N2"), WAIT, e.NodeCrash("N2")
 
     result = conform_on(choosing({"A30": "at-move"}), calls, max_shrinks=max_shrinks)
 

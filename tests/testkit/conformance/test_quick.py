@@ -86,7 +86,7 @@ def test_resumed_suite_skips_finished_cases(only, tmp_path):
 @pytest.mark.parametrize("choice", ["fails", "succeeds-empty"])
 def test_an_ambiguity_is_decided(only, choice):
     """Either choice passes, and the report names the one that was observed."""
-    only("add-a-missing-key")
+    only("nested-roots", "add-a-missing-key")
     system = ModelSystem(with_choice(WINDOWS_OBSERVED, AmbiguityID.A6, choice))
     plan = Plan(PRODUCT_READINGS, Budget(programs=1))
     result = run_quick(system, system.initialize(), plan, QuickOptions())

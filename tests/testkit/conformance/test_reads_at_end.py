@@ -10,7 +10,7 @@ import clusckpt
 from clusckpt.testkit.conformance import Budget, Plan, report, run
 from clusckpt.testkit.conformance.generators.rule_programs import unread_programs
 from clusckpt.testkit.conformance.reports.artifacts import write_artifacts
-from clusckpt.testkit.conformance.suites.saved_programs import save_program, saved_programs
+from clusckpt.testkit.conformance.suites.saved_programs import saved_programs
 from clusckpt.testkit.next_steps import NOT_READ_BETWEEN, PASTE_TITLE
 from clusckpt.testkit.systems.methods import OPERATIONS
 from clusckpt.testkit.systems.model import ModelSystem
@@ -18,11 +18,14 @@ from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import unwrapped
 from tests.support.stateful.machine_runs import without_catalogue
+from tests.support.testkit.conformance.databases import save_program
 from tests.support.testkit.conformance.error_paths import START, session_on
 from tests.support.testkit.conformance.hidden_faults import BuffersWrites, SaveForgetsTheBuffer
 from tests.support.testkit.conformance.limited_systems import NoRestore
 
 DATA = ("registry", "stored", "containers")
+WITH_A_MOVE = Budget(2)
+"""The saved program has no move, so a pass needs the first fixed program too."""
 
 
 class Recording(ModelSystem):
@@ -85,7 +88,7 @@ def test_the_program_stays_unread_when_it_is_shrunk_saved_and_replayed(found):
     assert saved.reads_at_end
     assert len(saved.events) == 5  # start, write, stop, a write that shows the restore, start
     assert result_of(SaveForgetsTheBuffer, folder, Budget(1)).verdict == "violates"
-    assert result_of(BuffersWrites, folder, Budget(1)).verdict == "conforms"
+    assert result_of(BuffersWrites, folder, WITH_A_MOVE).verdict == "conforms"
 
 
 def test_the_same_calls_pass_with_a_read_after_each(found, tmp_path):
@@ -94,7 +97,7 @@ def test_the_same_calls_pass_with_a_read_after_each(found, tmp_path):
     save_program(tmp_path, result.violations[0].rule, replace(saved, reads_at_end=False))
 
     assert "reads_at_end" not in next(tmp_path.iterdir()).read_text()  # as in older files
-    assert result_of(SaveForgetsTheBuffer, tmp_path, Budget(1)).verdict == "conforms"
+    assert result_of(SaveForgetsTheBuffer, tmp_path, WITH_A_MOVE).verdict == "conforms"
 
 
 def test_the_replay_script_reads_only_at_the_end_and_the_trace_violates(found, tmp_path):

@@ -166,7 +166,7 @@ def test_no_format_contradicts_a_consistent_reading(
     base, ambiguity, choice, tolerated, only, tmp_path
 ):
     """A difference that no document forbids is tolerated, and the saved traces pass `check`."""
-    only(*(case.name for case in CASES if ambiguity in case.ambiguities))
+    only("nested-roots", *(case.name for case in CASES if ambiguity in case.ambiguities))
     system = ModelSystem(with_choice(base, ambiguity, choice))
     options = QuickOptions(frozenset({"crashes"}), tmp_path)
     document = report(run_quick(system, system.initialize(), Plan(), options))

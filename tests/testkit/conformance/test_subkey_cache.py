@@ -8,13 +8,13 @@ import pytest
 from clusckpt import ReferenceCluster
 from clusckpt.stateful.starts import DEFAULT_CLUSTER
 from clusckpt.testkit.conformance import Budget, Plan, Program, execute, report, run
-from clusckpt.testkit.conformance.suites.saved_programs import save_program
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
+from tests.support.testkit.conformance.databases import save_program
 
 ROOT = "Software\\App"
 START = ResetParams(DEFAULT_CLUSTER, {node: {f"{ROOT}\\A\\B": {"v": 1}} for node in ("N1", "N2")})
