@@ -82,14 +82,15 @@ OTHERS = {
     "online delete-value move": None,
     "online delete-root move": Reason.DISCARDED,
     "online write remove move": Reason.DISCARDED,
-    "remove online write move": Reason.DISCARDED,
-    "write-on-N2 open-on-N2 online write move": Reason.DISCARDED,
+    "write-on-N2 open-on-N2 online write move": None,  # Open handles are not followed.
     "write-on-N2 open-on-N2 close-on-N2 online write move": None,
     "write-other add-other online move": None,
-    "write-other add-other online write-other-again crash": Reason.UNCAPTURED,
+    # The readings differ on the first copy, so a checkpoint over a write removes the note.
+    "write-other add-other online write-other-again crash": None,
     "online write wait back-up restore": None,
     "online write wait back-up restore-on-N1": None,
-    "online write offline back-up restore": Reason.NO_START,
+    "online write offline back-up restore": None,  # The restore may start the resource.
+    "online write offline back-up": Reason.NO_START,
     "online write back-up restore online": Reason.DISCARDED,
     "online back-up write offline restore online": Reason.DISCARDED,
     "online write offline delete create online": Reason.DISCARDED,
@@ -112,6 +113,13 @@ def test_the_reason(steps):
 @pytest.mark.parametrize("steps", BASIC)
 def test_a_class_without_state_and_owner_gets_the_same_reason(steps):
     assert reason(cluster_class(methods=("wait", "fail", "crash")), steps) is BASIC[steps]
+
+
+def test_a_write_after_the_removal_of_its_checkpoint_is_undecided():
+    with pytest.raises(AssertionError, match="every write is outside the checkpoints") as failure:
+        reason(ReferenceCluster, "remove online write move")
+
+    assert f'the checkpoints are "{KEY}"' not in str(failure.value)
 
 
 def test_an_offline_write_can_become_the_first_copy():

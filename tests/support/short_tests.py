@@ -9,6 +9,7 @@ from clusckpt_spec.formats.cluster import Resource
 from tests.support.plain_cluster import PlainCluster
 
 KEY = "Software\\Acme"
+ALL_OUTSIDE = "every write is outside the checkpoints"
 CLUSTERS = (
     SmallCluster(),
     SmallCluster(nodes=["N1", "N2", "N3"]),
@@ -89,7 +90,8 @@ def _valid_calls(random, cluster, system, value):
 def outcome(system, calls, cluster=None, **options):
     """Return the rule that a test breaks or None, and the note on survival.
 
-    The only reason for which it may be undecided is that it shows no more than an allowed loss.
+    It may be undecided only because it shows no more than an allowed loss, or because it writes
+    only after the deletion of a resource. That reason then takes the place of the note.
     """
     with closing(CheckpointOracle(**options)) as oracle:
         watched = oracle.watch(system, cluster)
@@ -99,6 +101,9 @@ def outcome(system, calls, cluster=None, **options):
             oracle.check()
         except RuleBroken as error:
             return error.rule, ""
+        has_deletion = any(call[0] == "delete_resource" for call in calls)
+        if has_deletion and ALL_OUTSIDE in oracle.undecided_reason:
+            return None, ALL_OUTSIDE
         if "no read shows a write that survived a start" not in oracle.undecided_reason:
             oracle.warn(fail=True)
         return None, oracle.survival_note
