@@ -1,5 +1,7 @@
 """The oracle, which checks traces independently, agrees with the test vectors."""
 
+from dataclasses import replace
+
 import pytest
 
 from clusckpt.oracle import VerdictKind, replay
@@ -24,7 +26,8 @@ def test_the_path_of_a_case_conforms(file: VectorFile, case: Case) -> None:
 
 @pytest.mark.parametrize(("file", "case"), CASES, ids=[case.id for _, case in CASES])
 def test_every_allowed_result_conforms(file: VectorFile, case: Case) -> None:
-    rules = rulebook(READINGS[case.readings[0]])
+    """Like `conform`, the vectors allow a capture that loses nothing."""
+    rules = replace(rulebook(READINGS[case.readings[0]]), harmless_captures=True)
     verdicts = {
         replay(header(file, case), lines(file, case.steps, result), rules).kind
         for result in case.steps[-1].allowed

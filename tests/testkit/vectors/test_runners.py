@@ -3,6 +3,8 @@
 These tests need Node.js and a C compiler.
 """
 
+import json
+import os
 import shlex
 import subprocess
 import sys
@@ -164,3 +166,37 @@ def test_the_c_runner_fails_a_planted_bug(compiled: Path) -> None:
     expected = killing("capture", "skip capture")
 
     assert {one: found[one] for one in expected} == dict.fromkeys(expected, "fail")
+
+
+@pytest.mark.parametrize(("takes_the_path", "status"), [(True, 0), (False, 3)])
+def test_both_runners_are_undecided_if_every_case_is_left(
+    compiled: Path, tmp_path: Path, *, takes_the_path: bool, status: int
+) -> None:
+    """The file has one step, whose chosen result is the model's or one that it never gives."""
+    file = json.loads(folder().joinpath("capture.json").read_bytes())
+    case = next(
+        one
+        for one in file["cases"]
+        if "mscs-page" in one["readings"] and len(one["steps"][0]["allowed"]) == 1
+    )
+    step = case["steps"][0]
+    (result,) = step["allowed"]
+    file["observations"].append({"states": {"R1": "Failed"}})
+    step["allowed"].append(result | {"observed": len(file["observations"]) - 1})
+    step["chosen"] = 0 if takes_the_path else 1
+    vectors = tmp_path / "one.json"
+    vectors.write_text(json.dumps(file | {"cases": [case | {"steps": [step]}]}), encoding="utf-8")
+    served = [sys.executable, str(SERVED)]
+    environment = os.environ | {"ADAPTER": shlex.join([*served, "plain", "mscs-page", "none"])}
+    node = [programs.program("node"), RUNNERS / "runner.mjs"]
+    for command in (
+        [*node, vectors, "mscs-page", *served, "mscs-page", "none"],
+        [compiled, vectors, "mscs-page"],
+    ):
+        ended = subprocess.run(  # noqa: S603 - our runners
+            command, capture_output=True, text=True, check=False, env=environment
+        )
+
+        assert ended.returncode == status
+        assert ended.stdout.split()[0] == ("pass" if takes_the_path else "left")
+        assert ("undecided: no case passed" in ended.stderr) != takes_the_path
