@@ -59,7 +59,13 @@ def test_the_fault_of_each_pair_is_found(fault):
     assert runs[-1].violation
 
 
-@pytest.mark.gate_cases("RemovalNestedRoots", "LoadKeepsLaterCopy")
+@pytest.mark.gate_cases(
+    "RemovalNestedRoots",
+    "LoadKeepsLaterCopy",
+    "LoadKeepsLaterRoots",
+    "DeletionKeepsCopies",
+    "LoadDeletion",
+)
 @pytest.mark.parametrize("bug", bugs.BUGS, ids=lambda bug: bug.__name__)
 def test_a_bug_that_was_written_without_the_programs_is_found(bug):
     runs, _ = duty_runs(bug)
@@ -250,8 +256,23 @@ def test_a_refusal_drops_only_its_shape_and_does_not_prevent_a_pass(kind, shape)
 
     assert (report.verdict, report.shapes_not_tested) == ("conforms", (shape,))
     assert f"shapes not tested: {shape}" in str(report)
-    assert "reset" not in report.refusals
+    assert ("some clusters were refused: ValueError" in str(report)) == (kind is TwoNodes)
     assert with_bug.verdict == "violates"
+
+
+@pytest.mark.repeated
+def test_an_exception_for_a_third_resource_is_in_the_report_of_a_pass():
+    class TwoSlots(Cluster):
+        def __init__(self, cluster, registry):
+            super().__init__(cluster, registry)
+            self.slots = [None, None]
+            for index, resource in enumerate(cluster.resources):
+                self.slots[index] = resource.name
+
+    report = clusckpt.conform(TwoSlots, budget=10)
+
+    assert report.verdict == "conforms"
+    assert "some clusters were refused: IndexError" in str(report)
 
 
 def test_a_smoke_test_says_that_it_has_only_the_simplest_tests():
