@@ -48,19 +48,19 @@ DELETE_A0 = {"call": "DeleteClusterResource", "resource": "A0", "returned": 0}
 
 
 @pytest.mark.parametrize("form", ["text", "html", "junit"])
-def test_check_quotes_the_backup_rule_beside_that_of_the_verdict(form):
+def test_check_quotes_the_backup_rule_and_lists_the_restore(form):
     text = unwrapped(unescape(run("check", DATA / "backup-ignored.jsonl", "--format", form).stdout))
 
     assert "At line 11, after the restore of a backup," in text
     assert rule(RuleID.IN_BACKUP).sentence in text
-    assert rule(RuleID.RESTORE_BEFORE_ONLINE).sentence in text
+    assert f"came after the start ({RuleID.RESTORE_BEFORE_ONLINE})" in text
 
 
-def test_a_missing_overwrite_lists_rule_6_and_keeps_the_verdict():
+def test_a_missing_overwrite_is_a_violation_of_rule_6():
     (trace,) = clusckpt.check(DATA / "no-overwrite.jsonl", strict=True).traces
     (violation,) = trace.violations
 
-    assert violation.rule == RuleID.RESTORE_BEFORE_ONLINE
+    assert violation.rule == RuleID.INSTANCES
     assert_facts(violation.cause.splitlines()[1], "A1", "line 4", "A0", RuleID.INSTANCES)
     assert [line.line for line in trace.slice.lines] == [2, 3, 4, 5]
 
@@ -152,7 +152,7 @@ def test_a_failed_test_opens_with_the_call_and_quotes_its_rule(steps, broken, wo
     assert word in text.splitlines()[0]
     assert rule(broken).sentence in unwrapped(text)
     assert f"clusckpt rules {broken}" in text
-    assert failure.value.rule != broken
+    assert failure.value.rule == broken
 
 
 @pytest.mark.parametrize(
