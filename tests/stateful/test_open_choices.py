@@ -3,9 +3,11 @@
 from unittest.mock import patch
 
 import pytest
-from hypothesis.stateful import rule
+from hypothesis import HealthCheck, Phase, seed, settings
+from hypothesis.stateful import rule, run_state_machine_as_test
 
-from clusckpt.stateful import RuleBroken, Unspecified
+from clusckpt.oracle.decision import ChoicesUntried
+from clusckpt.stateful import CheckpointMachine, RuleBroken, Unspecified
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.reduction import Case
 from clusckpt.stateful.shrinking import Shrinking
@@ -14,6 +16,7 @@ from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Trace, TraceLine
 from clusckpt_spec.register import RuleID
+from tests.support.shapes import bugs
 from tests.support.stateful.machine_runs import machine_summary
 from tests.support.stateful.replicators import NeverSaves, Replicator
 
@@ -70,3 +73,40 @@ def test_shrinking_does_not_turn_a_violation_into_something_that_a_choice_explai
 
     assert type(shrunk.error) is RuleBroken
     assert shrunk.case.events == (start, move)
+
+
+@pytest.mark.parametrize("longer", [Unspecified, ChoicesUntried, RuleBroken])
+def test_a_failure_is_unspecified_only_if_a_choice_explains_the_longer_ones_too(longer):
+    """A choice explains the shrunk failure. `longer` is the result of the search on the first."""
+    start, move = event_of("online", "R1"), event_of("move", "G1", "N2")
+
+    def replay(case):
+        if move not in case.events:
+            return None
+        lines = tuple(TraceLine(0, call) for call in case.events)
+        trace = Trace(Header(TRACE_FORMAT, case.cluster), lines)
+        kind = longer if start in case.events else Unspecified
+        error = RuleBroken(RuleID.CAPTURE_ONLINE, "")
+        return Failure(error, trace, case, (), decide=lambda: kind(error.rule, "verdict\nsteps"))
+
+    first = replay(Case(DEFAULT_CLUSTER, {}, (start, move)))
+    shrunk = Shrinking("Machine", 100, Artifacts(None)).reduced(
+        first, replay, DEFAULT_CLUSTER, None
+    )
+    verdict, steps = str(shrunk.error).splitlines()
+
+    assert type(shrunk.error) is longer
+    assert ("reached its limit" in verdict) == (longer is ChoicesUntried)
+    assert (shrunk.error.rule, steps) == (RuleID.CAPTURE_ONLINE, "steps")
+
+
+@pytest.mark.repeated
+def test_a_plain_bug_is_not_unspecified_without_the_shrink_phase():
+    members = {"create_system": bugs.RestoreKeyDeletion, "artifacts": None}
+    machine = seed(0)(type("Machine", (CheckpointMachine,), members))
+    how = settings(phases=[Phase.generate], suppress_health_check=list(HealthCheck))
+
+    with pytest.raises(RuleBroken) as raised:
+        run_state_machine_as_test(machine, settings=how)
+
+    assert raised.type is not Unspecified
