@@ -23,13 +23,13 @@ from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.register import RuleID
 from tests.support.commands import run
-from tests.support.shapes import bugs
+from tests.support.shapes import bugs, database_bugs
 from tests.support.shapes.cluster import Cluster
 from tests.support.testkit.conformance.databases import save_program
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 
-BUG = bugs.BackupSecondRoot
+BUG = database_bugs.BackupSecondRoot
 NAMED, FOUND_AS = RuleID.IN_BACKUP, RuleID.OFFLINE_OVERWRITTEN
 """The backup lacks a copy, which shows as an offline change that is not overwritten."""
 
@@ -80,7 +80,7 @@ def test_breaks_accepts_both_names(oracle, rule):
 
 
 @pytest.mark.gate_cases("DeletionKeepsList")
-@pytest.mark.parametrize("bug", [bugs.DeletionKeepsList, BUG, bugs.RemovalSharedKey])
+@pytest.mark.parametrize("bug", [bugs.DeletionKeepsList, BUG, database_bugs.RemovalSharedKey])
 def test_the_machine_names_the_rule_and_its_trace(bug, tmp_path):
     members = {"create_system": bug, "artifacts": tmp_path}
     machine = seed(0)(type("Machine", (CheckpointMachine,), members))
@@ -204,7 +204,7 @@ def is_named_rightly(bug):
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("bug", [bugs.BackupSecondRoot, bugs.RemovalSharedKey])
+@pytest.mark.parametrize("bug", [database_bugs.BackupSecondRoot, database_bugs.RemovalSharedKey])
 def test_the_search_ends_with_the_right_name(bug):
     assert is_named_rightly(bug)
 

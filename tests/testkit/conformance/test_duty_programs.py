@@ -21,7 +21,7 @@ from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.duty_faults import PAIRS, Correct
-from tests.support.shapes import bugs
+from tests.support.shapes import bugs, database_bugs
 from tests.support.shapes.cluster import Cluster, under
 
 TEN = Budget(programs=10)
@@ -66,7 +66,7 @@ def test_the_fault_of_each_pair_is_found(fault):
     "DeletionKeepsCopies",
     "LoadDeletion",
 )
-@pytest.mark.parametrize("bug", bugs.BUGS, ids=lambda bug: bug.__name__)
+@pytest.mark.parametrize("bug", bugs.BUGS + database_bugs.BUGS, ids=lambda bug: bug.__name__)
 def test_a_bug_that_was_written_without_the_programs_is_found(bug):
     runs, _ = duty_runs(bug)
 
