@@ -145,7 +145,7 @@ def test_a_helper_between_unread_writes_is_a_possible_cause():
     faulty = on_value_7(DAMAGES["other node"])
 
     assert failing_call(faulty, [ONLINE, *MANY, ("helper",), MOVE]) is None
-    with pytest.raises(UnusableInput, match=r"helper\(\) changed the cluster, or an operation"):
+    with pytest.raises(UnusableInput, match=r"helper\(\) changed the cluster, or a write damaged"):
         failing_call(faulty, [ONLINE, *MANY, SEVEN, ("helper",), MOVE])
 
 

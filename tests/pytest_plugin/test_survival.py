@@ -5,7 +5,6 @@ from enum import StrEnum
 from random import Random
 
 import pytest
-from clusckpt.pytest_plugin.survival import Reason
 
 from clusckpt import ReferenceCluster
 from clusckpt.pytest_plugin import SmallCluster

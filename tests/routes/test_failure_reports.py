@@ -205,7 +205,7 @@ def test_a_run_of_calls_is_one_line_and_a_loop(oracle):
     again.close()
 
     assert (
-        f" 1-40. On N1 a process writes {ACME}\\{{v}}8 = 5 (RegSetValueEx), "
+        f" 1-56. On N1 a process writes {ACME}\\{{v}}8 = 5 (RegSetValueEx), "
         f"and so on up to {ACME}\\{{v}}47 = 44"
     ) in lines
     assert "".join(test).count("set_value") == 1

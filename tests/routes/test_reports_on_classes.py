@@ -74,7 +74,7 @@ def test_watch_blames_the_writes_since_its_last_full_read(writes, facts):
     oracle.close()
 
     assert_facts(str(failure.value), *facts)
-    assert "restore" not in str(failure.value).lower()
+    assert ("restore" in str(failure.value).lower()) == ("At step 7," in facts)  # That is the move.
 
 
 def test_the_advice_for_a_generated_resource_name_names_its_exclusion():

@@ -17,7 +17,14 @@ from clusckpt_spec.readings import MSCS_PAGE
 from tests.support.testkit.conformance.faulty_system import with_bug
 from tests.support.testkit.conformance.human import Human
 
-BUDGET = ("--reading", "mscs-page", "--rules", "CKPT-FAILOVER", "--rules", "CKPT-TREE-REPLACED")
+BUDGET = (
+    "--reading",
+    "mscs-page",
+    "--rules",
+    "CKPT-FAILOVER",
+    "--rules",
+    "CKPT-RESTORE-BEFORE-ONLINE",
+)
 
 
 @dataclass(frozen=True)

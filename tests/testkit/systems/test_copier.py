@@ -90,11 +90,14 @@ class Plain(Deleting):
         super().set_value(node, key, name, value)
 
 
-@pytest.mark.parametrize("options", [{"budget": 35}, {"suite": "quick"}])
-def test_conform_sends_no_excluded_input(options):
+@pytest.mark.parametrize(
+    ("options", "verdict"), [({"budget": 35}, "conforms"), ({"suite": "quick"}, "undecided")]
+)
+def test_conform_sends_no_excluded_input(options, verdict):
+    """The keys of the quick suite have hyphens, so it can write nothing."""
     report = clusckpt.conform(Plain, **options)
 
-    assert report.passed, str(report)
+    assert (report.verdict, report.faults) == (verdict, ()), str(report)
 
 
 def test_the_machine_sends_no_excluded_input():

@@ -31,6 +31,7 @@ from clusckpt_model.registry.serialization import describe_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster, Resource
+from clusckpt_spec.formats.events import Observe
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Trace, TraceLine
 from clusckpt_spec.register import rule
 
@@ -118,19 +119,30 @@ def program_lines(start: ResetParams, calls: Sequence[events.AnyEvent]) -> list[
 
 def _complete(trace: Trace, violation: Violation, reasons: Sequence[str]) -> tuple[str, ...]:
     """Return every line, or none if there are too many."""
-    rows = [(type(line.event), line.returned, *astuple(line.event)) for line in trace.lines]
+    shown = [
+        index for index in range(len(trace.lines)) if not _is_read_between_writes(trace, index)
+    ]
+    calls = (trace.lines[index] for index in shown)
+    rows = [(type(line.event), line.returned, *astuple(line.event)) for line in calls]
     if len(runs := [*islice(counted_runs(rows), MAX_LINES + 1)]) > MAX_LINES:
         return ()
     lines = (
         *(_INDENT + line for line in describe_setup(_start(trace))),
-        *(_run_line(trace, run) for run in runs),
+        *(_run_line(trace, shown[run.start : run.stop]) for run in runs),
         *_result_lines(violation, condensed=False),
         *reasons,
     )
     return lines if len(lines) <= MAX_LINES else ()
 
 
-def _run_line(trace: Trace, run: range) -> str:
+def _is_read_between_writes(trace: Trace, index: int) -> bool:
+    """`watch` makes such reads, which would split a run of writes."""
+    if not (0 < index < len(trace.lines) - 1 and isinstance(trace.lines[index].event, Observe)):
+        return False
+    return all(trace.lines[other].event.traits.is_write for other in (index - 1, index + 1))
+
+
+def _run_line(trace: Trace, run: Sequence[int]) -> str:
     """Describe a call, or a run of calls by its first one and the words that change in its last."""
     first, last = _step_lines(trace, (run[0], run[-1]))
     if len(run) == 1:
@@ -140,7 +152,7 @@ def _run_line(trace: Trace, run: range) -> str:
     changed = [index for index, word in enumerate(new) if old[index : index + 1] != [word]] or [0]
     text = first.partition(". ")[2]
     end = " ".join(new[changed[0] : changed[-1] + 1])
-    return without_middle(f"{run.start + 1:2}-{run.stop}. {text}, and so on up to {end}", MAX_WIDTH)
+    return without_middle(f"{run[0] + 1:2}-{run[-1] + 1}. {text}, and so on up to {end}", MAX_WIDTH)
 
 
 def _condensed(trace: Trace, violation: Violation, reasons: Sequence[str]) -> tuple[str, ...]:

@@ -66,6 +66,8 @@ def trace_notes(traces: Sequence[Trace]) -> Iterator[str]:
 
 def why_no_write_had_to_survive(traces: Sequence[Writes], readings: Sequence[Reading]) -> str:
     """Return the reason with its remedy, or "" if one had to, or none was under a checkpoint."""
+    if any(writes.has_write_in_first_copy for writes in traces):
+        return ""  # The readings differ on when the first copy is taken.
     changed = [writes for writes in traces if writes.has_change]
     endings = {ending for writes in changed for ending in writes.endings}
     # One reading that allows the loss is enough for a pass.
@@ -94,8 +96,6 @@ def _why_no_start_follows(traces: Sequence[Writes], changed: Sequence[Writes]) -
         )
     if any(writes.has_counted_write for writes in traces):
         return "the write changed nothing; to test that it survives, write a new value"
-    if any(writes.has_write_before_addition for writes in traces):
-        return ""  # The readings differ on when the first copy is taken.
     if any(writes.first_write and not writes.keys_if_all_outside for writes in traces):
         return (
             "the resource was offline or on another node; to test an online change, call online() "

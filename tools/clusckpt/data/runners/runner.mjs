@@ -54,7 +54,8 @@ function reduceEach(answers, watched, reduce = reduceTree) {
   return reduced;
 }
 async function observe(wanted) {
-  const watch = Object.fromEntries(Object.entries(wanted).filter(([part]) => observes.includes(part)));
+  const parts = Object.entries(wanted).filter(([part]) => observes.includes(part));
+  const watch = Object.fromEntries(parts);
   const seen = (await ask("observe", watch)).result;
   if (!isObject(seen)) return seen;
   if (about.result.whole_trees) {
@@ -117,9 +118,12 @@ async function run({ start, steps, steps_without_stored: stepsWithoutStored = 0 
     // A stored copy that is not observed may stay open, for as long as the case says so.
     const chosen = step.allowed[step.chosen];
     const isOther = (one) => !same(shown(one), shown(chosen));
-    if (number === steps.length - 1) return right.every(isOther) ? ["left", got] : ["pass", "all steps matched"];
+    if (number === steps.length - 1) {
+      return right.every(isOther) ? ["left", got] : ["pass", "all steps matched"];
+    }
     isCopyOpen ||= right.some((one) => one.observed !== chosen.observed);
-    if (right.some(isOther) || (isCopyOpen && number + 1 >= stepsWithoutStored)) return ["left", got];
+    const needsCopy = isCopyOpen && number + 1 >= stepsWithoutStored;
+    if (right.some(isOther) || needsCopy) return ["left", got];
   }
 }
 

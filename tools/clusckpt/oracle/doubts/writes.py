@@ -124,7 +124,7 @@ class Writes:
         has_change: whether a write that counts has changed anything.
         has_counted_write, has_discarded_write: whether a write counts, and whether one was removed
             with its checkpoint or root, or replaced by a backup or another instance.
-        has_write_before_addition: whether a checkpoint was added over a written value.
+        has_write_in_first_copy: whether the first copy of a root may have a written value.
         endings: what came between such a write and the next start: "wait", "stop" or "failure".
         has_faults: whether a line shows a reason to lose even an old write: a deleted root, an
             entry of the event log, or a fault of the quorum.
@@ -162,7 +162,7 @@ class Writes:
         self.has_change = False
         self.has_counted_write = False
         self.has_discarded_write = False
-        self.has_write_before_addition = False
+        self.has_write_in_first_copy = False
         self.endings: set[str] = set()
         self.has_faults = False
         self.has_stored_copies = False
@@ -251,7 +251,7 @@ class Writes:
                 value.changes[:] = [Change(line, new, run, may_be_early=True)]
                 value.is_disturbed = value.is_in_first_copy = True
                 data.recent[value] = None
-                self._has_write_inside = self.has_write_before_addition = True
+                self._has_write_inside = self.has_write_in_first_copy = True
 
     def _remove_roots(self, resource: Folded, roots: Sequence[FoldedPath]) -> None:
         data = self._data[resource]
@@ -328,6 +328,8 @@ class Writes:
         if run is None or run.is_inferred or not is_owner or line.returned == UNKNOWN:
             # During a move, the resource may still be running on the node of its last write.
             value.is_disturbed |= is_owner or bool(run and run.is_pending)
+            if is_owner and resource.latest is None and not self._first_data(resource):
+                self.has_write_in_first_copy = True
             return
         if value.is_in_first_copy and value.changes:
             value.old = value.changes[0].data

@@ -96,7 +96,7 @@ def _row(trace: Trace) -> dict[str, Any]:
 def _cell(report: Report, tests: frozenset[RuleID]) -> dict[str, Any]:
     cell: dict[str, Any] = {"verdict": report.kind.value}
     if report.violation is not None:
-        cell |= {"line": report.violation.line, "rule": report.violation.rule.value}
+        cell |= {"line": report.violation.line, "rule": report.violation.as_found.rule.value}
     return cell | {"tests": sorted(rule.value for rule in tests)}
 
 

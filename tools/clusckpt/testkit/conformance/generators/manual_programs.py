@@ -43,8 +43,9 @@ def select_manual_programs(
     ]
     known: frozenset[RuleID] = frozenset()
     wanted = reportable_rules(rules, capabilities.observes) or frozenset(RuleID)
-    # A person's time is short, so a rule that only refines another gets no program of its own.
-    for rule in (rule for rule in RuleID if rule in wanted - {*blame_substitutes(["stored"])}):
+    # A person's time is short, so a rule that only refines another gets a program only on request.
+    wanted = rules | (wanted - {*blame_substitutes(["stored"])})
+    for rule in (rule for rule in RuleID if rule in wanted):
         candidates = [
             index for index, rules_tested in enumerate(tested) if rule in rules_tested - known
         ]

@@ -21,7 +21,8 @@ def shows_moved_write(trace: Trace) -> bool:
     A node that had the same data from the start, or from a write of its own, shows nothing.
     """
     origins = defaultdict[_Entry, set[Folded]](set)
-    for node, entry in _entries(Observation(registry=trace.header.registry)):  # type: ignore[arg-type]
+    start = Observation(registry=trace.header.registry, containers=trace.header.containers)  # type: ignore[arg-type]
+    for node, entry in _entries(start):
         origins[entry].add(node)
     written: set[_Entry] = set()
     moved: set[_Entry] = set()
@@ -31,7 +32,7 @@ def shows_moved_write(trace: Trace) -> bool:
             entry = _written_entry(event)
             origins[entry].add(fold(event.node))
             written.add(entry)
-        elif isinstance(event, _MOVES):
+        elif isinstance(event, _MOVES) and has_succeeded(line):
             moved |= written
         seen = _entries(line.observed) if line.observed and moved else ()
         if any(entry in moved and node not in origins[entry] for node, entry in seen):
