@@ -1,6 +1,7 @@
 """`clusckpt export` writes designs and traces that the other commands accept."""
 
 from datetime import datetime, timedelta
+from importlib.resources import files
 from pathlib import Path
 
 import pytest
@@ -98,6 +99,31 @@ def test_export_script_is_written_without_input_files(tmp_path: Path) -> None:
 
     assert _run("export", "--to", "script", "--output", path).exit_code == 0
     assert path.read_text(encoding="utf-8").startswith("<#\n.SYNOPSIS\n")
+
+
+@pytest.mark.parametrize(
+    ("name", "source"),
+    [
+        ("cluster_log.py", "logger.py"),
+        ("ClusterLog.ps1", "data/powershell/ClusterLog.ps1"),
+        ("LOG.PS1", "data/powershell/ClusterLog.ps1"),
+    ],
+)
+def test_the_extension_selects_the_logger(tmp_path: Path, name: str, source: str) -> None:
+    """Windows PowerShell reads a file without a byte order mark in a code page, so it is ASCII."""
+    result = _run("export", "--to", "logger", "--output", tmp_path / name)
+
+    assert (result.exit_code, result.output) == (0, "")
+    assert (tmp_path / name).read_text("ascii") == files("clusckpt").joinpath(source).read_text()
+
+
+@pytest.mark.parametrize("name", [None, "logger", "logger.txt", "ClusterLog.psm1"])
+def test_a_logger_needs_an_output_with_a_known_extension(tmp_path: Path, name: str | None) -> None:
+    result = _run("export", "--to", "logger", *(("--output", tmp_path / name) if name else ()))
+
+    assert (result.exit_code, result.stdout) == (2, "")
+    assert_facts(result.stderr, "--output", ".py", ".ps1")
+    assert [*tmp_path.iterdir()] == []
 
 
 def test_export_to_cluster_requires_an_input_file() -> None:

@@ -1,5 +1,6 @@
 """Browser tests: the HTML report loads without errors and shows the details of a selected step."""
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -11,6 +12,10 @@ from selenium.webdriver.common.keys import Keys
 from tests.support.browsing import chromium, logged
 from tests.support.commands import run
 from tests.support.pages.traces import judged, render_page, unrestored
+
+LOST_PORT = Path(__file__).parents[1] / "data" / "pictures" / "lost-port.jsonl"
+MERGE = Path(__file__).parents[2] / "docs" / "examples" / "pacemaker" / "traces" / "merge.jsonl"
+VIOLATIONS = [MERGE, LOST_PORT, *map(MERGE.with_stem, ("no-save-at-stop", "no-order", "one-write"))]
 
 
 @pytest.fixture(scope="module")
@@ -80,22 +85,101 @@ def test_blocked_script_is_logged_as_an_error(opened: webdriver.Chrome) -> None:
     assert opened.title.startswith("clusckpt check")
 
 
-def test_first_key_needs_no_sideways_scrolling_on_a_phone(
-    browser: webdriver.Chrome, tmp_path: Path
-) -> None:
-    trace = Path(__file__).parents[1] / "data" / "pictures" / "lost-port.jsonl"
-    file = tmp_path / "report.html"
-    file.write_text(run("check", trace, "--format", "html").stdout, encoding="utf-8")
-    phone = {"width": 420, "height": 900, "deviceScaleFactor": 1, "mobile": False}
-    browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", phone)
-    try:
+@pytest.fixture
+def open_report(browser, tmp_path):
+    """Check a trace, and open its report in a window of some width."""
+
+    def open_at(width, trace, *options):
+        file = tmp_path / "report.html"
+        file.write_text(run("check", trace, *options, "--format", "html").stdout, encoding="utf-8")
+        size = {"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": False}
+        browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", size)
         browser.get(file.as_uri())
-        frame, step, key = (
-            browser.find_element(By.CSS_SELECTOR, selector).rect
-            for selector in (".diagram", ".badge", ".rows .block")
-        )
-    finally:
-        browser.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
+        return browser
+
+    yield open_at
+
+    browser.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
+
+
+def test_first_key_needs_no_sideways_scrolling_on_a_phone(open_report, tmp_path: Path) -> None:
+    """The trace has no wrong value, to which the diagram would scroll."""
+    *lines, read = LOST_PORT.read_text().splitlines()
+    trace = tmp_path / "kept-port.jsonl"
+    trace.write_text("\n".join([*lines, re.sub('("Port": ?)1', r"\g<1>2", read)]))
+    driver = open_report(420, trace)
+    frame, step, key = (
+        driver.find_element(By.CSS_SELECTOR, selector).rect
+        for selector in (".diagram", ".badge", ".rows .block")
+    )
 
     assert 0 <= frame["x"] <= step["x"] < key["x"]
-    assert key["x"] + key["width"] <= frame["x"] + frame["width"] <= phone["width"]
+    assert key["x"] + key["width"] <= frame["x"] + frame["width"] <= 420
+
+
+IS_VISIBLE = """
+const element = document.querySelector(arguments[0]), box = element.getBoundingClientRect();
+const [diagram, panel] = [".diagram", ".panel"].map((frame) => element.closest(frame));
+const frame = (diagram ?? panel)?.getBoundingClientRect();
+const covered = diagram?.querySelector(".heads").getBoundingClientRect().height ?? 0;
+const isInside = (top, bottom) => box.top >= top - 2 && box.bottom <= bottom + 2;
+const isBetween = (left, right) => box.left >= left - 2 && box.right <= right + 2;
+return box.height > 0 && isInside(0, innerHeight)
+  && (!frame || isInside(frame.top + covered, frame.bottom))
+  && (element.matches(".step") || isBetween(frame?.left ?? 0, frame?.right ?? innerWidth))
+  && (Boolean(diagram) || element.scrollHeight <= element.clientHeight + 2);
+"""
+"""Whether all of an element is in the window and its frame, and below the lanes' headings."""
+
+
+def hidden(driver, *selectors):
+    return [selector for selector in selectors if not driver.execute_script(IS_VISIBLE, selector)]
+
+
+@pytest.mark.gate_cases("merge-*", "lost-port-375")
+@pytest.mark.parametrize("width", [1280, 375])
+@pytest.mark.parametrize("trace", VIOLATIONS, ids=lambda path: path.stem)
+def test_a_page_opens_at_the_violation_and_its_wrong_value(open_report, trace, width):
+    driver = open_report(width, trace, "--strict")
+
+    assert hidden(driver, ".step.violating", ".diagram .wrong", ".wrong-value") == []
+    if width == 1280:
+        assert hidden(driver, ".verdict", ".panel dd.got:nth-of-type(2)") == []
+    assert logged(driver) == []
+
+
+def test_the_selected_step_stays_below_the_headings(open_report):
+    driver, selected = open_report(1280, MERGE), '.step[aria-pressed="true"]'
+    first, *_, last = steps = driver.find_elements(By.CSS_SELECTOR, "a.step")
+    driver.execute_script("arguments[0].focus()", last)
+
+    assert hidden(driver, ".step") == [".step"]  # The first is far above, so the check can fail.
+
+    for _ in steps[1:]:
+        driver.switch_to.active_element.send_keys(Keys.ARROW_UP)
+
+        assert hidden(driver, selected) == []
+    assert driver.find_element(By.CSS_SELECTOR, selected) == first
+
+
+def test_a_printed_timeline_does_not_cover_the_text_below_it(open_report):
+    driver = open_report(1280, MERGE)
+    driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
+    try:
+        rows, legend = (driver.find_element(By.CSS_SELECTOR, x).rect for x in (".rows", ".legend"))
+    finally:
+        driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": ""})
+
+    assert rows["y"] + rows["height"] <= legend["y"]
+
+
+def test_lanes_of_nodes_with_similar_names_can_be_told_apart(open_report, tmp_path):
+    trace = tmp_path / "trace.jsonl"
+    trace.write_text(re.sub(r'"N(\d)"', r'"PRD-EUW-SQLCLUSTER-0\1"', LOST_PORT.read_text()))
+    titles = open_report(1280, trace).execute_script(
+        "return [...document.querySelectorAll('.lane-title')].map((title) => "
+        "[...title.childNodes].filter((node) => node.nodeName !== 'title')"
+        ".map((node) => node.textContent).join(''))"
+    )
+
+    assert [title[:3] + title[-3:] for title in titles[:2]] == ["PRD-01", "PRD-02"]

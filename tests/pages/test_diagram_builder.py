@@ -88,10 +88,18 @@ def test_data_that_another_node_has_is_not_lost() -> None:
 
 
 def test_a_move_restores_on_the_new_owner() -> None:
+    """No line has written the tree that it replaces, so nothing is lost."""
     _, moving = steps(MSCS_PAGE_RULES, ONLINE, (MOVE, Observation(states={"R": "Online"})))
 
     assert shown(moving, OWNER, ON_N2) == ("N2", "A")
-    assert moved(moving) == [("restore", "N2", "A"), ("lost", "N2", "B")]
+    assert moved(moving) == [("restore", "N2", "A")]
+
+
+def test_a_move_loses_a_change_that_was_made_on_the_passive_node() -> None:
+    move = MOVE, Observation(states={"R": "Online"})
+    *_, moving = steps(MSCS_PAGE_RULES, ONLINE, write("newer", "N2"), move)
+
+    assert moved(moving) == [("restore", "N2", "A"), ("lost", "N2", "C")]
 
 
 @pytest.mark.parametrize(("value", "is_drawn"), [("old", True), ("new", False)])
@@ -111,12 +119,12 @@ def test_the_start_after_a_restore_of_the_database_restores():
     assert ("restore", "N1", "A") in moved(steps(WINDOWS_OBSERVED_RULES, *events)[-1])
 
 
-def test_a_lost_copy_is_marked() -> None:
-    """A stored copy is lost if it is removed while no node has the same data."""
+def test_a_removed_copy_is_drawn_as_absent() -> None:
+    """It has no mark, which is only for data that a restore destroys."""
     *_, gone = steps(MSCS_PAGE_RULES, write("newer"), LoseStoredCopy("R", ROOT))
 
     assert shown(gone, COPY) == (ABSENT,)
-    assert moved(gone) == [("lost", NOWHERE, "A")]
+    assert moved(gone) == []
 
 
 def test_undetermined_copy_is_a_question_mark() -> None:

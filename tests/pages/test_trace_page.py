@@ -88,14 +88,22 @@ def lost_change(*options: str) -> HtmlReader:
 
 def test_readings_with_the_same_result_share_a_row() -> None:
     """The deciding reading comes first, and only a different violation is shown again."""
-    text = " ".join(lost_change().text)
+    example = Path(__file__).parents[2] / "docs/examples/pacemaker/traces/no-save-at-stop.jsonl"
+    different = HtmlReader(run("check", example, "--format", "html").stdout)
+    same, text = " ".join(lost_change().text), " ".join(different.text)
 
-    assert text[text.index("First violation") :].startswith(
-        "First violation windows-observed , mscs-page , kb174070 , ms-cmrp , vcs-regrep "
-        "✖ violates 3 CKPT-CAPTURE-ONLINE at line 5 "
-        "live-pair ✖ violates 3 CKPT-RESTORE-BEFORE-ONLINE at line 5 Violation under live-pair"
+    assert same[same.index("First violation") :].startswith(
+        "First violation windows-observed , mscs-page , kb174070 , ms-cmrp , vcs-regrep , "
+        "live-pair ✖ violates 3 CKPT-CAPTURE-ONLINE at line 5 Steps"
     )
-    assert len(lost_change().all("details")) == 1
+    assert lost_change().all("details") == []
+    assert text[text.index("First violation") :].startswith(
+        "First violation windows-observed , vcs-regrep , live-pair "
+        "✖ violates 12 CKPT-KB-SAVE-AT-OFFLINE at line 31 "
+        "mscs-page , kb174070 ✖ violates 12 CKPT-CAPTURE-ONLINE at line 31 "
+        "ms-cmrp ✔ conforms 50 Violation under mscs-page, kb174070"
+    )
+    assert len(different.all("details")) == 1
 
 
 @pytest.mark.parametrize("options", [(), ("--strict",)])

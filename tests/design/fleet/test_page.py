@@ -1,5 +1,8 @@
 """The fleet's HTML report is complete without JavaScript, escaped and sortable."""
 
+import json
+import re
+import shlex
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -7,6 +10,7 @@ import pytest
 from selenium import webdriver
 from selenium.webdriver.common.by import By
 
+from clusckpt.design.fleet import summary as limits
 from clusckpt.design.fleet.page import fleet_page
 from clusckpt.design.fleet.results import open_results
 from clusckpt.design.fleet.summary import summarize
@@ -14,15 +18,19 @@ from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, FleetSummary
 from tests.support.browsing import HtmlReader, chromium, logged
-from tests.support.design.fleet.cases import KEY, cluster, colliding, sound
+from tests.support.commands import run
+from tests.support.design.fleet.cases import KEY, cluster, colliding, sound, written
+from tests.support.messages import assert_facts
 
+ODBC = (Path(__file__).parents[2] / "data" / "review-defaults" / "odbc.yaml").read_bytes()
 HOSTILE = "<script>alert(1)</script>\u202e"
 TITLES = [
     "Fleet all",
     "Findings by severity",
     "Keys shared in several clusters",
-    "Worst clusters",
-    "Open clusters",
+    "Clusters that need attention",
+    "Missing or unreadable information",
+    "Other clusters, which passed",
     "Duplicate cluster names",
     "Repairs",
 ]
@@ -43,7 +51,7 @@ def fleet(folder: Path) -> str:
 
 
 def test_report_is_complete_without_javascript(tmp_path: Path) -> None:
-    """The report has all sections in order, and every finding with its repair commands."""
+    """The report has all sections in order, and every finding with its repair in words."""
     page = HtmlReader(fleet(tmp_path))
     text = " ".join(page.text)
     places = [text.index(title) for title in TITLES]
@@ -51,7 +59,7 @@ def test_report_is_complete_without_javascript(tmp_path: Path) -> None:
     assert page.open == []
     assert places[1:] == sorted(places[1:])
     assert KEY in page.text
-    assert "Stop-ClusterResource -Name 'B'" in page.text
+    assert f"give B its own name: {KEY} (B)" in page.text
     assert "5 clusters: 3 failed, 1 undecided (1 could not be read), 1 passed" in page.text
 
 
@@ -70,6 +78,94 @@ def test_passing_fleet_has_no_empty_sections() -> None:
 
     assert page.text.count("3 clusters: 3 passed") == 1
     assert page.all("section") == page.all("table") == []
+
+
+def text_of(page: str) -> str:
+    return " ".join(HtmlReader(page).text)
+
+
+def test_the_page_has_no_command_that_changes_a_cluster(tmp_path: Path) -> None:
+    contents = {"odbc.yaml": ODBC, "a": colliding()}
+    results = (review_cluster(cluster(*entry), Task()) for entry in contents.items())
+    commands = [text for result in results for row in result.findings for text in row.repair]
+    changing = re.compile(r"reg\.exe|\b(?:Add|Remove|Set|Start|Stop|Move)-Cluster")
+    text = text_of(html(tmp_path, **contents))
+
+    assert any(map(changing.search, commands))
+    assert changing.findall(text) == []
+    assert [command for command in commands if command in text] == []
+    assert_facts(text, "LegacyAgent", "its own name", "Software\\Contoso (LegacyAgent)")
+
+
+@pytest.mark.parametrize("name", ["odbc.yaml", "site 1 (Bob's).yaml"])
+def test_the_command_on_the_page_writes_the_repair_script(name, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    written(tmp_path / "all", **{name: ODBC})
+    page = HtmlReader(html(tmp_path, **{name: ODBC}))
+    (command,) = (text for text in page.text if "repair.ps1" in text)
+
+    assert run(*shlex.split(command)[1:]).returncode == 1
+    assert "\\Contoso (LegacyAgent)" in (tmp_path / "repair.ps1").read_text("utf-8-sig")
+
+
+def test_every_cluster_has_its_result_in_the_words_of_the_text_report(tmp_path: Path) -> None:
+    page = html(
+        tmp_path,
+        lossy=colliding(),
+        apart=with_pairs(1, owners=["N1"], other_owners=["N2"]),
+        unknown=colliding(owners=None),
+        empty=b"",
+        healthy=sound(),
+    )
+    rows = re.findall(r'<bdi>(\w+)</bdi>(?:</a>)?</th><td class="is-\w+">(\w+)<', page)
+
+    assert rows == [
+        ("lossy", "failed"),
+        ("empty", "undecided"),
+        ("unknown", "undecided"),
+        ("apart", "passed"),
+    ]
+    assert "Other clusters, which passed healthy" in text_of(page)
+    assert re.findall(r"\b(?:hold|open|fail)\b", " ".join(body_text(page))) == []
+    assert "Not shown" not in page
+    assert "leaves out" not in page
+
+
+def body_text(page: str) -> list[str]:
+    return HtmlReader(re.search("(?s)<main.*</main>", page)[0]).text
+
+
+def with_pairs(count, owners=("N1", "N2"), other_owners=("N1", "N2")) -> bytes:
+    """Return a design in which each of some pairs of resources shares a key."""
+    sides = {"A": ("N1", owners), "B": ("N2", other_owners)}
+    resources = [
+        {"name": f"{side}{number}", "group": side, "possible_owners": possible}
+        | {"registry_checkpoints": [{"key": f"Software\\Pair{number}"}]}
+        for number in range(count)
+        for side, (_, possible) in sides.items()
+    ]
+    groups = [{"name": side, "owner": owner} for side, (owner, _) in sides.items()]
+    design = {"nodes": ["N1", "N2"], "groups": groups, "resources": resources}
+    return json.dumps({"format": "clusckpt-cluster/1", **design}).encode()
+
+
+@pytest.mark.parametrize(("count", "left_out"), [(20, []), (25, ["5"])])
+def test_findings_that_are_left_out_are_counted(count, left_out, tmp_path):
+    page = html(tmp_path, a=with_pairs(count))
+
+    assert len(HtmlReader(page).with_class("reasons")) == 20
+    assert re.findall(r"Not shown: (\d+) more of its findings", page) == left_out
+
+
+def test_clusters_and_keys_that_are_left_out_are_counted(tmp_path, monkeypatch):
+    for name, limit in {"MAX_CLUSTERS": 4, "MAX_DETAILED": 1, "MAX_KEYS": 1}.items():
+        monkeypatch.setattr(limits, name, limit)
+    failing = dict.fromkeys("abc", with_pairs(3))
+
+    text = text_of(html(tmp_path, **failing, **dict.fromkeys("def", sound())))
+
+    assert_facts(text, "2 more keys", "which passed d Repairs", "2 more clusters")
+    assert_facts(text, "worst 4 clusters", "leaves out 2", "clusters.jsonl")
 
 
 @pytest.fixture(scope="module")
@@ -96,7 +192,7 @@ def test_clicks_sort_columns_and_expand_repairs(browser: webdriver.Chrome, tmp_p
     ascending = clusters()
     button.click()
 
-    assert (ascending, clusters()) == (["a", "b", "c"], ["c", "b", "a"])
+    assert (ascending, clusters()) == (["a", "b", "c", "d"], ["d", "c", "b", "a"])
 
     name = first.text
     first.click()
@@ -105,3 +201,20 @@ def test_clicks_sort_columns_and_expand_repairs(browser: webdriver.Chrome, tmp_p
         f"{name} "
     )
     assert logged(browser) == []
+
+
+@pytest.mark.parametrize("name", ["a", "PRD-EUW-SQLCLUSTER-01.contoso.example.json", "W" * 60])
+def test_a_phone_shows_the_result_of_a_cluster_without_scrolling(browser, name, tmp_path):
+    file = tmp_path / "summary.html"
+    file.write_text(html(tmp_path, **{name: colliding()}), encoding="utf-8")
+    phone = {"width": 375, "height": 800, "deviceScaleFactor": 1, "mobile": False}
+    browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", phone)
+    try:
+        browser.get(file.as_uri())
+        result = browser.find_element(By.CSS_SELECTOR, ".worst tbody td")
+        cell, frame = result.rect, browser.find_element(By.CSS_SELECTOR, ".worst .scroller").rect
+    finally:
+        browser.execute_cdp_cmd("Emulation.clearDeviceMetricsOverride", {})
+
+    assert result.text == "failed"
+    assert cell["x"] + cell["width"] <= frame["x"] + frame["width"] <= phone["width"]

@@ -87,6 +87,7 @@ def test_every_cluster_is_counted(tmp_path: Path) -> None:
     assert found.keys == (SharedKey(KEY, 2, ("a", "b")),)
     assert found.names == (SameName("SQL", ("a", "b")),)
     assert [one.cluster for one in found.listed] == ["a", "b", "c", "e", "d"]
+    assert (found.passed, found.keys_left_out) == (("f",), 0)
     assert [one.cluster for one in found.findings] == ["a", "b", "c"]
 
 
@@ -101,15 +102,15 @@ def test_unreadable_file_makes_the_fleet_inconclusive(
 
 
 def test_clusters_are_sorted_worst_first() -> None:
-    """Severity outranks counts, findings outrank open questions, and those outrank advice."""
+    """Failed clusters come before undecided and passed ones. Then severity outranks counts."""
     ordered = [
         row("a", status=1, worst="now", now=2),
         row("b", status=1, worst="now", now=1, one_failure=9),
         row("c", status=1, worst="one-failure", one_failure=1),
-        row("d", status=0, worst="owner-change", owner_change=1),
         row("e", error="unreadable"),
         row("f", unreadable=2),
         row("g", undecided=9),
+        row("d", status=0, worst="owner-change", owner_change=1),
         row("h", status=0, worst="advice", advice=3),
     ]
     well = row("i", status=0), row("j", status=0, worst="note", notes=9)
@@ -140,7 +141,7 @@ def test_lists_are_truncated_but_totals_are_complete(
     monkeypatch.setattr(module, "MAX_KEYS", 0)
     found = fleet(tmp_path)
 
-    assert (found.fail, found.keys) == (3, ())
+    assert (found.fail, found.keys, found.keys_left_out, found.passed) == (3, (), 1, ())
     assert [one.cluster for one in found.listed] == ["a"]
     assert [one.cluster for one in found.findings] == ["a"]
 

@@ -109,14 +109,14 @@ def test_the_machine_for_two_instances(bug):
 
 def guide_log():
     guide = page("how-to/log-an-application.md")
-    first, second, header = re.findall(r"(?s)```jsonl.*?\n(.*?)```", guide)
+    header, first, second = re.findall(r"(?s)```jsonl.*?\n(.*?)```", guide)
     return header + first + second
 
 
 PAGE_READING = ["--strict", "--reading", "mscs-page"]
 REQUIRING = ["--strict", "--require", "CKPT-RESTORE-BEFORE-ONLINE"]
 LOGS = {
-    "guide": (REQUIRING, 0),
+    "guide": ([], 0),
     "lost-change.jsonl": ([], 1),
     "skipped-restore.jsonl": (["--strict"], 1),
     "seven-rules/correct/1-capture.jsonl": (PAGE_READING, 0),
@@ -149,3 +149,16 @@ def test_a_log(tmp_path, name, bug):
     path.write_text(log_with(bug, text) if bug else text, encoding="utf-8")
 
     assert run("check", *options, path).returncode == (1 if bug else status)
+
+
+@pytest.mark.parametrize(
+    ("port", "is_seen_alive", "status"), [(3, True, 0), (1, True, 1), (1, False, 3)]
+)
+def test_the_variants_of_the_log_have_the_verdicts_that_the_guide_states(
+    tmp_path, port, is_seen_alive, status
+):
+    lines = guide_log().replace('{"Port": 2}', f'{{"Port": {port}}}').splitlines()
+    path = tmp_path / "trace.jsonl"
+    path.write_text("\n".join(line for line in lines if is_seen_alive or '"at": 90' not in line))
+
+    assert run("check", path).returncode == status

@@ -14,6 +14,7 @@ from selenium.webdriver.support.wait import WebDriverWait
 from clusckpt.design.review.formats.page import page
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from tests.support.browsing import chromium, logged
+from tests.support.commands import run
 from tests.support.design.review.formats.designs import (
     Reviewed,
     every_section,
@@ -24,15 +25,17 @@ from tests.support.design.review.formats.designs import (
 )
 from tests.support.pages.traces import HOSTILE
 
+ODBC = Path(__file__).parents[3] / "data" / "review-defaults" / "odbc.yaml"
+
 Open = Callable[[Reviewed], webdriver.Chrome]
 
 PLACE = """
 const map = document.querySelector(".drawing");
 map.scrollIntoView({block: "center"});
-const {x, y} = map._cyreg.cy.nodes(".shared")[arguments[0]].renderedPosition();
+const {x, y} = map._cyreg.cy.nodes(arguments[0])[arguments[1]].renderedPosition();
 return [x - map.clientWidth / 2, y - map.clientHeight / 2];
 """
-"""Where the library has drawn what a finding is about, from the middle of the map."""
+"""Where the library has drawn one of the boxes of a kind, from the middle of the map."""
 
 LEAVING = """
 for (const one of document.querySelectorAll("details")) one.open = true;
@@ -119,15 +122,19 @@ def listed(driver: webdriver.Chrome) -> list[str]:
     return [code.text for code in found if code.is_displayed()]
 
 
+def click_on_map(driver: webdriver.Chrome, selector: str, index: int = 0) -> None:
+    """Click one of the boxes that a selector of the drawing library finds."""
+    x, y = driver.execute_script(PLACE, selector, index)
+    drawing = one(driver, ".drawing")
+    ActionChains(driver).move_to_element_with_offset(drawing, x, y).click().perform()
+
+
 def test_clicking_a_shared_key_shows_its_details(opened: Open) -> None:
     """The line under the map names the finding, and its witness appears below."""
     driver = opened(three_findings())
     assert selected(driver).startswith("✖ A and B share")
 
-    x, y = driver.execute_script(PLACE, 1)
-    ActionChains(driver).move_to_element_with_offset(
-        one(driver, ".drawing"), x, y
-    ).click().perform()
+    click_on_map(driver, ".shared", 1)
 
     assert selected(driver).startswith("▲ C and D share Software\\Then")
     article = one(driver, "details:nth-of-type(2)")
@@ -210,7 +217,11 @@ def test_script_in_a_name_is_not_executed(opened: Open) -> None:
     label = (
         'return document.querySelector(".drawing")._cyreg.cy.nodes(".resource")[0].data("label")'
     )
-    assert driver.execute_script(label).startswith(f"R1{shown[:20]}")
+    start, end = driver.execute_script(label).splitlines()[0].split("…")
+    assert start.startswith("R1\"'><script")
+    assert f"R1{shown}".startswith(start)
+    assert end
+    assert shown.endswith(end)
 
 
 @pytest.fixture(params=[1366, 390])
@@ -246,3 +257,126 @@ def test_overflow_check_detects_overflowing_text(opened: Open) -> None:
         "a label that is longer than its box is wide",
         "W" * 50,
     ]
+
+
+@pytest.fixture(scope="module")
+def odbc_page(tmp_path_factory):
+    """The address of a report with two findings, which both have JobScheduler."""
+    file = tmp_path_factory.mktemp("odbc") / "review.html"
+    run("review", ODBC, "--format", "html", "--output", file)
+    return file.as_uri()
+
+
+@pytest.fixture
+def odbc(browser, odbc_page):
+    browser.get("about:blank")
+    browser.get(odbc_page)
+
+    yield browser
+
+    assert logged(browser) == []
+
+
+def findings(driver):
+    return driver.find_elements(By.CSS_SELECTOR, "#findings .finding")
+
+
+def test_the_page_matches_its_controls_after_going_back(odbc):
+    def state():
+        failure = one(odbc, "[name=failure]:checked").get_attribute("value")
+        text = one(odbc, "[name=text]").get_attribute("value")
+        shown = sum(finding.is_displayed() for finding in findings(odbc))
+        return failure, bool(one(odbc, ".outcome").text), text, shown
+
+    one(odbc, "[name=failure][value='0']").click()
+    one(odbc, "[name=text]").send_keys("Contoso")
+    assert state() == ("0", True, "Contoso", 1)
+
+    # A page with this listener is not kept in the browser's cache, so going back loads it again.
+    odbc.execute_script("addEventListener('unload', () => {}); window.isOld = true")
+    odbc.get("about:blank")
+    odbc.back()
+
+    assert odbc.execute_script("return window.isOld") is None
+    assert state() in {("0", True, "Contoso", 1), ("", False, "", 2)}
+
+
+def test_clicking_a_resource_selects_its_finding(odbc):
+    for name in "SQL Server", "LegacyAgent":
+        assert name not in selected(odbc)
+
+        click_on_map(odbc, f".resource[label ^= '{name}']")
+
+        assert name in selected(odbc)
+
+
+def test_clicks_on_a_resource_select_each_of_its_findings_in_turn(odbc):
+    seen = [selected(odbc)]
+    for _ in range(2):
+        click_on_map(odbc, ".resource[label ^= 'JobScheduler']")
+        seen.append(selected(odbc))
+
+    assert seen[0] == seen[2] != seen[1]
+
+
+@pytest.mark.parametrize("is_loaded", [False, True])
+def test_a_link_to_a_finding_opens_and_selects_it(odbc, odbc_page, is_loaded):
+    second = findings(odbc)[1]
+    address = f"{odbc_page}#{second.get_attribute('id')}"
+    odbc.execute_script("arguments[0].open = false", second)
+    if not is_loaded:
+        odbc.get("about:blank")
+
+    odbc.get(address)
+
+    WebDriverWait(odbc, 10).until(lambda _: "SQL Server" in selected(odbc))
+    assert findings(odbc)[1].get_attribute("open") == "true"
+
+
+def test_show_details_opens_a_collapsed_finding_each_time(odbc):
+    """The second click does not change the address."""
+    first = findings(odbc)[0]
+    for _ in range(2):
+        first.find_element(By.CSS_SELECTOR, "summary").click()
+        assert first.get_attribute("open") is None
+
+        odbc.find_element(By.LINK_TEXT, "Show details").click()
+
+        assert first.get_attribute("open") == "true"
+
+
+def test_the_search_finds_a_key_with_any_spelling_of_its_hive(odbc):
+    expected = {
+        "HKLM\\SOFTWARE\\ODBC": 1,
+        "HKLM:\\Software\\Contoso": 1,
+        "Computer\\HKEY_LOCAL_MACHINE\\SOFTWARE\\ODBC\\ODBC.INI": 1,
+        "HKLM\\": 2,
+        "HKLM\\SOFTWARE\\Litware": 0,
+    }
+    found = {}
+    for text in expected:
+        one(odbc, "[name=text]").clear()
+        one(odbc, "[name=text]").send_keys(text)
+        found[text] = sum(finding.is_displayed() for finding in findings(odbc))
+
+    assert found == expected
+
+
+def test_names_that_differ_only_at_the_end_can_be_told_apart(opened: Open) -> None:
+    """That holds for the map, and for the picture that replaces it without scripts."""
+    nodes = "PRD-EUW-SQLCLUSTER-NODE-01", "PRD-EUW-SQLCLUSTER-NODE-02"
+    names = [f"PRD-EUW-SQLCLUSTER-PAYROLL-INSTANCE-OF-THE-HEAD-OFFICE-0{n}" for n in (1, 2)]
+    pair = (
+        resource(*entry, "Software\\X", owners=nodes) for entry in zip(names, nodes, strict=True)
+    )
+    driver = opened(reviewed(*pair, nodes=nodes))
+    labels = (
+        'return document.querySelector(".drawing")._cyreg.cy.nodes(arguments[0])'
+        '.map((node) => node.data("label"))'
+    )
+    picture = "return [...document.querySelectorAll('.design-map tspan')].map((x) => x.textContent)"
+    cut = [line for line in driver.execute_script(picture) if "…" in line]
+
+    for kind in ".host", ".resource":
+        assert len({*driver.execute_script(labels, kind)}) == 2
+    assert {line[-2:] for line in cut} == {"01", "02"}
