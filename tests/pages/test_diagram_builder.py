@@ -80,11 +80,10 @@ def test_a_change_while_offline_is_lost() -> None:
     assert moved(online) == [("restore", "N1", "A"), ("lost", "N1", "C")]
 
 
-def test_data_that_another_node_has_is_not_lost() -> None:
-    """A restore over data that the other node has as well loses nothing."""
+def test_an_offline_change_is_lost_even_if_another_node_has_the_same_data() -> None:
     *_, online = steps(MSCS_PAGE_RULES, ONLINE, OFFLINE, write("new"), ONLINE)
 
-    assert moved(online) == [("restore", "N1", "A")]
+    assert moved(online) == [("restore", "N1", "A"), ("lost", "N1", "B")]
 
 
 def test_a_move_restores_on_the_new_owner() -> None:

@@ -29,6 +29,10 @@ LOSSES = {
         "1 online A 0, 2 set N1 5, 3 offline A 0, 7 set N1 1, 8 online A 0, 9 read N1 5",
         "N1",
     ),
+    "an edit soon after Stopped": (
+        "1 Started A N1, 2 set N1 5, 3 Stopped A N1, 7 set N1 1, 8 Started A N1 5",
+        "N1",
+    ),
     "an edit of the passive node to an earlier value": (
         "1 online A 0, 2 set N1 5, 3 set N2 1, 8 move G N2 0, 9 read N2 5",
         "N2",
@@ -51,6 +55,9 @@ LOSSES = {
 }
 STALE_TREES = {
     "an offline instance": "1 online A 0, 2 online B 0, 3 offline A 0, 4 move H N1 0, 5 read N1 2",
+    "an instance that has logged Stopped": (
+        "1 Started A N1 1, 2 Started B N2 2, 3 Stopped B N2, 4 Stopped A N1, 5 Started B N1 2"
+    ),
     "a write that a pending move may save": (
         "1 online A 0, 2 set N1 5, 3 move G N2, 4 set N1 6, 9 poll A Online N2, 10 set N2 7, "
         "11 move G N1 0, 12 read N1 7"

@@ -52,7 +52,7 @@ class Drawing:
 
 
 def draw_trace(checked: CheckedTrace) -> Drawing:
-    """Draw the run that the oracle accepted. If it is too large, draw its slice or first steps."""
+    """Draw the run that the oracle accepted. If it is too large, draw its slice or a part."""
     header = checked.header
     report = checked.judgement.by_the_rules.deciding_report
     # A pass is drawn with every state that the rules allow, also in strict mode. A long or
@@ -62,12 +62,14 @@ def draw_trace(checked: CheckedTrace) -> Drawing:
     if checked.findings and (len(run) > MAX_STEPS // 4 or any(map(is_planned, run))):
         follower = checked.findings.follower
     shown = filter(_is_drawn(report.run or ()), report.run or checked.lines)
-    first = tuple(islice(shown, MAX_STEPS + 1))
-    is_large = len(first) > MAX_STEPS or count_checkpoints(header) > MAX_ROOTS
+    # Without a slice, the whole run is replayed, so that the steps up to the violation are drawn.
+    limit = None if report.violation and checked.slice is None else MAX_STEPS
+    first = tuple(islice(shown, limit))
+    is_large = next(shown, None) is not None or count_checkpoints(header) > MAX_ROOTS
     units = default_budget(0, DIAGRAM_SHARE * max(1, checked.options.budget))
     if checked.slice is None or not is_large:
         with work_budget(units):
-            diagram = build_diagram(header, first[:MAX_STEPS], checked.rules, follower)
+            diagram = build_diagram(header, first, checked.rules, follower)
         if checked.slice is None or all(step.cells is not None for step in diagram.steps):
             rest = max(0, report.explained - len(diagram.steps))
             return Drawing(header, _with_verdict(replace(diagram, steps_left_out=rest), checked))

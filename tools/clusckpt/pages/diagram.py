@@ -10,6 +10,7 @@ from enum import StrEnum
 from typing import TypeGuard
 
 from clusckpt.oracle import Violation
+from clusckpt.oracle.common import Step, precedes, source_of
 from clusckpt.pages.snapshots import (
     NOTHING,
     UNKNOWN,
@@ -21,9 +22,10 @@ from clusckpt.pages.snapshots import (
     Scope,
     Snapshot,
 )
-from clusckpt_model.names import Folded, fold
+from clusckpt_model.names import Folded, fold, is_under
 from clusckpt_model.state import CheckpointName, Copy
-from clusckpt_spec.formats.events import AnyEvent, Died, FailClusterResource
+from clusckpt_spec.formats.events import AnyEvent, Died, FailClusterResource, Started, Stopped
+from clusckpt_spec.formats.trace import TraceLine
 
 
 class MoveKind(StrEnum):
@@ -81,12 +83,17 @@ class Losses:
 
     def __init__(self) -> None:
         """Start with nothing at risk, because no line has written the initial trees."""
-        self._at_risk: set[Place] = set()
+        self._at_risk: dict[Place, TraceLine] = {}  # with the line that put it at risk
+        # After `Stopped`, the state is unknown for as long as the stop may be pending.
+        self._has_stopped: dict[Folded, bool] = {}
 
     def follow(
-        self, before: Snapshot, after: Snapshot, event: AnyEvent, transfers: Iterable[DataMove]
+        self, before: Snapshot, after: Snapshot, line: TraceLine, transfers: Iterable[DataMove]
     ) -> list[DataMove]:
         """Take a step with its captures and restores, and return what it has destroyed."""
+        event = line.event
+        if isinstance(logged := source_of(line).event, Started | Stopped):
+            self._has_stopped[fold(logged.resource)] = isinstance(logged, Stopped)
         stored: set[Cell] = {move.content for move in transfers}
         stored.update(cell for place, cell in after.items() if place.kind == "copy")
         stored.discard(UNKNOWN)
@@ -96,20 +103,29 @@ class Losses:
             if root is None or place.kind == "copy" or place not in after:
                 continue
             if _state_on(before, root, node) == "Online" and _has_failed(after, root, node, event):
-                self._at_risk.add(place)
+                self._at_risk[place] = line
             is_changed = after[place] != content and _is_known(after[place])
+            has_stopped = self._has_stopped.get(root.resource)
             if is_changed and is_write(event):
-                if _is_offline_on(after, root, node):
-                    self._at_risk.add(place)
+                if has_stopped or _is_offline_on(after, root, node):
+                    self._at_risk.setdefault(place, line)
             elif is_changed:
-                is_unsaved = place in self._at_risk and content not in stored
-                if _is_content(content) and (is_unsaved or _is_overwritten(before, after, place)):
+                risk = self._at_risk.pop(place, None)
+                is_unsaved = risk and content not in stored and _is_before(risk, line)
+                is_overwritten = not has_stopped and _is_overwritten(before, after, place)
+                if _is_content(content) and (is_unsaved or is_overwritten):
                     move = DataMove(MoveKind.LOST, root, node, content, place)
                     lost.setdefault((node, root.name), move)
-                self._at_risk.discard(place)
             if after[place] in stored or _state_on(after, root, node) == "Online":
-                self._at_risk.discard(place)
+                self._at_risk.pop(place, None)
         return [*lost.values()]
+
+
+def _is_before(risk: TraceLine, restore: TraceLine) -> bool:
+    """A write during a request to start is drawn before the restore, but may have followed it."""
+    if is_write(risk.event) and isinstance(risk, Step) and isinstance(restore, Step):
+        return precedes(risk, restore)
+    return True
 
 
 def _state_on(seen: Snapshot, root: Root, node: Folded) -> Cell | None:
@@ -127,13 +143,20 @@ def _is_offline_on(seen: Snapshot, root: Root, node: Folded) -> bool:
 
 def _is_overwritten(before: Snapshot, after: Snapshot, place: Place) -> bool:
     """Return whether another instance has changed the tree of a resource that stays on its node."""
-    if place.root is None:
+    if place.root is None or not _is_shared(place.root, after):
         return False
     states = {_state_on(seen, place.root, place.subject) for seen in (before, after)}
     # Without a known state, only the stored copy tells this from the resource's own restore.
     copy = Place("copy", root=place.root)
     is_foreign = before.get(copy) == before[place] and after.get(copy) != after[place]
     return states == {"Online"} or (states <= {"Online", UNKNOWN} and is_foreign)
+
+
+def _is_shared(root: Root, seen: Snapshot) -> bool:
+    own = root.name.folded
+    roots = (place.root for place in seen if place.root and place.root.resource != root.resource)
+    names = {other.name.folded for other in roots}
+    return any(is_under(own, name) or is_under(name, own) for name in names)
 
 
 def _has_failed(after: Snapshot, root: Root, node: Folded, event: AnyEvent) -> bool:

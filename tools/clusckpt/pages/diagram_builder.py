@@ -266,7 +266,7 @@ class DiagramBuilder:
     def _moves(self, after: Snapshot, replayed: ReplayedLine) -> tuple[DrawnMove, ...]:
         """Return the data movements of the roots that are drawn."""
         transfers = self._transfers_in(replayed)
-        lost = self._losses.follow(self.before, after, replayed.line.event, transfers)
+        lost = self._losses.follow(self.before, after, replayed.line, transfers)
         if replayed.violation:  # The trees are drawn as observed, which no restore explains.
             lost = []
         return tuple(

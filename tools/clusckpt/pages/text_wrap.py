@@ -50,7 +50,7 @@ def wrap_name(
     """Like `wrap_text`, but keep the place at which a name differs from the most similar other one.
 
     >>> wrap_name("PRD-EUW-SQLCLUSTER-01", ["PRD-EUW-SQLCLUSTER-02"], 120, 1)
-    ['PRD-…ER-01']
+    ['PRD-E…ER-01']
     """
     *lines, last = wrap_text(name, width, max_lines, size)
     if not last.endswith("…"):
