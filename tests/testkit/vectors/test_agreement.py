@@ -30,9 +30,8 @@ TABLE = {
     "blind no-restore": (UNDECIDED, ["restore"]),
     "only-write": (UNDECIDED, ["restore", "instances"]),
     "only-write no-restore": (UNDECIDED, ["restore"]),
-    # One passed case is enough for the runner, so each file is one that needs the missing call.
-    "no-move": (UNDECIDED, ["instances"]),
-    "move-refused": (UNDECIDED, ["instances"]),
+    "no-move": (UNDECIDED, ["restore", "instances"]),
+    "move-refused": (UNDECIDED, ["restore", "instances"]),
     "no-write no-capture": (UNDECIDED, ["capture"]),
 }
 """The exit status of each adapter, and the vector files that show it."""
@@ -72,7 +71,12 @@ def test_the_verdicts_agree(case):
 
 @pytest.mark.parametrize(
     ("name", "reason"),
-    [("only-write", "no case passed"), ("blind no-restore", "nothing was observed")],
+    [
+        ("only-write", "no case passed"),
+        ("blind no-restore", "nothing was observed"),
+        ("no-registry no-restore", "the adapter does not observe the registry"),
+        ("move-refused", "the adapter lacks or refuses MoveClusterGroup and NodeCrash"),
+    ],
 )
 def test_the_runner_says_why_it_is_undecided(name, reason):
     ended = run_vectors("restore", "mscs-page", adapter_command(name))

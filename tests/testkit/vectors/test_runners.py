@@ -111,6 +111,12 @@ def test_the_model_passes(subject: str, reading: str) -> None:
     assert list(found.values()).count("pass") > 50
 
 
+def test_a_case_without_steps_passes() -> None:
+    (empty,) = (case.id for case in committed()["containers.json"].cases if not case.steps)
+
+    assert run_js("containers", "mscs-page")[empty] == "pass"
+
+
 @pytest.mark.parametrize(
     ("subject", "reading", "bug"),
     [

@@ -11,6 +11,7 @@ Usage: `python variant_adapter.py WORD...`
     no-move, no-write     MoveClusterGroup or RegSetValueEx is not declared
     only-write            no other call than RegSetValueEx is declared
     move-refused          each move is answered with "not supported"
+    no-registry           the registry is not observed
     blind, no-stored      nothing is observed, or only the registry
 """
 
@@ -78,6 +79,7 @@ def print_response(line, **_):
     result = response.get("result") or {}
     hidden = {"registry", "stored"} if "blind" in WORDS else set()
     hidden |= {"stored"} if "no-stored" in WORDS else set()
+    hidden |= {"registry"} if "no-registry" in WORDS else set()
     if "observes" in result:
         result["observes"] = [part for part in result["observes"] if part not in hidden]
     for part in hidden:

@@ -2,7 +2,8 @@
 // Usage: node runner.mjs VECTORS.json READING COMMAND [ARGUMENT...]
 // Prints one line per case: pass, fail, left (the adapter took another allowed path, or does not
 // show which) or skip (it refused, or lacks a call). Exit status: 1 if a case failed, 2 for a usage
-// error, 3 if no case passed, nothing was observed, or the adapter cannot write, start or move.
+// error, 3 if no case passed, nothing was observed, or the adapter cannot write, start, move
+// or read the registry.
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -105,6 +106,7 @@ async function run({ start, steps, steps_without_stored: stepsWithoutStored = 0 
     const allowed = step.allowed.filter(canBeShown);
     if (allowed.length === 0) return ["skip", `${where}: this needs a pending state`];
     const { result, error } = await ask(call, params);
+    (error ? refused : accepted).add(call);
     if (error) return afterError(error, where);
     const lists = allowed.some((one) => one.listed || one.sizes); // `checkpoints` may echo the list
     const seen = await observe(lists ? { ...watch, checkpoints: [] } : watch);
@@ -118,13 +120,12 @@ async function run({ start, steps, steps_without_stored: stepsWithoutStored = 0 
     // A stored copy that is not observed may stay open, for as long as the case says so.
     const chosen = step.allowed[step.chosen];
     const isOther = (one) => !same(shown(one), shown(chosen));
-    if (number === steps.length - 1) {
-      return right.every(isOther) ? ["left", got] : ["pass", "all steps matched"];
-    }
+    if (number === steps.length - 1 && !right.every(isOther)) break;
     isCopyOpen ||= right.some((one) => one.observed !== chosen.observed);
     const needsCopy = isCopyOpen && number + 1 >= stepsWithoutStored;
     if (right.some(isOther) || needsCopy) return ["left", got];
   }
+  return ["pass", "all steps matched"];
 }
 
 const counts = { pass: 0, fail: 0, left: 0, skip: 0 };
@@ -132,6 +133,8 @@ const about = await ask("initialize", { protocol: "clusckpt-adapter/1", kit: "ru
 if (about.error) throw new Error(`initialize failed: ${JSON.stringify(about.error)}`);
 const declared = about.result?.calls ?? [];
 const observes = about.result?.observes ?? [];
+const accepted = new Set();
+const refused = new Set();
 let hasObserved = false;
 for (const test of file.cases.filter((one) => one.readings.includes(reading))) {
   const [verdict, detail] = await run(test);
@@ -142,9 +145,11 @@ await ask("shutdown", {});
 console.error(Object.entries(counts).map(([verdict, number]) => `${verdict} ${number}`).join(", "));
 // As in `clusckpt conform`, a pass needs a system in which a written value can move.
 const needed = [["RegSetValueEx"], ["OnlineClusterResource"], ["MoveClusterGroup", "NodeCrash"]];
-const missing = needed.find((calls) => !calls.some((call) => declared.includes(call)));
+const isOffered = (call) => accepted.has(call) || (declared.includes(call) && !refused.has(call));
+const missing = needed.find((calls) => !calls.some(isOffered));
 const doubt = (counts.pass === 0 && "no case passed") || (!hasObserved && "nothing was observed")
-  || (missing && `the adapter does not declare ${missing.join(" or ")}`);
+  || (!observes.includes("registry") && "the adapter does not observe the registry")
+  || (missing && `the adapter lacks or refuses ${missing.join(" and ")}`);
 if (counts.fail > 0) {
   process.exitCode = 1;
 } else if (doubt) {
