@@ -101,12 +101,16 @@ RECREATIONS = {
     "a test of a folder": rf"if (-not (Test-Path C:\Logs)) {{ {CREATE} }}",
     "a test of another key": rf"if (-not (Test-Path HKLM:\Software\Other)) {{ {CREATE} }}",
     "an unused test": f"Test-Path {KEY}\n{CREATE}",
+    "a test that finds the key": f"if (Test-Path {KEY}) {{ {CREATE} }}",
     "no dry run": f"{CREATE} -WhatIf:$false",
 }
 CREATIONS = {
     "a test of the key": f"if (-not (Test-Path {KEY})) {{ {CREATE} }}",
     "a stored test": f"$exists = Test-Path {KEY}\nif (-not $exists) {{ {CREATE} }}",
     "a caught error": f"try {{ Get-Item {KEY} -ErrorAction Stop }} catch {{ {CREATE} }}",
+    "an else": f"if (Test-Path {KEY}) {{ 'exists' }} else {{ {CREATE} }}",
+    "an exclamation mark": f"if (!(Test-Path {KEY})) {{ {CREATE} }}",
+    "a comparison": f"if ((Test-Path {KEY}) -eq $false) {{ {CREATE} }}",
     "a dry run": f"{CREATE} -WhatIf",
 }
 

@@ -15,10 +15,12 @@ from clusckpt.files.written_keys import read_key
 from clusckpt.importers.facts import Action, Change, EarlyEdit, StartOrStop
 from clusckpt.importers.powershell.syntax import (
     Script,
+    ancestors,
     arguments_of,
     is_inside,
     name_of,
     piped_into,
+    source_of,
     words_of,
 )
 from clusckpt.importers.powershell.values import Evaluator, Signature
@@ -38,7 +40,9 @@ _RECREATES = re.compile(
     r"new-item\s.*-fo|remove-item\s|reg\s+delete\s(?!.*\s/v)",
     re.IGNORECASE | re.DOTALL,
 )
-_CONDITIONAL = frozenset({"if_statement", "catch_clause"})
+_BRANCHES = frozenset({"if_statement", "elseif_clause"})
+_OTHERWISE = frozenset({"else_clause", "catch_clause"})
+_NEGATED_CONDITION = re.compile(r"[^{]*?(?:-not\b|!|-ne\b|\$false|\$null)", re.IGNORECASE)
 _WHAT_IF = re.compile(r"\s-whatif(?!\S)", re.IGNORECASE)
 _STARTS_OR_STOPS = re.compile(r"(start|stop)-cluster(resource|group)")
 _SIGNATURE = Signature("name wait", "ignorelocked choosebestnode")
@@ -103,8 +107,15 @@ def _start_or_stop(command: Node, evaluator: Evaluator) -> StartOrStop | None:
 def _recreates(command: Node, *, is_tested: bool) -> bool:
     """`is_tested` says that the script has asked whether the key exists, to create it if not."""
     text = f"{name_of(command)} {arguments_of(command)}"
-    is_guarded = is_tested and name_of(command) == "new-item" and is_inside(command, _CONDITIONAL)
+    is_guarded = is_tested and name_of(command) == "new-item" and _needs_a_failed_test(command)
     return bool(_RECREATES.match(text)) and not (is_guarded or _WHAT_IF.search(text))
+
+
+def _needs_a_failed_test(command: Node) -> bool:
+    """Return whether a command is in an `else`, a `catch`, or an `if` with a negated condition."""
+    branches = (node for node in ancestors(command) if node.type in _BRANCHES)
+    is_negated = any(_NEGATED_CONDITION.match(source_of(node)) for node in branches)
+    return is_negated or is_inside(command, _OTHERWISE)
 
 
 def _written_keys(command: Node, evaluator: Evaluator) -> Iterator[str]:
