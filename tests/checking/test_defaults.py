@@ -9,12 +9,14 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
+from msgspec import structs
 
 import clusckpt
 from clusckpt.checking import read_trace
 from clusckpt.explain.traces import MAX_LINES
 from clusckpt.files.logs import Log
 from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt_spec.formats.trace import Trace
 from tests.support.commands import run, unwrapped
 from tests.support.documents import DOCS
 from tests.support.messages import assert_facts
@@ -225,6 +227,18 @@ def test_a_poll_after_the_capture_delay_decides_an_improbable_failure():
     advice = "poll its state and owner"
 
     assert verdict_after("inferred-a.bad", advice, {4.5: poll}, strict=True) == "violates"
+
+
+@pytest.mark.parametrize(("second", "status"), [(70, 0), (110, 3)])
+def test_a_short_pending_timeout_also_shortens_the_time_to_notice_a_failure(second, status):
+    """The write at second 30 may be lost until second 30 + 30 + 10 + 10."""
+    log = tiny_log(
+        *("1 Started A N1 1", "2 set N1 5", "10 Stopped A N1", "20 Started A N2 5"),
+        *("30 set N2 6", f"{second} Started A N1 5"),
+    )
+    header = structs.replace(log.header, capture_delay=30, pending_timeout=10)
+
+    assert clusckpt.check(Trace(header, log.lines), other_readings=False).status == status
 
 
 @pytest.mark.parametrize(("second", "verdict"), [(4, "conforms"), (3500, "violates")])

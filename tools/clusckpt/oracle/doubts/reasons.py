@@ -168,7 +168,8 @@ def _improbable_losses(done: Decision, writes: Writes) -> Iterator[str]:
     if writes.has_faults or reading.may_skip_capture or may_leave_out or not has_unseen_failures:
         return
     pending = header.pending_timeout or PENDING_SECONDS
-    limit = capture_seconds(header) + DETECTION_SECONDS + pending + (header.skew or 0)
+    detection = min(pending, DETECTION_SECONDS)  # A long timeout is usually that of a slow start.
+    limit = capture_seconds(header) + detection + pending + (header.skew or 0)
     for change, read in writes.losses:
         write = change.line
         end = min(change.run.last or read, read, key=lambda line: line.at or 0)
