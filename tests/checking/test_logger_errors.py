@@ -41,8 +41,9 @@ def test_a_block_on_the_next_line_is_refused_before_a_start_is_logged(tmp_path):
     assert "needs a block" in ended.stderr
 
 
-def test_powershell_refuses_groups_without_resources(tmp_path):
-    ended, _ = run_powershell(tmp_path, f"{LOAD}@{{ Fax = '{KEY}' }}")
+@pytest.mark.parametrize("resources", [f"'{KEY}'", "$null"], ids=["a key", "null"])
+def test_powershell_refuses_groups_without_resources(resources, tmp_path):
+    ended, _ = run_powershell(tmp_path, f"{LOAD}@{{ Fax = {resources} }}")
 
     assert ended.returncode == 1
     assert "must have the form" in ended.stderr

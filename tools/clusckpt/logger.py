@@ -1,12 +1,7 @@
-r"""Log what a clustered application writes to the registry, for `clusckpt check`.
+"""Log what a clustered application writes to the registry, for `clusckpt check`.
 
 This file needs only the standard library, so an application can carry a copy. To get one, run
 `clusckpt export --to logger --output cluster_log.py`.
-
-    log = Logger("N1", "N1.jsonl", {"FAX": {"Fax": ["Software\\Litware"]}})
-    with log.running("Fax"):
-        with log.call("RegSetValueEx", key="Software\\Litware", name="Lines", value=2):
-            winreg.SetValueEx(key, "Lines", 0, winreg.REG_DWORD, 2)
 
 It does not use `logging`, so the application's own configuration cannot filter or redirect a line.
 """
@@ -52,7 +47,7 @@ _PRINT_STATUS = """catch {
 
 
 class Logger:
-    """Appends the lines of one process to a file, and flushes each. Threads can share it.
+    r"""Appends the lines of one process to a file, and flushes each. Threads can share it.
 
     Args:
         node: the name of this node.
@@ -60,6 +55,18 @@ class Logger:
         groups: the checkpointed keys of each resource, as `{group: {resource: [key, ...]}}`.
         read_tree: replaces `winreg`. Given a key, it returns that key and all below it, as
             `{full path: {name: value}}`, or None if the key does not exist.
+
+    Arguments of the methods:
+        resource, group: a name in `groups`.
+        call: the name of an event, such as "RegSetValueEx".
+        parameters, fields: the other fields of its line.
+
+    >>> from clusckpt.logger import Logger
+    >>> key = "Software\\Litware"
+    >>> log = Logger("N1", "N1.jsonl", {"FAX": {"Fax": [key]}})
+    >>> with log.running("Fax"):  # doctest: +SKIP
+    ...     with log.call("RegSetValueEx", key=key, name="Lines", value=2):
+    ...         winreg.SetValueEx(handle, "Lines", 0, winreg.REG_DWORD, 2)
     """
 
     def __init__(
@@ -241,6 +248,11 @@ def _written(value: object) -> object:
 def typed(data: Any, kind: int) -> object:  # noqa: ANN401 - whatever winreg takes for that type
     """Return a value as a log has it, given its data and its type as `winreg` has them.
 
+    Args:
+        data: the data of the value.
+        kind: its type, such as `winreg.REG_QWORD`.
+
+    >>> from clusckpt.logger import typed
     >>> typed(7, 11)
     {'type': '11', 'hex': '0700000000000000'}
     """
@@ -278,8 +290,14 @@ def _read_registry(path: str) -> Tree | None:
 def powershell(command: str) -> str:
     """Run a PowerShell command, such as a request to the cluster, and return its output.
 
+    Args:
+        command: the text of the command.
+
     Raises:
         subprocess.CalledProcessError: if it fails. Its `winerror` is the Win32 status, if any.
+
+    >>> from clusckpt.logger import powershell
+    >>> powershell("Move-ClusterGroup FAX -Node N2")  # doctest: +SKIP
     """
     script = f"$ErrorActionPreference = 'Stop'; try {{ {command} }} {_PRINT_STATUS}"
     arguments = ["powershell", "-NoProfile", "-Command", script]

@@ -39,7 +39,7 @@ function Resolve-TracePath([string] $Path) {
     [IO.Path]::Combine((Get-Location -PSProvider FileSystem).ProviderPath, $Path)
 }
 
-if (@($TraceGroups.get_Values()).Where({ $_ -isnot [Collections.IDictionary] })) {
+if (@($TraceGroups.get_Values()).Where({ $_ -isnot [Collections.IDictionary] }).Count) {
     throw '-Groups must have the form @{ GROUP = @{ RESOURCE = KEY } }.'
 }
 $TraceScript = $PSCommandPath
