@@ -1,7 +1,8 @@
-"""Hard scenarios in three views. Each verdict that was right in 0.11.0 stays right."""
+"""Hard scenarios in three views. A verdict that is wrong with `--strict` is undecided without."""
 
 import gzip
 import json
+from collections import Counter
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,7 @@ import pytest
 import clusckpt
 from clusckpt.files.trace_file import parse_trace
 from tests.support.oracle.histories.agreement import verdict
+from tests.support.simulation.__main__ import verdict as default_verdict
 
 FILE = Path(__file__).parents[1] / "data" / "polls" / "scenarios.json.gz"
 SCENARIOS = json.loads(gzip.decompress(FILE.read_bytes()))
@@ -30,3 +32,25 @@ def test_a_wrong_verdict_says_what_it_rests_on(scenario):
     (trace,) = clusckpt.check(log, strict=True, other_readings=False).traces
 
     assert any(words in text for text in trace.advice)
+    assert default_verdict(scenario["trace"]) == "undecided"
+
+
+@pytest.mark.repeated
+def test_no_default_verdict_is_wrong():
+    counts = Counter(
+        (
+            "operator" if scenario["name"].startswith("op-") else "application",
+            scenario["wanted"],
+            default_verdict(scenario["trace"]),
+        )
+        for scenario in SCENARIOS
+    )
+
+    assert counts == {
+        ("application", "conforms", "conforms"): 45,
+        ("application", "violates", "violates"): 37,
+        ("application", "violates", "undecided"): 9,
+        ("operator", "conforms", "conforms"): 60,
+        ("operator", "conforms", "undecided"): 10,
+        ("operator", "violates", "undecided"): 70,
+    }

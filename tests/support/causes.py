@@ -92,10 +92,10 @@ class Outcome(NamedTuple):
         return bool(re.search(self.pattern, "\n".join(self.causes) or self.text))
 
 
-def _first_violation(text):
-    """Return what `check --strict` finds, without the work for a slice."""
+def _first_violation(text, *, strict=True):
+    """Return the violation that `check` finds, without the work for a slice."""
     trace = parse_trace(text, "log")
-    options = CheckOptions(other_readings=False, strict=True)
+    options = CheckOptions(other_readings=False, strict=strict)
     done = decision_for(trace.header, BudgetedLines(trace.lines), options)
     return done.judgement.deciding_report.violation
 
@@ -104,19 +104,19 @@ def _text_of(violation):
     return describe_cause(violation, lambda line: f"line {line.number}", CanRecord.NOTHING)
 
 
-def simulated_report(seed):
+def simulated_report(seed, *, strict=True):
     """Return the outcome of a faulty run of the timed simulator, or None without a violation."""
     run = faulty_run(seed)
     (view,) = views_of(seed, 0)
-    found = _first_violation(run.text(view))
+    found = _first_violation(run.text(view), strict=strict)
     return found and Outcome(run.settings.fault, _text_of(found), SIMULATED[run.settings.fault])
 
 
-def planted_report(seed):
+def planted_report(seed, *, strict=True):
     """Return the same for a run with a planted fault, which the seed also chooses."""
     fault = [*CAUSES][seed % len(CAUSES)]
     run = PlantedRun(seed, fault)
-    found = _first_violation(run.text())
+    found = _first_violation(run.text(), strict=strict)
     if found is None:
         return None
     text = _text_of(found)
@@ -149,7 +149,7 @@ def main(source, first, count="1"):
     seeds = range(int(first), int(first) + int(count))
     if source in {"simulator", "planted"}:
         report_on = simulated_report if source == "simulator" else planted_report
-        outcomes = ((seed, report_on(seed)) for seed in seeds)
+        outcomes = ((seed, report_on(seed, strict=False)) for seed in seeds)
     else:
         module = import_module(f"tests.support.stateful.{source}")
         outcomes = ((n, replicator_report(module, bug, n)) for n in seeds for bug in module.BUGS)

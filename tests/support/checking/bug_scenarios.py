@@ -83,12 +83,12 @@ class Scenario:
         return "".join(f"{json.dumps(line)}\n" for line in cluster.lines)
 
 
-def outcome(text, rule, folder):
-    """Return the strict verdict on a log, or "credit" if it passes and has tested a rule."""
+def outcome(text, rule, folder, *, strict=True):
+    """Return the verdict on a log, or "credit" if it passes and has tested a rule."""
     path = Path(folder, "scenario.jsonl")
     path.write_text(text, encoding="utf-8")
     options = CheckOptions(
-        other_readings=False, strict=True, required=frozenset({rule}), status_only=True
+        other_readings=False, strict=strict, required=frozenset({rule}), status_only=True
     )
     checked = check_trace(read_trace([Log(path)]), options)
     assert not checked.errors
@@ -97,18 +97,19 @@ def outcome(text, rule, folder):
     return checked.judgement.kind.value
 
 
-def outcomes(seeds, folder):
+def outcomes(seeds, folder, *, strict=True):
     """Yield each scenario with the outcome of its faulty log or, if that violates, of its twin."""
     for scenario in map(Scenario, seeds):
-        faulty = outcome(scenario.log(scenario.bug), scenario.rule, folder)
+        faulty = outcome(scenario.log(scenario.bug), scenario.rule, folder, strict=strict)
         if faulty == "violates":
-            yield scenario, f"correct: {outcome(scenario.log(None), scenario.rule, folder)}"
+            twin = outcome(scenario.log(None), scenario.rule, folder, strict=strict)
+            yield scenario, f"correct: {twin}"
         else:
             yield scenario, f"faulty: {faulty}"
 
 
 if __name__ == "__main__":
     with TemporaryDirectory() as temporary:
-        found = outcomes(range(*map(int, sys.argv[1:])), temporary)
+        found = outcomes(range(*map(int, sys.argv[1:])), temporary, strict=False)
         counts = Counter(f"{result}, {scenario.rule}" for scenario, result in found)
     sys.stdout.writelines(f"{count:5} {label}\n" for label, count in sorted(counts.items()))

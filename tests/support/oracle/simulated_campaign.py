@@ -14,10 +14,11 @@ from pathlib import Path
 import clusckpt
 from tests.support.by_the_rules import without_doubts
 from tests.support.oracle.simulator import FAILED, OFFLINE, ONLINE, STYLES, Run, simulate
+from tests.support.simulation.__main__ import verdict as default_verdict
 
 PENDING_TEXT = r"\b(R\d+) was still pending"
 SLOW_TEXT = r"\b(R\d+) (?:was still pending|had not started)"
-VERDICTS = ("unconditional", "conditional", "violates", "undecided")
+VERDICTS = ("conforms", "violates", "undecided", "unspecified")
 
 
 def check(run, folder, **options):
@@ -29,7 +30,7 @@ def check(run, folder, **options):
 
 
 def classify(report):
-    """Return one of `VERDICTS`."""
+    """Return "unconditional" or "conditional" for a pass, "violates" or "undecided"."""
     if report.verdict == "conforms":
         return "conditional" if report.assumptions else "unconditional"
     if "needs an event that the log omits" in report.decisive:
@@ -67,7 +68,7 @@ def is_shown_finished(run, assumption):
 
 
 def evaluate(run, folder):
-    """Return the default verdict on a run, and the claims about the oracle that it refutes."""
+    """Return the verdict of the rules on a run, and the claims about the oracle that it refutes."""
     report = check(run, folder)
     verdict, strict = classify(report), classify(check(run, folder, strict=True))
     slow = {name for entry in report.assumptions for name in re.findall(SLOW_TEXT, entry.text)}
@@ -88,12 +89,12 @@ def evaluate(run, folder):
 
 
 def campaign(seeds, folder):
-    """Return the counts by kind of run, style and verdict, and a message for each failure."""
+    """Return the counts by kind, style and default verdict, and a message for each failure."""
     counts, failures = Counter(), []
     for run in map(simulate, seeds):
-        verdict, refuted = evaluate(run, folder)
+        _, refuted = evaluate(run, folder)
         kind = "legal" if not run.bug else "visible bug" if run.visible else "other bug"
-        counts[kind, run.style, verdict] += 1
+        counts[kind, run.style, default_verdict(run.text())] += 1
         failures += [f"{run.header['title']}: {claim}" for claim in refuted]
     return counts, failures
 
