@@ -78,12 +78,12 @@ check:
   0.10.0/trace-slow-stop.jsonl --strict: conforms
   0.11.0/trace-named-error.jsonl: conforms
   0.11.0/trace-named-error.jsonl --strict: conforms
-  0.12.0/trace-backup.jsonl: violates CKPT-RESTORE-BEFORE-ONLINE at 11
-  0.12.0/trace-backup.jsonl --strict: violates CKPT-RESTORE-BEFORE-ONLINE at 11
+  0.12.0/trace-backup.jsonl: violates CKPT-IN-BACKUP at 11 # was CKPT-RESTORE-BEFORE-ONLINE, a less likely cause
+  0.12.0/trace-backup.jsonl --strict: violates CKPT-IN-BACKUP at 11 # was CKPT-RESTORE-BEFORE-ONLINE, a less likely cause
   0.12.0/trace-watched.jsonl: conforms
   0.12.0/trace-watched.jsonl --strict: conforms
-  0.13.0/trace-edit.jsonl: violates CKPT-KB-CAPTURE-AT-ADD at 11
-  0.13.0/trace-edit.jsonl --strict: violates CKPT-KB-CAPTURE-AT-ADD at 11
+  0.13.0/trace-edit.jsonl: violates CKPT-DELETE-REGISTRY at 11 # was CKPT-KB-CAPTURE-AT-ADD, a less likely cause
+  0.13.0/trace-edit.jsonl --strict: violates CKPT-DELETE-REGISTRY at 11 # was CKPT-KB-CAPTURE-AT-ADD, a less likely cause
   0.13.0/trace-refusal.jsonl: conforms
   0.13.0/trace-refusal.jsonl --strict: conforms
   0.13.0/trace-watched.jsonl: conforms

@@ -59,7 +59,7 @@ def test_report_is_complete_without_javascript(tmp_path: Path) -> None:
     assert page.open == []
     assert places[1:] == sorted(places[1:])
     assert KEY in page.text
-    assert f"give B its own name: {KEY} (B)" in page.text
+    assert f"give B its own key: {KEY} (B)" in page.text
     assert "5 clusters: 3 failed, 1 undecided (1 could not be read), 1 passed" in page.text
 
 
@@ -94,7 +94,7 @@ def test_the_page_has_no_command_that_changes_a_cluster(tmp_path: Path) -> None:
     assert any(map(changing.search, commands))
     assert changing.findall(text) == []
     assert [command for command in commands if command in text] == []
-    assert_facts(text, "LegacyAgent", "its own name", "Software\\Contoso (LegacyAgent)")
+    assert_facts(text, "LegacyAgent", "its own key", "Software\\Contoso (LegacyAgent)")
 
 
 @pytest.mark.parametrize("name", ["odbc.yaml", "site 1 (Bob's).yaml"])

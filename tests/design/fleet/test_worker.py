@@ -50,7 +50,7 @@ def test_a_cluster_has_a_row_and_findings() -> None:
         nodes=NODES,
         conflicts=1,
         repair=finding.repair,
-        changes=(f"give B its own name: {KEY} (B)",),
+        changes=(f"give B its own key: {KEY} (B)",),
     )
 
 

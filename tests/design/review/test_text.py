@@ -45,7 +45,8 @@ Assumptions
   The input does not show which node owns "GA", "GB". Each may be on any of its possible
   owners, so its collisions count as able to lose data now.
 
-To accept a finding that is harmless, add its entry to the list `accepted` of a --baseline:
+To accept a finding that is harmless, add its entry to the list `accepted` of a
+--baseline:
 - {fingerprint: "eeb70a28f6aa", severity: now, reason: WHY, until: "YYYY-MM-DD"}
 
 No key collision

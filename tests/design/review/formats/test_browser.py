@@ -379,4 +379,4 @@ def test_names_that_differ_only_at_the_end_can_be_told_apart(opened: Open) -> No
 
     for kind in ".host", ".resource":
         assert len({*driver.execute_script(labels, kind)}) == 2
-    assert {line[-2:] for line in cut} == {"01", "02"}
+    assert {line.removesuffix("…")[-2:] for line in cut} == {"01", "02"}
