@@ -133,7 +133,19 @@ def test_a_violation_that_shows_once_survives_the_end_of_its_example(ending, exa
 
 @pytest.mark.parametrize("ending", ABANDONMENTS)
 def test_an_abandoned_example_without_a_failure_does_not_fail(ending):
-    assert outcome_of(once(lambda _, data: ABANDONMENTS[ending](data), 2)) is None
+    numbers = count(1)
+
+    class Machine(Base):
+        @initialize(data=st.data())
+        def begin(self, data):
+            if next(numbers) == 2:
+                ABANDONMENTS[ending](data)
+            # So few random steps can miss every rule, which would fail the run.
+            self.online("R1")
+            self.set_value("N1", ROOT, "Port", 1)
+            self.move("G1", "N2")
+
+    assert outcome_of(Machine) is None
     assert f"{EXAMPLES} examples" in take_reports()[0]
 
 

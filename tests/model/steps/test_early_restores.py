@@ -47,3 +47,23 @@ def test_an_early_restore_is_permitted_and_never_required(choice, calls, other_r
         states = {end.state for end in ends if end.status.name == "ERROR_SUCCESS"}
 
     assert {find(state.nodes["N2"].registry, ("App",)) is not None for state in states} == arrives
+
+
+@pytest.mark.parametrize(("other_root", "seen"), [("App", {9}), ("Other", {9, 2})])
+def test_an_open_choice_sends_no_copy_to_a_running_instance(other_root, seen):
+    rules = varied(
+        WINDOWS_OBSERVED_RULES, with_choice(WINDOWS_OBSERVED_RULES.reading, "A31", "eager")
+    )
+    resources = tuple(
+        Resource(name, group, registry_checkpoints=(RegistryCheckpoint(root),))
+        for name, group, root in (("R", "G", "App"), ("Q", "H", other_root))
+    )
+    cluster = Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G", "N1"), Group("H", "N2")), resources)
+    registry = {"N1": {"App": {"v": 9}}, "N2": {"App": {"v": 9}}}
+    states = {initial_state(Header(TRACE_FORMAT, cluster, registry=registry))}
+    for call in [events.OnlineClusterResource("Q"), *CAPTURE]:
+        ends = [end for state in states for end in step(state, call, rules)]
+        states = {end.state for end in ends if end.status.name == "ERROR_SUCCESS"}
+    keys = [find(state.nodes["N2"].registry, ("App",)) for state in states]
+
+    assert {key.values["V"].content[0] for key in keys} == seen
