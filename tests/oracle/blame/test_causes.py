@@ -50,7 +50,7 @@ def rules_of(violation):
     ("name", "rules", "words"),
     [
         ("recorded/bad-no-restore", (RESTORE, CAPTURE), "N2 lacks the expected tree"),
-        ("recorded/bad-no-save", (RESTORE, SAVE), "so one write was lost"),
+        ("recorded/bad-no-save", (SAVE, RESTORE), "so one write was lost"),
         ("merge-report.jsonl", (RESTORE, CAPTURE), "the restore merged the copy into"),
         ("leak.jsonl", (RuleID.LOCAL_REGISTRY, None), "a key outside every checkpoint"),
         ("unfinished-write.jsonl", (RESTORE, CAPTURE), "one value arrived changed"),

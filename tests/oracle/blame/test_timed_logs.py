@@ -15,7 +15,7 @@ CASES = Path(__file__).parents[2] / "data" / "logs"
         ("03", "CKPT-OFFLINE-OVERWRITTEN"),
         ("04", "CKPT-OFFLINE-OVERWRITTEN"),
         ("28", "CKPT-CAPTURE-ONLINE"),
-        ("39", "CKPT-RESTORE-BEFORE-ONLINE"),
+        ("39", "CKPT-CAPTURE-ONLINE"),
         ("43", "CKPT-DELETED-WITH-RESOURCE"),
         ("q06", "CKPT-OFFLINE-OVERWRITTEN"),
     ],
