@@ -22,7 +22,7 @@ BLOCK = re.compile(
 )
 """A code block, with the file that the text before it names and the exit status after it."""
 
-FAILURE = re.compile(r"^(?:violate[sd]|E   )|: 1 (?:finding|failed)|is missing", re.MULTILINE)
+FAILURE = re.compile(r"^(?:violate[sd]|E   )|[:;] 1 (?:finding|failed)|is missing", re.MULTILINE)
 """Shown output that implies status 1, where the text does not state the status."""
 
 

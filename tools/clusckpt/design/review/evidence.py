@@ -112,7 +112,7 @@ ALERTS: Final[dict[str, str]] = {
     KEY_RECREATED.id: "a script recreates a checkpointed key",
     TEMPORARY_COLLISION.id: "keys can collide while a script runs",
     Gap.MISSING: "a checkpoint is missing",
-    Gap.SIBLING: "two instances checkpoint different keys",
+    Gap.SIBLING: "the checkpoint lists of two instances differ",
     "uncovered-key": "a checkpoint is missing",
     Gap.OTHER_GROUP: "a checkpoint is in the wrong group",
     Gap.VERSIONS: "keys of two versions are checkpointed",
