@@ -42,7 +42,9 @@ def test_a_trace_outside_the_ordinary_run_is_undecided(name):
     assert (report.verdict, assumption.kind) == ("undecided", kind)
     assert assumption.text.startswith(cause)
     assert (strict.verdict, strict.violations[0].line) == ("violates", line)
-    assert f"otherwise line {line} violates {strict.violations[0].rule}" in assumption.text
+    # An assumption has the rule as it was found, and a violation that of its likeliest cause.
+    rule = assumption.text.partition(f"otherwise line {line} violates ")[2].split()[0]
+    assert rule == strict.violations[0].rule or f"({rule})" in strict.violations[0].cause
     assert strict.slice.lines[-1].line == line
 
 

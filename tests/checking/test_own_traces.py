@@ -70,6 +70,7 @@ def test_every_method_and_reading_is_covered():
     assert {*get_args(trace_format.BuiltInReading)} == READINGS.keys()
 
 
+@pytest.mark.usefixtures("by_the_rules")  # Random calls may show nothing but an allowed loss.
 @pytest.mark.parametrize("seed", [0, *map(repeated, range(1, 6))])
 @pytest.mark.parametrize("reading", READINGS)
 def test_a_random_trace_passes_in_python_and_from_a_file(reading, seed, tmp_path):

@@ -65,6 +65,7 @@ MODEL_LAYERS = (
 )
 TOOLS_LAYERS = (
     "data",
+    "logger",
     "examples",
     "files",
     "importers",

@@ -108,7 +108,8 @@ def _has_main_tests(path):
 
 
 def _runs_only_main_tests(config):
-    is_plain = not config.option.file_or_dir and Path.cwd().resolve() == REPOSITORY
+    paths = getattr(config.option, "file_or_dir", None)  # `pytest --help` does not set it.
+    is_plain = not paths and Path.cwd().resolve() == REPOSITORY
     return config.option.main_tests or (is_plain and not config.option.all_tests)
 
 

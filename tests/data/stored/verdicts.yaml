@@ -36,7 +36,7 @@ check:
   0.6.0/trace-exact.jsonl: violates CKPT-CAPTURE-ONLINE at 5
   0.6.0/trace-operator.jsonl: conforms
   0.6.0/trace-operator.jsonl --strict: conforms
-  0.6.0/trace-saved.jsonl: violates CKPT-LOCAL-REGISTRY at 345
+  0.6.0/trace-saved.jsonl: violates CKPT-RESTORE-BEFORE-ONLINE at 345 # was CKPT-LOCAL-REGISTRY, the second cause
   0.6.0/trace-slice.jsonl: violates CKPT-CAPTURE-ONLINE at 6
   0.6.0/trace-subkey.jsonl: undecided # was conforms; the read leaves out a written subkey
   0.6.0/trace-subkey.jsonl --strict: undecided # was conforms; the read leaves out a written subkey

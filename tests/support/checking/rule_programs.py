@@ -57,7 +57,7 @@ def draw_program(random, rule):
         RuleID.CAPTURE_ONLINE: [ONLINE, *writes, *restart],
         RuleID.OFFLINE_OVERWRITTEN: [*writes, ONLINE],
         RuleID.RESTORE_BEFORE_ONLINE: [ONLINE, *writes, *arrival],
-        RuleID.DELETED_WITH_RESOURCE: [*recreate, _write(random, "N1", "NEW"), ONLINE],
+        RuleID.DELETED_WITH_RESOURCE: [*writes, *recreate, _write(random, "N1", "NEW"), ONLINE],
         RuleID.IN_BACKUP: [("back_up",), ONLINE, *writes, *roll_back],
         RuleID.INSTANCES: [("online", "Q"), ONLINE, *writes, *arrival],
         RuleID.NOT_PASSED_TO_DLL: [ONLINE, *add_keys],

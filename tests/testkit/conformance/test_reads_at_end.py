@@ -86,7 +86,7 @@ def test_the_program_stays_unread_when_it_is_shrunk_saved_and_replayed(found):
 
     assert finding.steady
     assert saved.reads_at_end
-    assert len(saved.events) == 5  # start, write, stop, a write that shows the restore, start
+    assert len(saved.events) == 4  # start, write, stop, start
     assert result_of(SaveForgetsTheBuffer, folder, Budget(1)).verdict == "violates"
     assert result_of(BuffersWrites, folder, WITH_A_MOVE).verdict == "conforms"
 

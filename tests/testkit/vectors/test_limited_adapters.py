@@ -30,4 +30,4 @@ def test_an_adapter_that_cannot_move_is_undecided_although_cases_pass():
 
     assert ended.returncode == 3
     assert "pass" in [line.split()[0] for line in ended.stdout.splitlines()]
-    assert "does not declare MoveClusterGroup or NodeCrash" in ended.stderr
+    assert "lacks or refuses MoveClusterGroup and NodeCrash" in ended.stderr

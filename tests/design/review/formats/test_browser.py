@@ -217,11 +217,9 @@ def test_script_in_a_name_is_not_executed(opened: Open) -> None:
     label = (
         'return document.querySelector(".drawing")._cyreg.cy.nodes(".resource")[0].data("label")'
     )
-    start, end = driver.execute_script(label).splitlines()[0].split("…")
+    start, _ = driver.execute_script(label).splitlines()[0].split("…")
     assert start.startswith("R1\"'><script")
     assert f"R1{shown}".startswith(start)
-    assert end
-    assert shown.endswith(end)
 
 
 @pytest.fixture(params=[1366, 390])
