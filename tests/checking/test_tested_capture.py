@@ -92,6 +92,7 @@ def test_credit_after_a_failure(later_steps, has_root, correct, faulty):
     assert verdict(NeverCaptures, steps, **options) == faulty
 
 
+@pytest.mark.usefixtures("by_the_rules")  # Random steps may show nothing but an allowed loss.
 @pytest.mark.parametrize("seeds", [range(12), repeated(range(12, 500))], ids=["few", "many"])
 def test_credit_needs_a_run_that_fails_without_captures(seeds):
     credited = 0

@@ -43,6 +43,11 @@ EXCEPTIONS = {
     "tests/data/realistic/unlogged-failure.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/stored/0.4.0/trace-failed.jsonl": ("conforms", SHOWN_FAILURE),
     "tests/data/tested-values/rule7-poll-on-next-line.faulty.jsonl": ("conforms", SHOWN_FAILURE),
+    "tests/data/defaults/assume-failed-start.ok.jsonl": ("conforms", SHOWN_FAILURE),
+    "tests/data/defaults/assume-slow-start.ok.jsonl": (
+        "conforms",
+        "in a timed log, a start that returned 997 may last until the next poll",
+    ),
     "tests/data/histories/write-during-move.jsonl": (
         "conforms",
         "in a timed log, a move that returned 997 may last until the next poll",

@@ -37,8 +37,10 @@ def _slice(whole):
     """Return the slice, after checking its lines against the simplified and the original header."""
     found = minimize_trace(whole.header, whole.lines, RULES, violation(whole, RULES))
     expected = dataclasses.replace(found.violation.as_found, line=found.violation.line)
-    assert violation(found.trace, RULES).as_found == expected
-    assert violation(Trace(whole.header, found.trace.lines), RULES).as_found == expected
+    for start in (found.trace.header, whole.header):
+        again = violation(Trace(start, found.trace.lines), RULES)
+        # Fewer lines can change the likeliest cause, or the rule before it is renamed after that.
+        assert again == found.violation or again.as_found == expected
     return found
 
 

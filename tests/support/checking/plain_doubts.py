@@ -131,10 +131,15 @@ def plain_verdicts(lines):
 
 
 class _Reads:
-    """Compares each read on the running owner with the last write there of each value."""
+    """Compares each read with the last write of each value, where the resource runs or has stopped.
+
+    An offline change hides that value until the next start.
+    """
 
     def __init__(self):
         self.node = None
+        self.is_online = False
+        self.hidden = set()
         self.starts = 0
         self.writes = {}
         self.has_loss = False
@@ -151,18 +156,29 @@ class _Reads:
             for write in (write for writes in self.writes.values() for write in writes):
                 write["is_saved"] |= write["start"] == self.starts
         if "states" in seen:
-            self.starts += 1
-            self.node = seen["owners"]["G"] if seen["states"]["R"] == "Online" else None
+            self._settle(seen["owners"]["G"], seen["states"]["R"])
         elif self.node in seen.get("registry", ()):
-            for place, writes in self.writes.items():
-                self._read(seen, *place, writes)
+            for place in self.writes.keys() - self.hidden:
+                self._read(seen, *place, self.writes[place])
         elif line.get("key") in {ROOT, SUBKEY} and (line["node"], line["returned"]) == (
             self.node,
             0,
         ):
+            if not self.is_online:
+                self.hidden.add((line["key"], line["name"]))
+                return
             flags = dict.fromkeys(["is_saved", "is_shown", "is_omitted", "is_excused"], False)
             write = {"data": line.get("value"), "start": self.starts, **flags}
             self.writes.setdefault((line["key"], line["name"]), []).append(write)
+
+    def _settle(self, owner, state):
+        self.is_online = state == "Online"
+        if self.is_online:
+            self.starts += 1
+            self.node = owner
+            self.hidden.clear()
+        elif owner != self.node:
+            self.node = None
 
     def _read(self, seen, key, name, writes):
         values = seen["registry"][self.node].get(key)

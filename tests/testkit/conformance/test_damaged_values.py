@@ -104,7 +104,7 @@ def test_the_list_has_exactly_the_planted_faults(seed):
 
 
 @pytest.mark.repeated
-def test_different_types_come_first_and_the_rest_is_counted():
+def test_kinds_of_change_come_first_then_types_and_the_rest_is_counted():
     class CutsRawData(Correct):
         def save(self, key, name, value):
             is_hit = isinstance(value, RawValue) and "\\Data" in key
@@ -112,7 +112,9 @@ def test_different_types_come_first_and_the_rest_is_counted():
 
     report = conform(CutsRawData)
 
-    assert len({value.type for value in report.damaged_values[:6]}) == 6
+    # The first three values get longer, keep their length, and get shorter.
+    assert [len(value.written.hex) for value in report.damaged_values[:3]] == [0, 2, 8]
+    assert len({value.type for value in report.damaged_values[7:13]}) == 6
     assert f"  and {len(report.damaged_values) - 6} more" in str(report)
 
 

@@ -161,7 +161,9 @@ def test_each_pair_of_choices_conforms(choices):
 @pytest.mark.parametrize("seed", sampled([0, 1, 3, 5], 3))
 def test_many_choices_at_once_pass_generated_programs(seed):
     choices = dict(Random(seed).sample(CHOICES, 12))  # noqa: S311 - seeded
-    system = ModelSystem(choosing(choices, PRODUCT_READINGS[-1 - seed % 3]), seed=seed)
+    rules = rulebook(choosing(choices, PRODUCT_READINGS[-1 - seed % 3]))
+    # As an open choice, A31 must not overwrite a running instance.
+    system = ModelSystem(replace(rules, may_skip_early_restores=True), seed=seed)
     report = clusckpt.conform(system, budget=50, seed=seed, shrink=False)
 
     assert report.verdict == "conforms", f"{label(choices)}\n{report}"
