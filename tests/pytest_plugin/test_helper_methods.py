@@ -58,8 +58,9 @@ def test_a_correct_class_passes():
 def test_a_lost_write_breaks_the_same_rule_and_a_note_names_the_helper(system):
     with pytest.raises(RuleBroken) as without_helper:
         write_and_move(system, calls_helper=False)
-    with pytest.raises(RuleBroken, match=r"If describe\(\) changes data itself") as with_helper:
+    with pytest.raises(RuleBroken) as with_helper:
         write_and_move(system, calls_helper=True)
 
     assert with_helper.value.rule == without_helper.value.rule
+    assert "If describe() changes data itself" in with_helper.exconly()
     assert "describe" not in without_helper.exconly()
