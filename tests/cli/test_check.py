@@ -30,7 +30,6 @@ ANSWERS = {
     "04-lab-offline-write-lost": None,
     "07-altered-change-followed": "CKPT-CAPTURE-ONLINE",
     "07-lab-key-recreated": None,
-    "10-t1118-missing-semicolon": None,
     "no-grandchildren": "CKPT-CAPTURE-ONLINE",
     "type-lost": "CKPT-RESTORE-BEFORE-ONLINE",
 }
@@ -81,6 +80,14 @@ def test_text_json_and_junit_report_the_expected_verdict(name: str, broken: str 
     assert broken is None or text.stdout.startswith(f"violates {broken} ")
     assert document["verdict"] == ("conforms" if broken is None else "violates")
     assert (failure is None) is (broken is None)
+
+
+def test_an_incident_that_needs_an_assumption_is_undecided() -> None:
+    """No line shows that the start after the reboot had not yet restored the key."""
+    result = _run(DATA / "10-t1118-missing-semicolon.jsonl")
+
+    assert result.exit_code == 3
+    assert "SQL Server was still pending after line 7 (NodeJoin)" in result.stdout
 
 
 def test_violation_notes_that_ms_cmrp_would_allow_it() -> None:

@@ -15,6 +15,7 @@ from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import invariant, load_queries, step_property
 from clusckpt_proofs.queries.design_runs import GroupSteps
 from clusckpt_proofs.queries.design_system import ProofFacts
+from tests.support.by_the_rules import without_doubts
 from tests.support.proofs.design_questions import ask, group_queries
 
 pytestmark = pytest.mark.thorough
@@ -27,12 +28,18 @@ def answer(name, design):
     return check_invariant(query, design=DATA / design)
 
 
+def is_allowed(trace):
+    """Judge by the rules alone, because `check` is undecided on a run that touches no data."""
+    with without_doubts():
+        return clusckpt.check(trace, other_readings=False).passed
+
+
 @pytest.mark.repeated
 def test_no_member_stays_behind_when_its_group_moves():
     result = answer("group_move.py", "web3.json")
 
     assert result.verdict == "violated"
-    assert clusckpt.check(result.trace, other_readings=False).passed
+    assert is_allowed(result.trace)
 
 
 def test_a_member_moves_along():
@@ -61,7 +68,7 @@ def test_a_long_plain_run_has_one_line_for_each_group_and_numbers_its_steps_with
     assert numbers == [*range(1, len(result.steps) + 1)]
     assert result.verdict == "reachable"
     assert len(result.counterexample) < len(result.steps) / 2
-    assert clusckpt.check(result.trace, other_readings=False).passed
+    assert is_allowed(result.trace)
 
 
 def test_a_mistake_is_reported_with_warnings_as_errors():
