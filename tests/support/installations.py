@@ -53,8 +53,12 @@ TESTS = {
     "test_unrelated.py": "def test_it(): pass",
     "test_fixtures.py": """
 def test_it(checkpoint_cluster, checkpoint_oracle):
+    saw, key = checkpoint_oracle.saw, "Software\\\\Acme"
     checkpoint_oracle.begin(checkpoint_cluster)
-    checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
+    saw("OnlineClusterResource", resource="SQL", returned=0)
+    saw("RegSetValueEx", node="N1", key=key, name="Port", value=2)
+    saw("MoveClusterGroup", group="G", node="N2", states={"SQL": "Online"})
+    saw("Observe", registry={"N2": {key: {"Port": 2}}}, whole_tree=True)
 """,
 }
 """Sample user tests, which the pytest commands run."""
