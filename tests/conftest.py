@@ -10,7 +10,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings, strategies
 
 import tests.support  # noqa: F401 - pytest 7.0 would put an empty module in the place of `tests`
-from clusckpt.files.secondary_output import RAISE_VARIABLE
+from clusckpt.secondary_output import RAISE_VARIABLE
 
 pytest_plugins = ["tests.support.selection", "tests.support.costs", "tests.support.missing_tools"]
 

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.oracle.histories.recreations import generated
 
 LOGS = Path(__file__).parents[1] / "data/edits-and-restores"

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.files.pseudonyms import Pseudonyms
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.commands import run
 from tests.support.oracle.histories.tiny_logs import BACKUP, KEY, tiny_log
 

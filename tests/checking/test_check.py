@@ -12,7 +12,7 @@ from clusckpt.checking.api import check
 from clusckpt.checking.diagnosis import with_diagnoses
 from clusckpt.checking.html import draw_trace
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import TraceFile, load_trace, parse_trace
+from clusckpt.files.traces.trace_file import TraceFile, load_trace, parse_trace
 from clusckpt.oracle.evidence import _verdict
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.preparation import prepare

@@ -15,11 +15,11 @@ import clusckpt
 from clusckpt.checking import CheckOptions, cut_lines
 from clusckpt.checking.log_defects import log_defects
 from clusckpt.cli.app import SUMMARIES, WITH_JOBS
-from clusckpt.files import source_text
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.logger_fields import without_logger_fields
-from clusckpt.files.logs import Log, read_logs
-from clusckpt.files.trace_line import LINE_CALLS
+from clusckpt.files.syntax import source_text
+from clusckpt.files.traces.logger_fields import without_logger_fields
+from clusckpt.files.traces.logs import Log, read_logs
+from clusckpt.files.traces.trace_line import LINE_CALLS
 from clusckpt_spec.formats.events import Started
 from tests.support.commands import run
 

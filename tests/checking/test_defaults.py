@@ -14,8 +14,8 @@ from msgspec import structs
 import clusckpt
 from clusckpt.checking import read_trace
 from clusckpt.explain.traces import MAX_LINES
-from clusckpt.files.logs import Log
-from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt.files.traces.logs import Log
+from clusckpt.files.traces.trace_file import dump_trace, parse_trace
 from clusckpt_spec.formats.trace import Trace
 from tests.support.commands import run, unwrapped
 from tests.support.documents import DOCS

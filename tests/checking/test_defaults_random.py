@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.doubts import Writes
 from tests.support.checking.plain_doubts import HEADER, draw_lines, plain_verdicts
 from tests.support.selection import sampled

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.checking.api import check
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.commands import run
 
 DATA = Path(__file__).parents[1] / "data"

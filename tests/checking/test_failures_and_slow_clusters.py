@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.pytest_plugin.oracle import RuleBroken
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from tests.support.messages import assert_facts

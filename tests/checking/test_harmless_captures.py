@@ -5,7 +5,7 @@ import json
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.idle_alternatives import with_times
 
 KEY, BOX = "App", "1\\\\Box"

@@ -8,7 +8,7 @@ import pytest
 
 import clusckpt
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt.files.traces.trace_file import dump_trace, parse_trace
 from clusckpt.oracle.preparation.history import History
 from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster

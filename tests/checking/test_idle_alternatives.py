@@ -5,7 +5,7 @@ import json
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 
 KEY, BOX = "Software\\Site", "1\\\\Box"
 ONLINE = {"call": "OnlineClusterResource", "resource": "Payroll", "returned": 0}

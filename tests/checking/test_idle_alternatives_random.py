@@ -7,7 +7,7 @@ from collections import Counter
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
 from tests.support.idle_alternatives import draw_logs, with_times

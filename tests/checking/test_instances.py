@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.commands import run
 from tests.support.messages import assert_facts
 

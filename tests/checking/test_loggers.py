@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.preparation import whole_keys
 
 DATA = Path(__file__).parents[1] / "data" / "instances" / "loggers"

@@ -7,7 +7,7 @@ import pytest
 
 import clusckpt
 from clusckpt.checking import verdict
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.selection import sampled
 from tests.support.simulation.runs import VIEWS, Run

@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import load_trace, rulebook
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.conformance import Plan
 from clusckpt.testkit.conformance.generators.clusters import walk_start

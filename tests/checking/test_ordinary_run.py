@@ -10,9 +10,9 @@ from clusckpt import check, load_trace, replay
 from clusckpt.checking import html, verdict
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.secondary_output import RAISE_VARIABLE
-from clusckpt.files.trace_file import trace_file as read_trace
+from clusckpt.files.traces.trace_file import trace_file as read_trace
 from clusckpt.oracle.decision import causes
+from clusckpt.secondary_output import RAISE_VARIABLE
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Trace, TraceLine

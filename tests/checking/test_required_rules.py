@@ -11,7 +11,7 @@ import pytest
 import clusckpt
 from clusckpt.checking import CheckOptions, check_trace, document_of, read_trace
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.logs import Log
+from clusckpt.files.traces.logs import Log
 from clusckpt.pytest_plugin import SmallCluster
 from clusckpt_spec.register import RuleID
 from tests.support.checking import rule_programs as programs

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.simulation.__main__ import verdict as default_verdict
 

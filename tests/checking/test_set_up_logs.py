@@ -8,7 +8,7 @@ import pytest
 
 import clusckpt
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_spec.formats.schemas import committed_schema
 from tests.support.messages import assert_facts
 

@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from tests.support import simulation
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log

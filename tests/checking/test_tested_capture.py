@@ -10,7 +10,7 @@ from random import Random
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_spec.register import RuleID
 from tests.support.selection import repeated
 from tests.support.stateful.full_replicator import FullReplicator

@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import run

@@ -8,7 +8,7 @@ import pytest
 import clusckpt
 from clusckpt.cli.options import ReviewFormat
 from clusckpt.design.advice.definitions import example_design
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from tests.support.commands import run, unwrapped
 
 DESIGN = example_design(r"Software\Acme", instances=("A", "B"))

@@ -8,7 +8,7 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from tests.support.messages import assert_facts
 

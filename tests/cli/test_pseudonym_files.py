@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.advice.definitions import example_design
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from tests.support.cli.private_inputs import SQL
 from tests.support.commands import run
 from tests.support.messages import assert_facts

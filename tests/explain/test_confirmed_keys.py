@@ -13,7 +13,7 @@ from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.plans import physical_key
 from clusckpt.design.review.inputs import read_design
 from clusckpt.explain.objections import NEVER_CHECKPOINTED
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from tests.support.explain.confirmed_keys import (
     BIRCH,

@@ -10,8 +10,8 @@ import pytest
 
 import clusckpt
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.logs import Log, read_logs
-from clusckpt.files.trace_file import dump_trace, load_trace, parse_trace, trace_file
+from clusckpt.files.traces.logs import Log, read_logs
+from clusckpt.files.traces.trace_file import dump_trace, load_trace, parse_trace, trace_file
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.trace import TraceLine

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.files.cluster_checks import checkpoint_faults
-from clusckpt.files.locations import Fault
+from clusckpt.files.designs.cluster_checks import checkpoint_faults
+from clusckpt.files.syntax.locations import Fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource, View
 from tests.support.messages import assert_facts
 

@@ -1,7 +1,7 @@
 """Names in a cluster must be unique, and every reference must exist."""
 
-from clusckpt.files.cluster_checks import cluster_faults
-from clusckpt.files.locations import Fault, Location
+from clusckpt.files.designs.cluster_checks import cluster_faults
+from clusckpt.files.syntax.locations import Fault, Location
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 
 

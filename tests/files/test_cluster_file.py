@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.files.cluster_file import dump_cluster, load_cluster, parse_cluster
-from clusckpt.files.design_examples import EXAMPLES
+from clusckpt.files.designs.cluster_file import dump_cluster, load_cluster, parse_cluster
+from clusckpt.files.designs.design_examples import EXAMPLES
 from clusckpt.files.documents import parse_document
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import FileLine
+from clusckpt.files.syntax.locations import FileLine
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from tests.support.messages import assert_facts
 

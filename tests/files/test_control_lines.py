@@ -5,8 +5,8 @@ import json
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_line import parse_line
+from clusckpt.files.traces.trace_checks import ClusterNames
+from clusckpt.files.traces.trace_line import parse_line
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import ClusterResourceControl
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from clusckpt.files.conversion import to_struct
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import FileLine
+from clusckpt.files.syntax.conversion import to_struct
+from clusckpt.files.syntax.locations import FileLine
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Header, Observation
 

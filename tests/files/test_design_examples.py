@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 
 DESIGNS = Path(__file__).parents[1] / "data" / "designs"

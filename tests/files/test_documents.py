@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.files.documents import is_json, load_document, parse_document
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import Fault
+from clusckpt.files.syntax.locations import Fault
 
 
 @pytest.mark.parametrize("text", ['{"nodes": ["N1"]}', ' \n{"nodes": ["N1"]}', "nodes: [N1]"])

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.files.conversion import expectation, fields_of, type_at
-from clusckpt.files.locations import Location
+from clusckpt.files.syntax.conversion import expectation, fields_of, type_at
+from clusckpt.files.syntax.locations import Location
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation

@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 import clusckpt
-from clusckpt.files.cluster_file import dump_cluster
-from clusckpt.files.design_examples import COMPLETE_DESIGN
+from clusckpt.files.designs.cluster_file import dump_cluster
+from clusckpt.files.designs.design_examples import COMPLETE_DESIGN
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema
 from tests.support.commands import run, unwrapped

@@ -2,7 +2,7 @@
 
 import re
 
-from clusckpt.files.call_aliases import event_of_cmdlet
+from clusckpt.files.traces.call_aliases import event_of_cmdlet
 from tests.support import documents
 
 PAGE = documents.page("reference/formats.md")

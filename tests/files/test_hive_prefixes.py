@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.files.cluster_file import parse_cluster
+from clusckpt.files.designs.cluster_file import parse_cluster
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import FileLine
 from clusckpt.files.reading_file import load_reading
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.syntax.locations import FileLine
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.events import ClusterResourceControl, LoseStoredCopy, RegSetValueEx
 from clusckpt_spec.formats.trace import LoggedEvent

@@ -8,9 +8,9 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.importers.detection import read_facts
 
 PUBLISHED = (Path(__file__).parents[1] / "data" / "powershell-outputs.txt").read_bytes()

@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.files import json_text
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import json_tokens, parse_json
-from clusckpt.files.syntax import assemble
+from clusckpt.files.syntax import json_text
+from clusckpt.files.syntax.json_text import json_tokens, parse_json
+from clusckpt.files.syntax.tokens import assemble
 from tests.support.messages import assert_facts
 
 DEEP = ("nested", "32 levels")

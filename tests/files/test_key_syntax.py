@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.files.key_checks import crypto_fault, key_fault
-from clusckpt.files.locations import Fault
+from clusckpt.files.keys.key_checks import crypto_fault, key_fault
+from clusckpt.files.syntax.locations import Fault
 
 KEY = r"a key relative to HKEY_LOCAL_MACHINE, such as Software\Example"
 CRYPTO = r"Type\Name\Key with a decimal provider type (CKPT-ADD-CRYPTO)"

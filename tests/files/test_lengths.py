@@ -8,10 +8,10 @@ import pytest
 from typer import BadParameter
 
 from clusckpt.cli.explain import parse_key_option
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.reading_file import load_reading
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 
 LONGEST, TOO_LONG = "k" * 255, "k" * 256
 COUNTED_TWICE = "\N{MUSICAL SYMBOL G CLEF}" * 128

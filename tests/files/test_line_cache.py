@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt.files import trace_line as known_lines
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_line import CachingLineParser
+from clusckpt.files.traces import trace_line as known_lines
+from clusckpt.files.traces.trace_checks import ClusterNames
+from clusckpt.files.traces.trace_line import CachingLineParser
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group
 
 ONLINE = '{"call": "OnlineClusterResource", "resource": "A"}'

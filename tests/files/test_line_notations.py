@@ -7,7 +7,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms
-from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt.files.traces.trace_file import dump_trace, parse_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.explanation.initial_values import header_hint
 from clusckpt.pytest_plugin import CheckpointOracle

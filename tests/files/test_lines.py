@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.files.json_text import json_tokens
-from clusckpt.files.locations import Location, line_at
-from clusckpt.files.yaml_text import yaml_tokens
+from clusckpt.files.syntax.json_text import json_tokens
+from clusckpt.files.syntax.locations import Location, line_at
+from clusckpt.files.syntax.yaml_text import yaml_tokens
 
 YAML = """# a comment
 nodes: [N1, N2]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.locations import Fault, FileLine, Location, format_location, value_at
+from clusckpt.files.syntax.locations import Fault, FileLine, Location, format_location, value_at
 
 CONTENT = {"resources": [{"name": "R"}]}
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.messages import (
+from clusckpt.messages import (
     closest,
     cut,
     did_you_mean,

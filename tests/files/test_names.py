@@ -1,7 +1,7 @@
 """Names in files must be unique, valid and defined in the cluster."""
 
-from clusckpt.files.key_checks import KnownNames, duplicate_faults, invalid_name_faults
-from clusckpt.files.locations import Fault, LocatedFault
+from clusckpt.files.keys.key_checks import KnownNames, duplicate_faults, invalid_name_faults
+from clusckpt.files.syntax.locations import Fault, LocatedFault
 from tests.support.messages import assert_facts
 
 

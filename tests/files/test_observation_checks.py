@@ -1,7 +1,7 @@
 """An observation may use only the cluster's names and the API's state names."""
 
-from clusckpt.files.locations import Fault
-from clusckpt.files.trace_checks import ClusterNames, observation_faults
+from clusckpt.files.syntax.locations import Fault
+from clusckpt.files.traces.trace_checks import ClusterNames, observation_faults
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.trace import LoggedEvent, Observation
 

@@ -14,7 +14,7 @@ from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.pseudonyms import with_pseudonyms
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
-from clusckpt.files.trace_file import dump_trace, load_trace, parse_trace
+from clusckpt.files.traces.trace_file import dump_trace, load_trace, parse_trace
 from clusckpt.oracle import replay
 from clusckpt_model.rules import MSCS_PAGE_RULES, rulebook
 from clusckpt_spec.formats.cluster import Cluster

@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 from jsonschema import Draft202012Validator
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import FileLine
 from clusckpt.files.reading_file import load_reading, parse_reading
+from clusckpt.files.syntax.locations import FileLine
 from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity, AmbiguityID
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.readings import MSCS, MSCS_PAGE, READINGS, VCS_REGREP, Product

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.key_checks import (
+from clusckpt.files.keys.key_checks import (
     Tree,
     container_fault,
     container_faults,
@@ -10,7 +10,7 @@ from clusckpt.files.key_checks import (
     tree_faults,
     value_fault,
 )
-from clusckpt.files.locations import Fault
+from clusckpt.files.syntax.locations import Fault
 from clusckpt_spec.formats.values import RawValue, RegistryType
 
 

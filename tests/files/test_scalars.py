@@ -5,7 +5,7 @@ import math
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.syntax import checked_number, checked_text, fits_64_bits
+from clusckpt.files.syntax.tokens import checked_number, checked_text, fits_64_bits
 from tests.support.messages import assert_facts
 
 

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.files import source_text
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.source_text import (
+from clusckpt.files.syntax import source_text
+from clusckpt.files.syntax.source_text import (
     FILE_LIMIT,
     decode,
     decoded_text,

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.syntax import DEPTH_LIMIT, Token, assemble
+from clusckpt.files.syntax.tokens import DEPTH_LIMIT, Token, assemble
 from tests.support.messages import assert_facts
 
 

@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.files import source_text as module
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.source_text import LINE_LIMIT, text_lines
+from clusckpt.files.syntax import source_text as module
+from clusckpt.files.syntax.source_text import LINE_LIMIT, text_lines
 
 
 def lines_of(path: Path, raw: bytes) -> list[tuple[int, str]]:

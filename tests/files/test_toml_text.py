@@ -5,8 +5,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import Location
-from clusckpt.files.toml_text import LINE_LIMIT, TEXT_LIMIT, parse_toml
+from clusckpt.files.syntax.locations import Location
+from clusckpt.files.syntax.toml_text import LINE_LIMIT, TEXT_LIMIT, parse_toml
 from tests.support.messages import assert_facts
 
 TEXT = """# first line

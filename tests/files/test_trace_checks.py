@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
+from clusckpt.files.traces.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.events import (
     AnyEvent,

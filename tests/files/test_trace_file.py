@@ -8,7 +8,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import dump_trace, load_trace, open_trace, parse_trace, trace_file
+from clusckpt.files.traces.trace_file import (
+    dump_trace,
+    load_trace,
+    open_trace,
+    parse_trace,
+    trace_file,
+)
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
     ClusterResourceControl,
@@ -137,7 +143,7 @@ def test_lines_are_read_lazily(tmp_path: Path) -> None:
 def test_only_a_large_file_is_parsed_on_each_pass(tmp_path, monkeypatch, limit, parses) -> None:
     path = tmp_path / "a"
     path.write_text(f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\n')
-    monkeypatch.setattr("clusckpt.files.trace_file.MAX_KEPT_CHARACTERS", limit)
+    monkeypatch.setattr("clusckpt.files.traces.trace_file.MAX_KEPT_CHARACTERS", limit)
     lines = trace_file(path).lines
     passes = [[*lines] for _ in range(3)]
 

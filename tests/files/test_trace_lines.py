@@ -5,8 +5,8 @@ import json
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_line import LINE_CALLS, parse_line, status_number
+from clusckpt.files.traces.trace_checks import ClusterNames
+from clusckpt.files.traces.trace_line import LINE_CALLS, parse_line, status_number
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.events import (

@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.files import yaml_text
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.yaml_text import parse_yaml
+from clusckpt.files.syntax import yaml_text
+from clusckpt.files.syntax.yaml_text import parse_yaml
 from tests.support.messages import assert_facts
 
 ONE_DOCUMENT = (

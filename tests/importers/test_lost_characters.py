@@ -7,7 +7,7 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.reading_file import load_reading
-from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt.files.traces.trace_file import dump_trace, parse_trace
 
 DESIGN = """\
 # Größe

@@ -11,7 +11,7 @@ import pytest
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision.judgement import replay
 from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.verdict import VerdictKind

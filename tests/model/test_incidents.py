@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle import WINDOWS_READINGS, Report, VerdictKind, judge, replay
 from clusckpt.testkit.predictions import bundled_names, bundled_trace
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook, rulebook

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from clusckpt.files.messages import cut
+from clusckpt.messages import cut
 from clusckpt.pages.abbreviation import around_difference, without_middle
 from clusckpt.pages.text_wrap import wrap_text
 

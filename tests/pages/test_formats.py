@@ -3,7 +3,7 @@
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.pages.diagram_builder import MAX_STEPS
 from clusckpt_spec.formats.trace import Observation, Trace
 from tests.support.commands import run

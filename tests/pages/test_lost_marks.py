@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from tests.support.commands import run
 from tests.support.oracle.histories.tiny_logs import tiny_log
 

@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from clusckpt.checking import CheckOptions, check_trace
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind
 from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import RegSetValueEx

@@ -7,7 +7,7 @@ import pytest
 from msgspec import structs
 
 from clusckpt import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, initial_state
-from clusckpt.files.trace_line import LINE_CALLS
+from clusckpt.files.traces.trace_line import LINE_CALLS
 from clusckpt.oracle.blame.rules import rule_of_impossible_event
 from clusckpt.oracle.common.calls import is_online_trigger
 from clusckpt.oracle.evidence import with_choice

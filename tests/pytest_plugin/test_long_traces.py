@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.pytest_plugin.oracle import TRACE_SECTION
 
 pytest_plugins = ["pytester"]

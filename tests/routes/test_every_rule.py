@@ -10,7 +10,7 @@ from unittest.mock import patch
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt.stateful import clusters, machine

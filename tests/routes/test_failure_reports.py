@@ -8,7 +8,7 @@ from hypothesis.stateful import run_state_machine_as_test
 from msgspec.structs import astuple
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.pages.abbreviation import counted_runs
 from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster

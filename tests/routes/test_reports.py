@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from clusckpt.files.interrupts import interruptible
+from clusckpt.interrupts import interruptible
 from tests.support.commands import run
 from tests.support.plain_cluster import PlainCluster, cluster_class
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 import clusckpt
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.pytest_plugin import SmallCluster
 from clusckpt_spec.formats.trace import Trace
 from tests.support.testkit.conformance.adapters import adapter_command

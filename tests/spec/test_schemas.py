@@ -11,14 +11,14 @@ import msgspec
 import pytest
 from jsonschema import Draft202012Validator
 
-from clusckpt.files.baseline_file import load_baseline
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.baseline_file import load_baseline
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import load_pseudonyms
 from clusckpt.files.reading_file import load_reading
-from clusckpt.files.trace_file import load_trace
-from clusckpt.files.trace_line import LINE_CALLS
-from clusckpt.files.yaml_text import parse_yaml
+from clusckpt.files.syntax.yaml_text import parse_yaml
+from clusckpt.files.traces.trace_file import load_trace
+from clusckpt.files.traces.trace_line import LINE_CALLS
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import schemas
 from clusckpt_spec.formats.cluster import Cluster

@@ -19,7 +19,7 @@ from hypothesis.internal.conjecture.shrinker import Shrinker
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 
 import clusckpt
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.traces.trace_line import CALLS
 from clusckpt.stateful import RuleBroken, machine
 from clusckpt.stateful.coverage import UNREPORTED
 from clusckpt.testkit import hypothesis_internals as internals

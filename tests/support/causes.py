@@ -19,7 +19,7 @@ from typing import NamedTuple
 import clusckpt
 from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision import BudgetedLines
 from clusckpt.pages.causes import CanRecord, CauseText, describe_cause
 from tests.support.planted_causes import CAUSES, PlantedRun

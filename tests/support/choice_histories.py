@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from msgspec import structs
 
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.traces.trace_line import status_number
 from clusckpt.oracle.common import with_choice
 from clusckpt.testkit.conformance.execution.observations import observation_request
 from clusckpt.testkit.conformance.programs.program import Program

@@ -9,11 +9,11 @@ from msgspec.structs import replace
 
 from clusckpt.design.collisions import TooManyOverlaps
 from clusckpt.design.review.inputs import ReviewInput, read_design
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import shell_command
-from clusckpt.files.registry_links import follow_links
-from clusckpt.files.source_text import contains_text, read_source
+from clusckpt.files.keys.registry_links import follow_links
+from clusckpt.files.syntax.source_text import contains_text, read_source
+from clusckpt.messages import shell_command
 from clusckpt_model.initial import registry_checkpoint
 from clusckpt_model.names import FoldedPath, fold_path, overlap
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource

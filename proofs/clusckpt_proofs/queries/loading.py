@@ -12,7 +12,12 @@ from itertools import count
 from pathlib import Path
 from typing import Any, Final
 
-from clusckpt.files.source_text import blaming_encoding, decode, read_source, reject_lost_characters
+from clusckpt.files.syntax.source_text import (
+    blaming_encoding,
+    decode,
+    read_source,
+    reject_lost_characters,
+)
 from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.importing import FOLDER, MODULE_NAME, importing_beside
 from clusckpt_proofs.queries.mistakes import located, reject

@@ -11,7 +11,7 @@ from typing import Final
 from z3 import And, ForAll, Implies, Not, Or
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import did_you_mean, quoted
+from clusckpt.messages import did_you_mean, quoted
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.restore import replicates, restores
 from clusckpt_spec.system.checkpoints import CHECKPOINTS

@@ -8,8 +8,8 @@ from msgspec import structs
 
 from clusckpt.design.advice import ALL_ADVICE, Advice, places_of_advice
 from clusckpt.design.advice.definitions import example_design
-from clusckpt.files.cluster_file import load_cluster
-from clusckpt.files.key_checks import key_fault
+from clusckpt.files.designs.cluster_file import load_cluster
+from clusckpt.files.keys.key_checks import key_fault
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 
 SERVICES = r"SYSTEM\CurrentControlSet\Services"

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 
 from clusckpt.design.collisions import Root, find_conflicts, find_witness, roots_of
 from clusckpt.design.collisions.witness_schedule import MAX_EVENTS
-from clusckpt.files.trace_checks import header_faults
+from clusckpt.files.traces.trace_checks import header_faults
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.cluster import Cluster, Group

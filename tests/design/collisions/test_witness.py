@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.collisions import Effect, ModelBug, Witness, find_conflicts, find_witness
-from clusckpt.files.trace_file import dump_trace, load_trace
+from clusckpt.files.traces.trace_file import dump_trace, load_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt_model.containers import DEFAULT_PROVIDERS
 from clusckpt_model.names import MAX_LEVELS

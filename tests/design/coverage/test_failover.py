@@ -7,7 +7,7 @@ import pytest
 
 import clusckpt
 from clusckpt.design.coverage import failover
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.importers.node_registries import node_of_file
 from clusckpt_spec.formats.review import FailoverChange
 from clusckpt_spec.readings import READINGS

@@ -3,7 +3,7 @@
 import pytest
 
 import clusckpt
-from clusckpt.files.cluster_file import dump_cluster, load_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster, load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, RegistryCheckpoint, Resource
 from tests.support.commands import run

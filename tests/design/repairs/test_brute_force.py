@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import Repair, RepairStrategy, repair_design, repaired_cluster
-from clusckpt.files.cluster_checks import cluster_faults
+from clusckpt.files.designs.cluster_checks import cluster_faults
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import MoveClusterGroup
 from tests.support.design.repairs import brute_force

@@ -10,7 +10,7 @@ from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import RenamedRoot, repair_design
 from clusckpt.design.repairs.new_names import FIXED_KEYS, FixedKey
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt_spec.formats.cluster import Cluster, Group
 
 RENAMED = {"idle-alternative", "long-path", "two-names"}

@@ -11,7 +11,7 @@ PROGRAM = r"""
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.plans import verify
 from clusckpt.design.repairs import RepairStrategy, repair, verification
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from tests.support.commands import run
 
 DESIGN = "tests/data/repairs/two-rooms.yaml"

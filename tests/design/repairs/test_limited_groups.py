@@ -12,7 +12,7 @@ from clusckpt.design.repairs import Repair, RepairStrategy, repair_design
 from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan
 from clusckpt.design.repairs.repair import NO_OWNERS, NOT_WITH_OTHERS
 from clusckpt.design.repairs.verification import violation
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

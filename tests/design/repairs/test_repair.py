@@ -13,7 +13,7 @@ from clusckpt.design.repairs import (
     repaired_cluster,
 )
 from clusckpt.design.repairs.repair import NO_OWNERS, OWNERS_NOT_KNOWN
-from clusckpt.files.cluster_checks import cluster_faults
+from clusckpt.files.designs.cluster_checks import cluster_faults
 from clusckpt_model.registry import MAX_KEY_NAME_LENGTH
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from tests.support.design.repairs.resources import resource

@@ -16,9 +16,9 @@ import clusckpt
 from clusckpt.design.collisions import Relation, find_conflicts, find_witness, roots_of
 from clusckpt.design.repairs import repair_design, repaired_cluster
 from clusckpt.design.review import document
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -6,7 +6,7 @@ import shutil
 import pytest
 
 import clusckpt
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from tests.support.commands import run
 from tests.support.design.coverage import cases
 from tests.support.design.coverage.cases import advice_ids, cluster, reg_file, resource, review_json

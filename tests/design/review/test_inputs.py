@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.review import ReviewInput, Unreadable, read_design
-from clusckpt.files.cluster_checks import cluster_faults
+from clusckpt.files.designs.cluster_checks import cluster_faults
 from clusckpt.files.errors import UnusableInput
 from clusckpt_model.names import MAX_LEVELS
 from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource

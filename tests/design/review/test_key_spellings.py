@@ -12,10 +12,10 @@ from clusckpt.design.review import read_design, review_design
 from clusckpt.design.review.pseudonyms import with_pseudonyms
 from clusckpt.explain.facts import Names
 from clusckpt.explain.topology import locate
-from clusckpt.files.doubtful_keys import doubt_about
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.keys.doubtful_keys import doubt_about
+from clusckpt.files.keys.written_keys import are_plain, read_key
 from clusckpt.files.pseudonyms import Pseudonyms
-from clusckpt.files.written_keys import are_plain, read_key
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -7,8 +7,8 @@ import pytest
 
 from clusckpt.design.review import read_design
 from clusckpt.design.review.origins import Origin, find_origins
-from clusckpt.files.cluster_file import dump_cluster
-from clusckpt.files.source_text import decode
+from clusckpt.files.designs.cluster_file import dump_cluster
+from clusckpt.files.syntax.source_text import decode
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 

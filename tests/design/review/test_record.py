@@ -13,7 +13,7 @@ import clusckpt
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.review.formats import page
 from clusckpt.design.review.formats.diff import diff
-from clusckpt.files.doubtful_keys import doubt_about
+from clusckpt.files.keys.doubtful_keys import doubt_about
 from tests.support.commands import run
 from tests.support.programs import program
 

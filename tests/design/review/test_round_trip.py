@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.review import Review, read_design, review_design
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 
 EXPORTS = Path(__file__).resolve().parents[2] / "data" / "exports"
 JSON = EXPORTS / "powershell" / "json-5.1"

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.source_text import decode
+from clusckpt.files.syntax.source_text import decode
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.logs import READERS
 from clusckpt.importers.logs.cluster_log import CLUSTER_LOG

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.files.trace_file import dump_trace, load_trace
+from clusckpt.files.traces.trace_file import dump_trace, load_trace
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.cluster_log import read_log
 from clusckpt.importers.logs.trace import OmittedSighting, trace_from_logs

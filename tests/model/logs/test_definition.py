@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt_model.logs.cluster import Log
 from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.logs.moments import moments_of

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt_model.logs.cluster import Log
 from clusckpt_model.logs.definition import Definition, find_run, shows_copy
 from clusckpt_model.logs.evidence import is_retried, is_seen_elsewhere

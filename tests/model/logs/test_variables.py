@@ -4,7 +4,7 @@ import re
 from collections import defaultdict
 from pathlib import Path
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt_model.logs import variables
 from clusckpt_model.logs.actions import Guard
 from clusckpt_model.logs.definition import Definition

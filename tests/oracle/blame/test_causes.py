@@ -12,7 +12,7 @@ from hypothesis import seed
 
 import clusckpt
 from clusckpt.checking.line_names import with_line_names
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.blame.wording import ROWS, TreeKind
 from clusckpt.oracle.verdict import Cause, Violation
 from clusckpt.pages.causes import CauseText, describe_cause

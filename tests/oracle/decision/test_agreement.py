@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.following import OrdinaryFollower
 from clusckpt.oracle.ordering import linearizability, problem
 from clusckpt.oracle.ordering.linearizability import Taken

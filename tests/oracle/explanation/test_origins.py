@@ -7,7 +7,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
 from clusckpt.pages.counterexample import describe_setup
 from clusckpt_model.rules import rulebook

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from tests.support.benchmarks import oracle

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
-from clusckpt.files.trace_file import trace_file
+from clusckpt.files.traces.trace_file import trace_file
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.bounds.one_value import OneValue, is_reducible

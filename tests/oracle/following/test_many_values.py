@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.follower import Follower

@@ -4,7 +4,7 @@ from itertools import combinations
 
 import pytest
 
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.ordering.linearizability import linearize
 from clusckpt_model.logs.definition import Definition, find_run

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.trace_line import LINE_CALLS
+from clusckpt.files.traces.trace_line import LINE_CALLS
 from clusckpt.oracle.ordering.problem import KNOWN_EVENTS
 from tests.support.oracle.histories.model_logs import (
     FEATURES,

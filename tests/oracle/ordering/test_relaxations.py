@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.ordering import relaxations
 from clusckpt.oracle.ordering.linearizability import Result, Stuck, linearize

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 from msgspec import structs
 
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common.budget import work_budget

@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.common.steps import Ordering
 from clusckpt.oracle.decision.histories import GuardSearch

@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from clusckpt import load_cluster, load_trace
-from clusckpt.files.baseline_file import load_baseline
+from clusckpt.files.designs.baseline_file import load_baseline
 from clusckpt.files.reading_file import load_reading
 from clusckpt_proofs.queries import load_queries
 from clusckpt_spec.formats.check import CheckReport

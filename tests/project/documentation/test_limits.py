@@ -10,7 +10,7 @@ from clusckpt.design.repairs import verification
 from clusckpt.design.review import document, findings, report
 from clusckpt.design.review.formats import markdown, page, sarif
 from clusckpt.explain import free_text, traces
-from clusckpt.files import json_text, source_text, syntax, toml_text, yaml_text
+from clusckpt.files.syntax import json_text, source_text, tokens, toml_text, yaml_text
 from clusckpt.importers.hives import reg_text
 from clusckpt.importers.logs import collector
 from clusckpt.importers.powershell import clixml, values, variables

@@ -8,7 +8,7 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
 from clusckpt.testkit.conformance.generators.scenarios.builder import ScenarioParams
 from clusckpt.testkit.systems.command_lines import MANUAL_CALLS, command_line

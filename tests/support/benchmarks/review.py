@@ -23,7 +23,7 @@ from rich.table import Table
 
 from clusckpt.design.advice import places_of_advice
 from clusckpt.design.collisions import find_conflicts
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

@@ -11,7 +11,7 @@ from random import Random
 from tempfile import TemporaryDirectory
 
 from clusckpt.checking import CheckOptions, check_trace, read_trace
-from clusckpt.files.logs import Log
+from clusckpt.files.traces.logs import Log
 from clusckpt_spec.register import RuleID
 from tests.support.checking.bug_simulator import BugSimulator
 

@@ -10,7 +10,7 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, Unspecified
 from clusckpt.stateful import CheckpointMachine
 from clusckpt.testkit.conformance import Plan

@@ -25,7 +25,7 @@ from clusckpt.checking import check_trace
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.explain.answer import explain
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.importers.logs.trace import trace_from_logs
 from clusckpt.testkit import conformance
 from clusckpt.testkit.conformance.reports.report import dump_report, report

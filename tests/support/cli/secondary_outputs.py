@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.files.secondary_output import RAISE_VARIABLE
+from clusckpt.secondary_output import RAISE_VARIABLE
 from clusckpt.testkit.conformance.suites import quick
 from clusckpt.testkit.conformance.suites.quick_cases import CASES
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from importlib import resources
 from pathlib import Path
 
-from clusckpt.files.cluster_file import load_cluster
+from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt_model.names import join_path, parse_path
 from clusckpt_model.registry import RegistryKey, put_key

@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 import clusckpt
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import load_queries
 from clusckpt_spec.formats.cluster import (

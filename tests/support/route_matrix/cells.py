@@ -9,7 +9,7 @@ from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis.stateful import run_state_machine_as_test
 
 import clusckpt
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, Unspecified
 from clusckpt.stateful import CheckpointMachine
 from clusckpt.stateful.coverage import take_reports

@@ -14,7 +14,7 @@ import sys
 from collections import Counter
 
 from clusckpt.checking import CheckOptions, check_trace
-from clusckpt.files.trace_file import TraceFile, parse_trace
+from clusckpt.files.traces.trace_file import TraceFile, parse_trace
 from tests.support.simulation.cluster import FAULTS
 from tests.support.simulation.runs import APPLICATION_VIEWS, OPERATOR_VIEWS, VIEWS, Run, faulty_run
 from tests.support.simulation.timestamps import with_one_time, with_slow_restores

@@ -13,7 +13,7 @@ from pathlib import Path
 import msgspec
 
 import clusckpt
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.stateful import CheckpointMachine
 from clusckpt.testkit.conformance import Plan, Program
 from clusckpt.testkit.conformance.suites.result import session_for

@@ -13,7 +13,7 @@ import pytest
 from rpds import HashTrieMap
 
 import clusckpt
-from clusckpt.files.key_checks import tree_faults
+from clusckpt.files.keys.key_checks import tree_faults
 from clusckpt.testkit.conformance import Plan
 from clusckpt.testkit.conformance.generators.search import DEFAULT_BUDGET
 from clusckpt.testkit.conformance.generators.swarm import Swarm

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 import clusckpt
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.traces.trace_line import CALLS
 from clusckpt.testkit.conformance import Budget, Plan, report, run
 from clusckpt.testkit.conformance.generators.generations import generation_programs
 from clusckpt.testkit.conformance.generators.situations import requests

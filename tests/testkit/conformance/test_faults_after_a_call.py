@@ -4,7 +4,7 @@ from functools import cache
 
 import pytest
 
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.traces.trace_line import CALLS
 from clusckpt.testkit.conformance.generators.clusters import node_names, walk_cluster
 from clusckpt.testkit.conformance.generators.generations import generation_programs
 from clusckpt.testkit.conformance.generators.refusals import refusal_programs

@@ -10,7 +10,7 @@ from importlib import import_module
 from pathlib import Path
 from traceback import walk_stack
 
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.traces.trace_line import CALLS
 from clusckpt.testkit.conformance.generators.refusals import refused_cases, state_before
 from clusckpt.testkit.conformance.generators.situations import FULL_QUORUM, requests
 from clusckpt_model import steps

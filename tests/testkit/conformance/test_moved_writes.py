@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt import MemoryCopier
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.pytest_plugin import SmallCluster
 from clusckpt.testkit.conformance.suites.moved_writes import shows_moved_write
 from clusckpt.testkit.conformance.suites.session import Session

@@ -3,8 +3,8 @@
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.traces.trace_checks import ClusterNames, event_faults, header_faults
+from clusckpt.files.traces.trace_line import CALLS
 from clusckpt.testkit.conformance import Program
 from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
 from clusckpt.testkit.conformance.generators.strategies import (

@@ -12,7 +12,7 @@ import msgspec
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle import JudgementKind, judge
 from clusckpt.testkit.conformance import (
     Budget,

@@ -12,7 +12,7 @@ from xml.etree.ElementTree import fromstring
 import msgspec
 import pytest
 
-from clusckpt.files.trace_file import dump_trace, load_trace
+from clusckpt.files.traces.trace_file import dump_trace, load_trace
 from clusckpt.oracle.decision.open_choices import OPEN_CHOICES
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.conformance import Plan

@@ -5,7 +5,7 @@ from importlib import resources
 import msgspec
 import pytest
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
 from clusckpt.oracle.verdict import Slice

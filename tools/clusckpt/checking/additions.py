@@ -6,7 +6,7 @@ from itertools import islice
 from typing import Final
 
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence, judge
 from clusckpt.oracle.common import rulebook_for, with_choice
 from clusckpt.oracle.decision import count_checkpoints, judge_prepared

@@ -9,9 +9,9 @@ from clusckpt.checking.inputs import read_trace
 from clusckpt.checking.options import ALL, CheckOptions, checked_budget
 from clusckpt.checking.verdict import check_trace
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.logs import Log, grouped
-from clusckpt.files.messages import invalid_argument
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.traces.logs import Log, grouped
+from clusckpt.files.traces.trace_file import TraceFile
+from clusckpt.messages import invalid_argument
 from clusckpt.oracle.api import checked_trace, named_reading, named_rule, require_iterable
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.formats.trace import Trace

@@ -18,13 +18,13 @@ import msgspec
 from clusckpt.checking.decision import decision_for
 from clusckpt.checking.log_defects import is_before, node_of
 from clusckpt.checking.options import CheckOptions
-from clusckpt.files.call_aliases import event_of_cmdlet
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.line_notations import seconds_of
-from clusckpt.files.locations import FileLine
-from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_file import CutLine, TraceFile
-from clusckpt.files.trace_line import LINE_CALLS, line_of
+from clusckpt.files.syntax.locations import FileLine
+from clusckpt.files.traces.call_aliases import event_of_cmdlet
+from clusckpt.files.traces.line_notations import seconds_of
+from clusckpt.files.traces.trace_checks import ClusterNames
+from clusckpt.files.traces.trace_file import CutLine, TraceFile
+from clusckpt.files.traces.trace_line import LINE_CALLS, line_of
 from clusckpt.oracle import JudgementKind, VerdictKind, Violation
 from clusckpt.oracle.decision import BudgetedLines, Decision
 from clusckpt.oracle.preparation import without_refused_writes

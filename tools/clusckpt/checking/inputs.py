@@ -5,9 +5,9 @@ from pathlib import Path
 from typing import Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.logs import Log, read_logs
-from clusckpt.files.messages import shell_command
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.traces.logs import Log, read_logs
+from clusckpt.files.traces.trace_file import TraceFile
+from clusckpt.messages import shell_command
 from clusckpt_spec.formats.check import UnreadableTrace
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 

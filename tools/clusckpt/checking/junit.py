@@ -18,7 +18,7 @@ from clusckpt.checking.descriptions import (
 )
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.checking.line_names import describe_line, for_readers, locate
-from clusckpt.files.messages import escaped
+from clusckpt.messages import escaped
 from clusckpt.pages.descriptions import describe_violation
 from clusckpt.pages.junit import add, suite_text
 from clusckpt_spec.formats.check import CheckReport, TraceReport

@@ -4,7 +4,7 @@ import json
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import Violation
 from clusckpt.oracle.common import is_from_system
 from clusckpt.pages.seven_rules import SUBJECTS

@@ -13,9 +13,9 @@ from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.verdict import check_trace
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.logs import Log
 from clusckpt.files.pseudonyms import Pseudonyms, UnsuitableMapping, changed_result_error
-from clusckpt.files.trace_file import CutLine, TraceFile
+from clusckpt.files.traces.logs import Log
+from clusckpt.files.traces.trace_file import CutLine, TraceFile
 from clusckpt_spec.formats.trace import TraceLine
 
 Check = Callable[[TraceFile, CheckOptions], CheckedTrace]

@@ -8,9 +8,9 @@ from clusckpt.checking.additions import SLICEABLE
 from clusckpt.checking.line_names import locate
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.following import follower_for
 from clusckpt.oracle.verdict import Slice
+from clusckpt.secondary_output import secondary_output
 from clusckpt.testkit.regression_files import slice_file_names, write_slice
 
 

@@ -23,7 +23,7 @@ from clusckpt.checking.descriptions import (
 )
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.checking.line_names import describe_line, for_readers, locate
-from clusckpt.files.messages import escaped, shell_command
+from clusckpt.messages import escaped, shell_command
 from clusckpt.pages.causes import CauseText
 from clusckpt.pages.console import printed, wrapped
 from clusckpt.pages.descriptions import describe_other_rule

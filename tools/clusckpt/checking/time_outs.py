@@ -1,7 +1,7 @@
 """Recognize a violation that a call may have caused by taking effect despite its error."""
 
-from clusckpt.files.trace_file import TraceFile
-from clusckpt.files.trace_line import is_refused_write, status_number
+from clusckpt.files.traces.trace_file import TraceFile
+from clusckpt.files.traces.trace_line import is_refused_write, status_number
 from clusckpt.oracle import Violation
 from clusckpt_model.names import fold, overlap
 from clusckpt_model.registry import key_path

@@ -24,8 +24,7 @@ from clusckpt.checking.overwrites import overwrite_advice
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.time_outs import time_out_advice
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.secondary_output import failed_outputs, secondary_output
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
 from clusckpt.oracle.decision import (
@@ -45,6 +44,7 @@ from clusckpt.oracle.doubts import (
 from clusckpt.oracle.explanation import header_hint, writes_in_transitions
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
+from clusckpt.secondary_output import failed_outputs, secondary_output
 from clusckpt_spec.readings import MS_CMRP, READINGS
 
 ADDITION_SHARE: Final = 0.25

@@ -28,9 +28,9 @@ from clusckpt.cli.repeated_options import warn_of_replaced_values
 from clusckpt.cli.streams import OutputClosed, standard_streams
 from clusckpt.cli.unused_options import warn_of_unused_options
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.interrupts import interruptible
-from clusckpt.files.messages import printable
-from clusckpt.files.secondary_output import describe_internal_error, failed_outputs, missing_outputs
+from clusckpt.interrupts import interruptible
+from clusckpt.messages import printable
+from clusckpt.secondary_output import describe_internal_error, failed_outputs, missing_outputs
 from clusckpt_spec.register import UnknownRule
 
 TASKS: Final = {

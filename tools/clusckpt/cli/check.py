@@ -25,8 +25,8 @@ from clusckpt.cli.options import (
 )
 from clusckpt.cli.output import open_report, stderr_console, write_json, write_rendered
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.logs import Log, grouped
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.traces.logs import Log, grouped
+from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import rule

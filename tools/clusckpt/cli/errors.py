@@ -3,7 +3,7 @@
 import sys
 from typing import Final
 
-from clusckpt.files.messages import escaped
+from clusckpt.messages import escaped
 
 UNUSABLE: Final = 2
 """The exit status for invalid input or usage, and for an internal error."""

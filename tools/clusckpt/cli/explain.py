@@ -39,14 +39,14 @@ from clusckpt.explain.output import format_answer
 from clusckpt.explain.traces import incident_in_trace, unsearched_parts
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import escaped, quoted
-from clusckpt.files.secondary_output import errors_so_far, secondary_output
-from clusckpt.files.source_text import contains_text
-from clusckpt.files.source_text import opened as opened_source
-from clusckpt.files.trace_file import TraceFile, trace_file
-from clusckpt.files.unused_warning import warn_of_unused
+from clusckpt.files.syntax.source_text import contains_text
+from clusckpt.files.syntax.source_text import opened as opened_source
+from clusckpt.files.traces.trace_file import TraceFile, trace_file
 from clusckpt.importers.reader import describe_fault
+from clusckpt.messages import escaped, quoted
 from clusckpt.oracle.preparation import WithImpliedFailures
+from clusckpt.secondary_output import errors_so_far, secondary_output
+from clusckpt.unused_warning import warn_of_unused
 from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 

@@ -10,10 +10,10 @@ from clusckpt.explain.answer import explain
 from clusckpt.explain.diagnosis import Incident, next_question
 from clusckpt.explain.facts import Facts, Names, Question
 from clusckpt.explain.topology import listed_as, locate
-from clusckpt.files.doubtful_keys import doubt_about
-from clusckpt.files.messages import escaped, quoted
-from clusckpt.files.written_keys import WrittenKey, read_key
+from clusckpt.files.keys.doubtful_keys import doubt_about
+from clusckpt.files.keys.written_keys import WrittenKey, read_key
 from clusckpt.importers.reader import describe_fault
+from clusckpt.messages import escaped, quoted
 from clusckpt_model.names import fold
 
 _CHANGED_ON: Final = ("changed_on", "On which node was the setting changed?")

@@ -15,14 +15,14 @@ from clusckpt.cli.options import OutputOption, PseudonymsOption, open_pseudonyms
 from clusckpt.cli.output import open_output, stderr_console, write_json_text, write_verbatim
 from clusckpt.design.review import ReviewInput, read_design
 from clusckpt.design.review.exports import doubt_lost_in_export, with_unknown_lists
-from clusckpt.files.cluster_file import dump_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import FileLine
-from clusckpt.files.messages import escaped
 from clusckpt.files.pseudonyms import Pseudonyms
-from clusckpt.files.trace_checks import header_faults
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.syntax.locations import FileLine
+from clusckpt.files.traces.trace_checks import header_faults
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.importers.logs.trace import DEFAULT_SKEW, trace_from_logs
+from clusckpt.messages import escaped
 from clusckpt_spec.formats.trace import Trace
 
 

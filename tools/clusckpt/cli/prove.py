@@ -30,10 +30,10 @@ from clusckpt.cli.prove_report import (
     write_counterexamples,
 )
 from clusckpt.files.atomic_write import make_folder, write_file
-from clusckpt.files.messages import escaped, quoted, shell_command
 from clusckpt.files.reading_file import require_distinct_names
-from clusckpt.files.secondary_output import errors_so_far, failed_outputs, secondary_output
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
+from clusckpt.messages import escaped, quoted, shell_command
+from clusckpt.secondary_output import errors_so_far, failed_outputs, secondary_output
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 

@@ -16,7 +16,7 @@ from rich.markup import escape
 from rich.table import Table
 
 from clusckpt.files.atomic_write import make_folder, write_file
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 

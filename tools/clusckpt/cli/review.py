@@ -34,9 +34,9 @@ from clusckpt.design.review.comparison import compare_with_earlier
 from clusckpt.design.review.options import FailOn
 from clusckpt.design.review.pseudonyms import review_with_pseudonyms
 from clusckpt.design.review.report import accepted_on, notes_on
-from clusckpt.files.baseline_file import load_baseline
-from clusckpt.files.messages import escaped
-from clusckpt.files.secondary_output import errors_so_far, secondary_output
+from clusckpt.files.designs.baseline_file import load_baseline
+from clusckpt.messages import escaped
+from clusckpt.secondary_output import errors_so_far, secondary_output
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE

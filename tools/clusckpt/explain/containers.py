@@ -8,10 +8,10 @@ from typing import Final
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.facts import Facts
 from clusckpt.explain.traces import MAX_LINES
-from clusckpt.files.key_checks import crypto_fault
-from clusckpt.files.trace_file import TraceFile
-from clusckpt.files.trace_line import has_succeeded
-from clusckpt.files.written_keys import read_key
+from clusckpt.files.keys.key_checks import crypto_fault
+from clusckpt.files.keys.written_keys import read_key
+from clusckpt.files.traces.trace_file import TraceFile
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.importers.facts import Facts as FileFacts
 from clusckpt.importers.facts import ResourceFacts, Sighting, SightingKind
 from clusckpt.oracle.common import rulebook_for

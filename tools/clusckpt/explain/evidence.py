@@ -30,10 +30,10 @@ from clusckpt.explain.nodes import (
     with_implied_nodes,
 )
 from clusckpt.explain.topology import Topology, locate
-from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.facts import Facts as FileFacts
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.node_registries import node_of_file
+from clusckpt.messages import listed, quoted
 from clusckpt_model.names import fold, join_path, lies_under, overlap
 
 

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from clusckpt.design.plans import Placeholder, key_path
 from clusckpt.explain.facts import Facts
 from clusckpt.explain.topology import Topology, listed_as
-from clusckpt.files.key_checks import spelling_fault
+from clusckpt.files.keys.key_checks import spelling_fault
 from clusckpt.importers.facts import Facts as FileFacts
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.collector import AmbiguouslyDated

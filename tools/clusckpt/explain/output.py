@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from clusckpt.explain.answer import Answer
 from clusckpt.explain.facts import QUESTIONS, STATEMENTS
-from clusckpt.files.messages import escaped
+from clusckpt.messages import escaped
 from clusckpt_spec.register import Grade, rule
 
 if TYPE_CHECKING:  # It imports the whole review, which `check` does not need.

@@ -17,7 +17,7 @@ from clusckpt.explain.diagnosis import Incident, Observed
 from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import Report, VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import rulebook_for

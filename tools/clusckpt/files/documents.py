@@ -6,18 +6,18 @@ The content determines the syntax, not the file name: text that starts with `{` 
 from dataclasses import dataclass
 from pathlib import Path
 
-from clusckpt.files.design_examples import syntax_error_with_example
+from clusckpt.files.designs.design_examples import syntax_error_with_example
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import json_tokens, parse_json
-from clusckpt.files.locations import Fault, Location, error_at, line_at
-from clusckpt.files.source_text import (
+from clusckpt.files.syntax.json_text import json_tokens, parse_json
+from clusckpt.files.syntax.locations import Fault, Location, error_at, line_at
+from clusckpt.files.syntax.source_text import (
     blaming_encoding,
     decoded_text,
     has_bad_bytes,
     read_source,
     reject_lost_characters,
 )
-from clusckpt.files.yaml_text import parse_yaml, yaml_tokens
+from clusckpt.files.syntax.yaml_text import parse_yaml, yaml_tokens
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 
 

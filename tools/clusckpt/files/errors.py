@@ -1,6 +1,6 @@
 """The exception for input that cannot be used."""
 
-from clusckpt.files.messages import describe, escaped
+from clusckpt.messages import describe, escaped
 
 
 class UnusableInput(Exception):

@@ -12,15 +12,15 @@ from types import MappingProxyType
 
 import msgspec
 
-from clusckpt.files.cluster_file import check_format
-from clusckpt.files.conversion import SEE_FORMAT_DOCS, expectation, to_struct, type_at
+from clusckpt.files.designs.cluster_file import check_format
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.hive_prefixes import without_hive
-from clusckpt.files.key_checks import key_fault
-from clusckpt.files.locations import Fault, LocatedFault, Location, Source, value_at
-from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
-from clusckpt.files.source_text import empty_file_error
-from clusckpt.files.toml_text import load_toml
+from clusckpt.files.keys.hive_prefixes import without_hive
+from clusckpt.files.keys.key_checks import key_fault
+from clusckpt.files.syntax.conversion import SEE_FORMAT_DOCS, expectation, to_struct, type_at
+from clusckpt.files.syntax.locations import Fault, LocatedFault, Location, Source, value_at
+from clusckpt.files.syntax.source_text import empty_file_error
+from clusckpt.files.syntax.toml_text import load_toml
+from clusckpt.messages import did_you_mean, invalid, listed, quoted
 from clusckpt_spec.ambiguities import AMBIGUITIES, LATER_QUESTIONS, AmbiguityID
 from clusckpt_spec.formats.reading import LONGEST_SUMMARY, READING_FORMAT, ProductTable, ReadingFile
 from clusckpt_spec.readings import READINGS, Product, Reading, dimension
@@ -203,7 +203,7 @@ def parse_reading(content: object, source: Source) -> Reading:
     Raises:
         UnusableInput: The data is not a valid reading.
 
-    >>> from clusckpt.files.locations import FileLine
+    >>> from clusckpt.files.syntax.locations import FileLine
     >>> plain = {"format": "clusckpt-reading/1", "name": "late", "summary": "The page, late."}
     >>> decided = {"choices": {"A1": "eventual"}, "reasons": {"A1": "Seen in our log."}}
     >>> parse_reading(plain | {"base": "mscs-page"} | decided, FileLine("a.toml"))[AmbiguityID.A1]

@@ -11,8 +11,8 @@ from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import Final
 
-from clusckpt.files.messages import cut
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
+from clusckpt.messages import cut
 
 MAX_REPORTED: Final = 10
 """The number of blocking lines, and of other lines, that are reported individually per file."""

@@ -7,9 +7,9 @@ from fnmatch import fnmatchcase
 from itertools import combinations
 from typing import Final
 
-from clusckpt.files.hive_prefixes import without_hive
-from clusckpt.files.key_checks import crypto_fault
-from clusckpt.files.written_keys import read_key
+from clusckpt.files.keys.hive_prefixes import without_hive
+from clusckpt.files.keys.key_checks import crypto_fault
+from clusckpt.files.keys.written_keys import read_key
 from clusckpt.importers.facts import NO_KINDS, Action, Change, Kinds, ResourceFacts
 from clusckpt.importers.pasted_text import ELLIPSIS
 from clusckpt.importers.reader import reject_fault

@@ -17,8 +17,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from clusckpt.files.key_checks import CONTROL_CHARACTER
-from clusckpt.files.messages import quoted
+from clusckpt.files.keys.key_checks import CONTROL_CHARACTER
 from clusckpt.importers.aliases import ALIASES
 from clusckpt.importers.backstop import excerpt
 from clusckpt.importers.checkpoint_list import parse_checkpoint, resources_after
@@ -41,6 +40,7 @@ from clusckpt.importers.powershell.commands import unapplied_commands
 from clusckpt.importers.powershell.console_text import PRINTED
 from clusckpt.importers.powershell.values import PLACEHOLDER
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader, UnclearInput, reject_if
+from clusckpt.messages import quoted
 from clusckpt_model.names import fold
 from clusckpt_model.state import CheckpointKind
 

@@ -6,7 +6,6 @@ line numbers. The rest is read as PowerShell output and commands.
 
 from dataclasses import replace
 
-from clusckpt.files.messages import escaped, listed
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.hives import registry_facts
@@ -15,6 +14,7 @@ from clusckpt.importers.logs.cluster_log import has_log_lines, read_log_lines
 from clusckpt.importers.pasted_text import strip_colours
 from clusckpt.importers.powershell import CSV, PRINTED
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader
+from clusckpt.messages import escaped, listed
 from clusckpt_model.names import join_path
 
 _LIST_FIELDS = ("groups", "resources", "keys", "unread", "sightings", "owner_lists", "assumed")

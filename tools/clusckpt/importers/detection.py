@@ -5,10 +5,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from clusckpt.files.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import quoted
-from clusckpt.files.source_text import blaming_encoding, opened, read_source
+from clusckpt.files.syntax.conversion import SEE_FORMAT_DOCS
+from clusckpt.files.syntax.source_text import blaming_encoding, opened, read_source
 from clusckpt.importers import hives, logs, powershell
 from clusckpt.importers.backstop import (
     mentions_checkpoint,
@@ -28,6 +27,7 @@ from clusckpt.importers.script_detection import language_by_name, script_languag
 from clusckpt.importers.script_notes import other_tool, with_notes, with_one_report
 from clusckpt.importers.scripts import SCRIPT
 from clusckpt.importers.scripts.source import MAX_SCRIPT_BYTES, has_commands_in_blocks
+from clusckpt.messages import quoted
 
 ALL_READERS: Final[tuple[Reader, ...]] = (
     CLUSTER,

@@ -14,7 +14,7 @@ from datetime import datetime
 from enum import Enum, StrEnum, auto
 from typing import Final, Literal, NamedTuple
 
-from clusckpt.files.doubtful_keys import SourceDoubt
+from clusckpt.files.keys.doubtful_keys import SourceDoubt
 from clusckpt.importers.effects import Effect
 from clusckpt_model.names import Path
 from clusckpt_model.registry import RegistryKey

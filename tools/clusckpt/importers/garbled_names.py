@@ -9,8 +9,7 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final, TypeVar
 
-from clusckpt.files.messages import cut
-from clusckpt.files.source_text import (
+from clusckpt.files.syntax.source_text import (
     ENCODING_ADVICE,
     LOST_CHARACTER,
     REPLACEMENT_CHARACTER,
@@ -18,6 +17,7 @@ from clusckpt.files.source_text import (
 )
 from clusckpt.importers.backstop import MAX_REPORTED, with_repeat_count
 from clusckpt.importers.facts import NO_KINDS, Change, Facts, GroupFacts, ResourceFacts, Unread
+from clusckpt.messages import cut
 
 _REASON: Final = f"the line has {LOST_CHARACTER}"
 _NOT_A_COMMAND: Final = f"this reads as a string or a comment, but the file has {LOST_CHARACTER}"

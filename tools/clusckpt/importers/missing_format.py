@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.files.design_examples import COMPLETE_DESIGN, EXAMPLES
+from clusckpt.files.designs.design_examples import COMPLETE_DESIGN, EXAMPLES
 from clusckpt.files.documents import parse_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Facts

@@ -4,13 +4,13 @@ import re
 from dataclasses import replace
 from itertools import chain
 
-from clusckpt.files.cluster_file import parse_design
+from clusckpt.files.designs.cluster_file import parse_design
 from clusckpt.files.documents import Document, parse_document
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import escaped, quoted
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, Kinds, ResourceFacts
 from clusckpt.importers.pasted_text import normalize_text
 from clusckpt.importers.reader import FileContents, Reader
+from clusckpt.messages import escaped, quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import (

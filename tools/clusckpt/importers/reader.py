@@ -7,11 +7,11 @@ from pathlib import PurePath
 from typing import BinaryIO, Final, Literal
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import Fault
-from clusckpt.files.messages import describe
-from clusckpt.files.source_text import decoded_text
+from clusckpt.files.syntax.locations import Fault
+from clusckpt.files.syntax.source_text import decoded_text
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT, normalize_text, strip_markup
+from clusckpt.messages import describe
 
 Language = Literal["powershell", "batch"]
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from os.path import commonprefix
 from typing import Final
 
-from clusckpt.files.messages import escaped, whole_words
+from clusckpt.messages import escaped, whole_words
 
 _MIN_RUN: Final = 5
 _LAST_NUMBER: Final = re.compile(r"(.*?)(0|[1-9][0-9]{0,9})([^0-9]*)", re.DOTALL)

@@ -6,8 +6,7 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import asdict, astuple, replace
 
-from clusckpt.files.messages import counted, escaped
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.messages import counted, escaped
 from clusckpt.oracle import Violation
 from clusckpt.oracle.explanation import MAX_WRONG_VALUES, Focus
 from clusckpt.pages.abbreviation import (
@@ -25,6 +24,7 @@ from clusckpt.pages.descriptions import (
     describe_status,
     with_time,
 )
+from clusckpt.secondary_output import secondary_output
 from clusckpt_model.names import fold
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name

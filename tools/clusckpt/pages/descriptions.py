@@ -7,8 +7,8 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.files.messages import KEEP_KEY_ADVICE, printable
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.traces.trace_line import status_number
+from clusckpt.messages import KEEP_KEY_ADVICE, printable
 from clusckpt.oracle.common import Step, input_text, source_of
 from clusckpt.oracle.explanation import describe_observation
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.files.messages import shortened
+from clusckpt.messages import shortened
 from clusckpt.oracle.common import (
     Step,
     precedes,

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.files.messages import counted
+from clusckpt.messages import counted
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.layout import root_numbers
 from clusckpt.pages.snapshots import Root

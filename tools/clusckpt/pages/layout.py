@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.files.messages import escaped
+from clusckpt.messages import escaped
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.snapshots import NOWHERE, UNCERTAIN, Place, Root, first_of_name
 from clusckpt.pages.text_wrap import BOLD, wrap_name

@@ -10,7 +10,7 @@ from functools import cache
 from os.path import commonprefix
 from typing import Final
 
-from clusckpt.files.messages import whole_words
+from clusckpt.messages import whole_words
 
 TEXT_SIZE: Final = 14
 """The default font size in a diagram, in pixels."""

@@ -14,7 +14,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.oracle.common import source_of
 from clusckpt.pages.diagram import DataMove, MoveKind
 from clusckpt.pages.snapshots import NOWHERE, Place, Root

@@ -12,9 +12,9 @@ from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from clusckpt.files.hive_prefixes import HIVE, event_without_hive, without_hive
-from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_line import LINE_CALLS
+from clusckpt.files.keys.hive_prefixes import HIVE, event_without_hive, without_hive
+from clusckpt.files.traces.trace_checks import ClusterNames
+from clusckpt.files.traces.trace_line import LINE_CALLS
 from clusckpt.oracle.api import require_model_event
 from clusckpt.pytest_plugin.interception import Method
 from clusckpt.testkit.systems.copier import Copier

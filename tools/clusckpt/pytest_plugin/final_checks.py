@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final
 
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import shell_command
-from clusckpt.files.secondary_output import secondary_output
+from clusckpt.messages import shell_command
 from clusckpt.pytest_plugin import summary
 from clusckpt.pytest_plugin.oracle import TRACE_SECTION, CheckpointOracle
+from clusckpt.secondary_output import secondary_output
 
 if TYPE_CHECKING:
     import pytest

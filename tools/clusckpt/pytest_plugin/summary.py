@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
-from clusckpt.files.messages import counted
+from clusckpt.messages import counted
 
 if TYPE_CHECKING:
     import pytest

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.key_checks import KnownNames
-from clusckpt.files.trace_checks import ClusterNames
+from clusckpt.files.keys.key_checks import KnownNames
+from clusckpt.files.traces.trace_checks import ClusterNames
 
 
 class UnknownName(UnusableInput, KeyError, ValueError):

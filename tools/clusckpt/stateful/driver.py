@@ -12,8 +12,8 @@ import hypothesis
 import msgspec
 from hypothesis.errors import UnsatisfiedAssumption
 
-from clusckpt.files.hive_prefixes import event_without_hive, without_hive
-from clusckpt.files.trace_checks import ClusterNames, event_faults
+from clusckpt.files.keys.hive_prefixes import event_without_hive, without_hive
+from clusckpt.files.traces.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading
 from clusckpt.oracle.decision import failure_of
 from clusckpt.oracle.verdict import RuleBroken, Violation

@@ -5,8 +5,8 @@ from typing import Any
 
 import msgspec
 
-from clusckpt.files.hive_prefixes import without_hive
-from clusckpt.files.line_notations import plain_value
+from clusckpt.files.keys.hive_prefixes import without_hive
+from clusckpt.files.traces.line_notations import plain_value
 from clusckpt.testkit.systems.methods import FEATURE_OPERATIONS, event_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.values import RawValue, WrittenValue

@@ -10,8 +10,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 from typing import Final, get_args
 
-from clusckpt.files.messages import counted, escaped
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
+from clusckpt.messages import counted, escaped
 from clusckpt.oracle import Violation
 from clusckpt.pages.abbreviation import without_middle
 from clusckpt.testkit.conformance.generators.awkward_data import ORDINARY, catalogue

@@ -13,7 +13,7 @@ from clusckpt.cli.app import app
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import RepairStrategy, repair_design, repaired_cluster
 from clusckpt.design.repairs.repair import BACKUP_FIRST
-from clusckpt.files.cluster_file import dump_cluster, load_cluster
+from clusckpt.files.designs.cluster_file import dump_cluster, load_cluster
 from clusckpt_spec.formats.cluster import Cluster
 from tests.support.designs import clusters
 from tests.support.messages import assert_facts

@@ -9,7 +9,7 @@ from collections import Counter
 
 from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision.whole_trace import BudgetedLines
 from clusckpt_model.logs.definition import Definition, find_run
 from tests.support.oracle.histories.small_logs import small_log

@@ -16,7 +16,7 @@ import msgspec
 
 from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision.whole_trace import BudgetedLines
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import is_under

@@ -4,7 +4,7 @@ import json
 import re
 from pathlib import Path
 
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_model.logs import conventions
 
 KEY = "Software\\Acme"

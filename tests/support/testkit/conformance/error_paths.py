@@ -6,7 +6,7 @@ from functools import cache
 from msgspec import structs
 from rpds import HashTrieMap
 
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.traces.trace_line import CALLS
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt.testkit.conformance.generators.generations import generation_programs

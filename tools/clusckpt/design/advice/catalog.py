@@ -10,7 +10,7 @@ from clusckpt.design.advice import coverage, mistakes, providers
 from clusckpt.design.advice.definitions import Advice, Place, example_design
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.repairs.new_names import INSTANCES, KEY_PROVIDERS
-from clusckpt.files.well_known_keys import NODE_CONTAINERS
+from clusckpt.files.keys.well_known_keys import NODE_CONTAINERS
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 

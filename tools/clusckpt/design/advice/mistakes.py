@@ -9,8 +9,8 @@ from clusckpt.design.collisions.corrections import doubtful_containers, doubtful
 from clusckpt.design.collisions.hosts import hosts_of_resources, stranded_resources
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.roots import Entry, roots_of
-from clusckpt.files.doubtful_keys import Doubt
-from clusckpt.files.messages import listed, quoted
+from clusckpt.files.keys.doubtful_keys import Doubt
+from clusckpt.messages import listed, quoted
 from clusckpt_model.names import fold
 from clusckpt_model.placement import idle_members
 from clusckpt_spec.formats.cluster import Cluster, Resource

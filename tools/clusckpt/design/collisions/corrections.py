@@ -9,10 +9,16 @@ from typing import NamedTuple
 from clusckpt.design.collisions.containers import split_container
 from clusckpt.design.collisions.hosts import Reach, reach_of_resources, with_current_owners
 from clusckpt.design.collisions.overlaps import comparison_key
-from clusckpt.files.doubtful_keys import ANY, Doubt, SourceDoubt, doubt_about, doubt_about_container
-from clusckpt.files.messages import listed, quoted
-from clusckpt.files.registry_links import follow_links
-from clusckpt.files.written_keys import are_plain
+from clusckpt.files.keys.doubtful_keys import (
+    ANY,
+    Doubt,
+    SourceDoubt,
+    doubt_about,
+    doubt_about_container,
+)
+from clusckpt.files.keys.registry_links import follow_links
+from clusckpt.files.keys.written_keys import are_plain
+from clusckpt.messages import listed, quoted
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import SEPARATOR, InvalidPath, fold, join_path, parse_path
 from clusckpt_spec.formats.cluster import Cluster, Platform, RegistryCheckpoint, Resource

@@ -1,6 +1,6 @@
-"""Registry links in the analysis of a design. `clusckpt.files.registry_links` defines them."""
+"""Registry links in the analysis of a design. `clusckpt.files.keys.registry_links` defines them."""
 
-from clusckpt.files.registry_links import class_keys, spelled_as
+from clusckpt.files.keys.registry_links import class_keys, spelled_as
 from clusckpt_model.names import parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import Cluster

@@ -18,7 +18,7 @@ from clusckpt.design.fleet.rows import ClusterResult
 from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.syntax import SURROGATE
+from clusckpt.files.syntax.tokens import SURROGATE
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 
 SAVED_AFTER_S = 1.0

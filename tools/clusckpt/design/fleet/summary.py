@@ -15,7 +15,7 @@ from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.difference_text import WORST_IS_PROPOSED
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED, expiry_note
 from clusckpt.design.review.text_layout import indented, plain, section, table
-from clusckpt.files.messages import counted
+from clusckpt.messages import counted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.fleet import (

@@ -16,10 +16,10 @@ from clusckpt.design.fleet.task import VERSION, Task
 from clusckpt.design.review import ReviewInput, document_of, review_design
 from clusckpt.design.review.inputs import design_of, empty_folder
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import cut
-from clusckpt.files.secondary_output import failed_outputs
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import Facts
+from clusckpt.messages import cut
+from clusckpt.secondary_output import failed_outputs
 
 _REVIEW_LOCK = Lock()
 """A Dask worker has several threads, but only one at a time may use z3, which finds repairs."""

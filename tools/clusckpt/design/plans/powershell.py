@@ -11,7 +11,7 @@ from clusckpt.design.plans.plan import (
     SetOwners,
     physical_key,
 )
-from clusckpt.files.messages import escaped
+from clusckpt.messages import escaped
 from clusckpt.pages.powershell import Placeholder, cluster_command, cmdlet, literal
 from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats import events

@@ -28,7 +28,7 @@ from clusckpt.design.collisions.containers import split_container
 from clusckpt.design.collisions.overlaps import MAX_PAIRS, comparison_key
 from clusckpt.design.collisions.roots import Entry, Root, canonical_root, checkpoint_of, entries_of
 from clusckpt.design.repairs.changes import RenamedRoot, cheapest_changes
-from clusckpt.files.well_known_keys import NODE_CONTAINERS
+from clusckpt.files.keys.well_known_keys import NODE_CONTAINERS
 from clusckpt_model.containers import TYPE_NOT_SHOWN
 from clusckpt_model.names import (
     SEPARATOR,

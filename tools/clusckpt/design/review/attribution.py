@@ -23,8 +23,8 @@ from clusckpt.design.review.version_collisions import (
     pair_id,
 )
 from clusckpt.design.review.versions import Versions
-from clusckpt.files.secondary_output import secondary_output
 from clusckpt.importers.powershell.columns import LIST_OWNERS
+from clusckpt.secondary_output import secondary_output
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import SEVERITIES, Condition
 

@@ -6,7 +6,7 @@ from clusckpt.design.collisions import Undecided
 from clusckpt.design.review.descriptions import SEVERITY_TEXT, abbreviated_list
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.version_collisions import pair_id
-from clusckpt.files.messages import counted, shortened
+from clusckpt.messages import counted, shortened
 from clusckpt_model.state import CheckpointKind
 
 

@@ -15,10 +15,10 @@ from typing import Final, NamedTuple
 
 from clusckpt.design.collisions.containers import split_container
 from clusckpt.design.review.partial_objects import PartialResource, Source
-from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import containers_of, is_certain_selection, resources_after
 from clusckpt.importers.facts import ADDITIONS, Action, Change, ResourceFacts
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt.messages import quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import is_network_name
 from clusckpt_model.state import CheckpointKind

@@ -17,11 +17,11 @@ from clusckpt.design.review.document import checkpoints_in, document_of
 from clusckpt.design.review.inputs import read_design
 from clusckpt.design.review.missing_input import UNREAD_PARTS
 from clusckpt.design.review.report import Review, review_design
-from clusckpt.files.conversion import to_struct
 from clusckpt.files.documents import document_in
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import listed
-from clusckpt.files.source_text import contains_text, read_source
+from clusckpt.files.syntax.conversion import to_struct
+from clusckpt.files.syntax.source_text import contains_text, read_source
+from clusckpt.messages import listed
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats.cluster import Cluster, Resource

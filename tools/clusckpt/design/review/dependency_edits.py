@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.corrections import possible_collisions
 from clusckpt.design.collisions.overlaps import has_32bit_keys
-from clusckpt.files.doubtful_keys import SourceDoubt
+from clusckpt.files.keys.doubtful_keys import SourceDoubt
 from clusckpt.importers.facts import DependencyEdit, Unread
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import GroupPlacement, place_groups, sets_of_alternatives

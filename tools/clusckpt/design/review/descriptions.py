@@ -8,8 +8,8 @@ from typing import Final
 import msgspec
 
 from clusckpt.design.collisions import Conflict
-from clusckpt.files.messages import KEEP_KEY_ADVICE, counted
 from clusckpt.importers.backstop import mentions_checkpoint
+from clusckpt.messages import KEEP_KEY_ADVICE, counted
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent

@@ -36,9 +36,9 @@ from clusckpt.design.review.reading_notes import NO_WITNESS
 from clusckpt.design.review.report import MAX_CONFLICTS as MAX_SIMULATED
 from clusckpt.design.review.report import Review
 from clusckpt.design.review.version_collisions import pair_id
-from clusckpt.files.secondary_output import errors_so_far
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.importers.logs.findings import log_findings
+from clusckpt.secondary_output import errors_so_far
 from clusckpt_model.names import fold
 from clusckpt_spec.formats import review as written
 from clusckpt_spec.formats.cluster import Cluster

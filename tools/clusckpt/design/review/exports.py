@@ -18,8 +18,8 @@ from clusckpt.design.review.inputs import (
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.design.review.report import review_design
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import listed
 from clusckpt.importers.native_formats import facts_of_cluster
+from clusckpt.messages import listed
 from clusckpt_spec.formats.cluster import Cluster
 
 

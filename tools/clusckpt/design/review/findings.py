@@ -25,8 +25,8 @@ from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import ListedKey
 from clusckpt.design.review.misread_keys import reasons_not_to_repair, with_source_doubts
 from clusckpt.design.review.options import ReviewOptions
-from clusckpt.files.secondary_output import secondary_output
 from clusckpt.importers.facts import Action, Change
+from clusckpt.secondary_output import secondary_output
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster

@@ -25,15 +25,15 @@ from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.design.review.sources import is_output, with_one_name_per_node, with_roles
 from clusckpt.design.review.versions import Versions, has_conflict, split_versions
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import listed, quoted
-from clusckpt.files.registry_links import with_links_resolved
-from clusckpt.files.source_text import empty_file_error, opened
+from clusckpt.files.keys.registry_links import with_links_resolved
+from clusckpt.files.syntax.source_text import empty_file_error, opened
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import ALL_KINDS, ExportedKey, Facts, NodeRegistry, Unread
 from clusckpt.importers.hives.pending_restores import change_rows, predict_restores
 from clusckpt.importers.node_registries import exported_registries
 from clusckpt.importers.reader import NoUsableData
+from clusckpt.messages import listed, quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import Difference, Overwritten, Restore

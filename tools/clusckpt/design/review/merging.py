@@ -29,8 +29,7 @@ from clusckpt.design.review.unknown_dependencies import (
     with_unknown_dependencies,
     without_known_dependencies,
 )
-from clusckpt.files.messages import quoted
-from clusckpt.files.registry_links import with_links_resolved
+from clusckpt.files.keys.registry_links import with_links_resolved
 from clusckpt.importers.effects import Effect
 from clusckpt.importers.facts import (
     ALL_KINDS,
@@ -44,6 +43,7 @@ from clusckpt.importers.facts import (
 )
 from clusckpt.importers.powershell.columns import LIST_OWNERS
 from clusckpt.importers.reader import SCRIPT_SUFFIXES
+from clusckpt.messages import quoted
 from clusckpt_model.components import connected_components
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind

@@ -7,7 +7,7 @@ from clusckpt.design.advice.mistakes import DOUBTFUL_KEY
 from clusckpt.design.collisions import Conflict
 from clusckpt.design.collisions.corrections import PossibleCollision
 from clusckpt.design.collisions.overlaps import comparison_key
-from clusckpt.files.doubtful_keys import SourceDoubt
+from clusckpt.files.keys.doubtful_keys import SourceDoubt
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 

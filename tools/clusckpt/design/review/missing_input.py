@@ -28,7 +28,6 @@ from clusckpt.design.collisions.pairs import (
     TWO_TYPES,
 )
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.missing_format import ADD_FORMAT
 from clusckpt.importers.powershell.columns import (
     LIST_CHECKPOINTS,
@@ -36,6 +35,7 @@ from clusckpt.importers.powershell.columns import (
     LIST_GROUPS,
     LIST_OWNERS,
 )
+from clusckpt.messages import listed, quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown

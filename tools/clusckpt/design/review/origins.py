@@ -13,11 +13,11 @@ from dataclasses import dataclass
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import json_tokens
-from clusckpt.files.locations import scalars
-from clusckpt.files.source_text import contains_text, decoded_text, read_source
-from clusckpt.files.written_keys import read_key
-from clusckpt.files.yaml_text import yaml_tokens
+from clusckpt.files.keys.written_keys import read_key
+from clusckpt.files.syntax.json_text import json_tokens
+from clusckpt.files.syntax.locations import scalars
+from clusckpt.files.syntax.source_text import contains_text, decoded_text, read_source
+from clusckpt.files.syntax.yaml_text import yaml_tokens
 from clusckpt.importers.facts import Facts
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT

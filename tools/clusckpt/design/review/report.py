@@ -53,9 +53,9 @@ from clusckpt.design.review.version_collisions import pair_id
 from clusckpt.design.review.version_notes import version_notes
 from clusckpt.design.review.versions import Versions
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.key_checks import KnownNames
-from clusckpt.files.locations import FileLine
-from clusckpt.files.messages import listed
+from clusckpt.files.keys.key_checks import KnownNames
+from clusckpt.files.syntax.locations import FileLine
+from clusckpt.messages import listed
 from clusckpt_model.names import fold
 from clusckpt_model.placement import sets_of_alternatives
 from clusckpt_spec.formats.baseline import Accepted, Baseline

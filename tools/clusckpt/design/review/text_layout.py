@@ -14,7 +14,7 @@ from rich.text import Text
 
 from clusckpt.design.review.descriptions import MAX_NAMES
 from clusckpt.design.review.inputs import WITHOUT_FILE
-from clusckpt.files.messages import escaped, shell_command
+from clusckpt.messages import escaped, shell_command
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
 MAX_LINES = 20

@@ -11,7 +11,7 @@ from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.overlaps import MAX_PAIRS
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.collisions.roots import Root
-from clusckpt.files.registry_links import follow_links
+from clusckpt.files.keys.registry_links import follow_links
 from clusckpt_model.names import Folded, FoldedPath, fold, fold_path
 from clusckpt_spec.formats.cluster import Cluster
 

@@ -14,9 +14,8 @@ import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
-from clusckpt.files.key_checks import crypto_fault
-from clusckpt.files.messages import cut, quoted
-from clusckpt.files.written_keys import WrittenKey, read_key
+from clusckpt.files.keys.key_checks import crypto_fault
+from clusckpt.files.keys.written_keys import WrittenKey, read_key
 from clusckpt.importers.backstop import (
     mentions_checkpoint,
     names_checkpoint_subject,
@@ -25,6 +24,7 @@ from clusckpt.importers.backstop import (
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.hives.tree_builder import list_of, text_of
 from clusckpt.importers.reader import describe_fault
+from clusckpt.messages import cut, quoted
 from clusckpt_model.names import Folded, Path, fold, join_path
 from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, find
 from clusckpt_model.state import CheckpointKind

@@ -5,9 +5,9 @@ Security descriptors and class names are skipped, because no rule refers to them
 
 import struct
 
-from clusckpt.files.messages import quoted
 from clusckpt.importers.hives.hive_file import Cells, DamagedHive
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
+from clusckpt.messages import quoted
 from clusckpt_model.names import MAX_LEVELS, Folded, fold
 from clusckpt_model.registry import RegistryKey, Value
 

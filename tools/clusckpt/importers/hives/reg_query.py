@@ -11,12 +11,12 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final
 
-from clusckpt.files.messages import cut
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.reg_text import RegExport
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.pasted_text import ELLIPSES, PROMPT
+from clusckpt.messages import cut
 from clusckpt_model.buffers import encode_string
 from clusckpt_model.names import MAX_LEVELS, SEPARATOR, Path, fold
 from clusckpt_model.registry import Value

@@ -14,8 +14,7 @@ import re
 from dataclasses import dataclass, field
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import cut
-from clusckpt.files.source_text import (
+from clusckpt.files.syntax.source_text import (
     ENCODING_ADVICE,
     LOST_CHARACTER,
     REPLACEMENT_CHARACTER,
@@ -25,6 +24,7 @@ from clusckpt.files.source_text import (
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.reader import NoUsableData
+from clusckpt.messages import cut
 from clusckpt_model.buffers import encode_string
 from clusckpt_model.names import MAX_LEVELS, SEPARATOR, Path, fold
 from clusckpt_model.registry import RegistryKey, Value

@@ -27,8 +27,8 @@ from io import BytesIO
 from typing import BinaryIO, Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.key_checks import spelling_fault
-from clusckpt.files.source_text import REPLACEMENT_CHARACTER
+from clusckpt.files.keys.key_checks import spelling_fault
+from clusckpt.files.syntax.source_text import REPLACEMENT_CHARACTER
 from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_checkpoint_subject
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Sighting, SightingKind
 from clusckpt.importers.logs.collector import LogCollector, parse_log_time

@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from io import BufferedReader
 from typing import BinaryIO, Final, TextIO, cast
 
-from clusckpt.files.source_text import text_stream
+from clusckpt.files.syntax.source_text import text_stream
 
 LINE_LIMIT: Final = 32 * 1024
 """The number of characters that are read from each line."""

@@ -13,7 +13,7 @@ from io import BytesIO
 from typing import BinaryIO, Final, TextIO
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.source_text import REPLACEMENT_CHARACTER
+from clusckpt.files.syntax.source_text import REPLACEMENT_CHARACTER
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.logs.collector import LogCollector, parse_export_time, written_date
 from clusckpt.importers.logs.decoding import as_text, numbered_lines

@@ -10,7 +10,6 @@ import re
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from clusckpt.files.messages import cut
 from clusckpt.importers.logs.collector import (
     LogCollector,
     first_time_in,
@@ -25,6 +24,7 @@ from clusckpt.importers.logs.events import (
     collect_message,
 )
 from clusckpt.importers.logs.messages import messages_in, opens_message
+from clusckpt.messages import cut
 
 MAX_ENTRY_LINES: Final = 200
 """The maximum number of lines in an entry. Later lines are not treated as part of it."""

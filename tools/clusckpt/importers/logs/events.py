@@ -12,8 +12,8 @@ from dataclasses import asdict, dataclass, replace
 from datetime import datetime
 from typing import Final
 
-from clusckpt.files.key_checks import spelling_fault
-from clusckpt.files.source_text import REPLACEMENT_CHARACTER
+from clusckpt.files.keys.key_checks import spelling_fault
+from clusckpt.files.syntax.source_text import REPLACEMENT_CHARACTER
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.collector import AmbiguouslyDated, LogCollector
 from clusckpt.importers.logs.messages import (

@@ -13,13 +13,13 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, CheckpointList, parse_checkpoint
 from clusckpt.importers.facts import NO_KINDS, Kinds, ResourceFacts
 from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.objects import CmdletObject, text_of, texts_of
 from clusckpt.importers.powershell.outputs import ShownObjects
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt.messages import quoted
 from clusckpt_model.containers import DEFAULT_PROVIDERS, TYPE_NOT_SHOWN
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind

@@ -13,7 +13,7 @@ from typing import NoReturn
 from xml.parsers import expat
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.syntax import SURROGATE
+from clusckpt.files.syntax.tokens import SURROGATE
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.objects import LostValue, objects_in

@@ -3,7 +3,6 @@
 from contextlib import suppress
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.objects import (
     CmdletObject,
@@ -14,6 +13,7 @@ from clusckpt.importers.powershell.outputs import (
     ShownObjects,
 )
 from clusckpt.importers.reader import UnclearInput
+from clusckpt.messages import listed, quoted
 from clusckpt_model.names import Folded, fold
 
 _LOCAL = "."

@@ -15,7 +15,6 @@ from itertools import islice
 from typing import NamedTuple
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import counted, escaped, quoted
 from clusckpt.importers.backstop import is_title
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT
@@ -25,6 +24,7 @@ from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue, kind_of, missing_column
 from clusckpt.importers.powershell.outputs import CommandOutput, names_a_key
 from clusckpt.importers.reader import FileContents, Reader
+from clusckpt.messages import counted, escaped, quoted
 
 _DELIMITERS = (",", ";", "\t")
 """The comma, the semicolon that -UseCulture selects in many locales, and the tab."""

@@ -7,8 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
-from clusckpt.files.doubtful_keys import masked_container
-from clusckpt.files.messages import quoted
+from clusckpt.files.keys.doubtful_keys import masked_container
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Action, Change, Kinds
 from clusckpt.importers.powershell.syntax import (
@@ -22,6 +21,7 @@ from clusckpt.importers.powershell.syntax import (
 from clusckpt.importers.powershell.values import PLACEHOLDER, Argument, Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt.messages import quoted
 from clusckpt_model.state import CheckpointKind
 
 if TYPE_CHECKING:

@@ -12,7 +12,6 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Final
 
-from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
 from clusckpt.importers.checkpoint_list import (
     Checkpoint,
@@ -62,6 +61,7 @@ from clusckpt.importers.powershell.outputs import (
     possible_kinds,
 )
 from clusckpt.importers.reader import NoUsableData, UnclearInput, reject_if
+from clusckpt.messages import listed, quoted
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Platform
 

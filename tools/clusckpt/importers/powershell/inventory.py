@@ -4,7 +4,6 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, TypeVar
 
-from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.core_groups import CORE_GROUP_TYPES
 from clusckpt.importers.facts import (
@@ -38,6 +37,7 @@ from clusckpt.importers.powershell.outputs import (
     owned_kind,
 )
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt.messages import quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind
 

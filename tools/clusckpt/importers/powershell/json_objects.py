@@ -12,7 +12,7 @@ from typing import Final
 
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import json_tokens, parse_documents
+from clusckpt.files.syntax.json_text import json_tokens, parse_documents
 from clusckpt.importers.backstop import Backstop
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.node_registries import HASHES_PROPERTY, hashed_registries

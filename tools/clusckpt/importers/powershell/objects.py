@@ -18,9 +18,9 @@ from dataclasses import dataclass, field
 from itertools import accumulate, pairwise
 from typing import Final, Literal
 
-from clusckpt.files.key_checks import CONTROL_CHARACTER
-from clusckpt.files.messages import listed, quoted
+from clusckpt.files.keys.key_checks import CONTROL_CHARACTER
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt.messages import listed, quoted
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import DependencySets
 

@@ -17,7 +17,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from clusckpt.files.messages import escaped, listed
 from clusckpt.importers.facts import ALL_KINDS, Kinds
 from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.objects import (
@@ -27,6 +26,7 @@ from clusckpt.importers.powershell.objects import (
     kind_of,
     make_object,
 )
+from clusckpt.messages import escaped, listed
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind
 

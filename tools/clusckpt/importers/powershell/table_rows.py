@@ -6,7 +6,6 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
-from clusckpt.files.messages import quoted
 from clusckpt.importers.pasted_text import ELLIPSES
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.columns import (
@@ -21,6 +20,7 @@ from clusckpt.importers.powershell.objects import CONTINUED, WRAPPED, CmdletObje
 from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row
 from clusckpt.importers.reader import UnclearInput
+from clusckpt.messages import quoted
 
 CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (2, 3, 4)}
 CELL_GAP = re.compile(r"\S(?:  +|\|)\S")

@@ -12,7 +12,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
-from clusckpt.files.messages import quoted
 from clusckpt.importers.powershell.syntax import (
     ancestors,
     name_of,
@@ -23,6 +22,7 @@ from clusckpt.importers.powershell.syntax import (
 )
 from clusckpt.importers.powershell.variables import VARIABLE, Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
+from clusckpt.messages import quoted
 
 if TYPE_CHECKING:
     from tree_sitter import Node

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from clusckpt.files.written_keys import read_key
+from clusckpt.files.keys.written_keys import read_key
 from clusckpt.importers.facts import Action, Change, EarlyEdit, StartOrStop
 from clusckpt.importers.powershell.syntax import (
     Script,

@@ -13,7 +13,6 @@ from dataclasses import replace
 from heapq import merge
 from typing import TYPE_CHECKING
 
-from clusckpt.files.messages import quoted
 from clusckpt.importers.backstop import excerpt, mentions_checkpoint
 from clusckpt.importers.checkpoint_list import resources_after
 from clusckpt.importers.cluster_exe import cluster_exe_changes
@@ -62,6 +61,7 @@ from clusckpt.importers.scripts.other_code import (
     unparsed_lines,
 )
 from clusckpt.importers.scripts.source import Source, is_script, source_in
+from clusckpt.messages import quoted
 from clusckpt_model.names import Folded, fold
 
 if TYPE_CHECKING:

@@ -3,7 +3,7 @@
 import re
 from typing import Final, NamedTuple
 
-from clusckpt.files.source_text import decoded_text
+from clusckpt.files.syntax.source_text import decoded_text
 from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.effects import named_effects
 from clusckpt.importers.pasted_text import PROMPT, normalize_command, normalize_text

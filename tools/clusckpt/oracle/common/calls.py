@@ -1,6 +1,6 @@
 """Facts about one event or line that several stages need."""
 
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.traces.trace_line import status_number
 from clusckpt_model.buffers import read_string
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.api.status import Status

@@ -13,8 +13,8 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.files.messages import quoted
-from clusckpt.files.trace_line import has_status
+from clusckpt.files.traces.trace_line import has_status
+from clusckpt.messages import quoted
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.partial_order import ONLINE
 from clusckpt.oracle.decision.histories import GuardSearch

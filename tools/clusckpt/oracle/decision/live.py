@@ -4,7 +4,7 @@ from collections.abc import Callable
 from contextlib import nullcontext, suppress
 from dataclasses import replace
 
-from clusckpt.files.trace_line import is_extended
+from clusckpt.files.traces.trace_line import is_extended
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import OutOfWork, default_budget, work_budget

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from itertools import product
 from typing import Final
 
-from clusckpt.files.trace_line import has_status
+from clusckpt.files.traces.trace_line import has_status
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.policy import is_from_class, is_from_system
 from clusckpt.oracle.common.steps import Step

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Final
 
-from clusckpt.files.trace_line import is_extended
+from clusckpt.files.traces.trace_line import is_extended
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.common.budget import BASE_LINES, Budget, Progress, default_budget, work_budget
 from clusckpt.oracle.common.policy import Policy, is_from_system

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from msgspec import structs
 
-from clusckpt.files.messages import counted, listed, quoted
+from clusckpt.messages import counted, listed, quoted
 from clusckpt.oracle.common.budget import OutOfWork
 from clusckpt.oracle.common.policy import Policy, is_from_system
 from clusckpt.oracle.common.steps import Step

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from itertools import islice
 from typing import Final, NamedTuple
 
-from clusckpt.files.trace_line import is_refused_write
+from clusckpt.files.traces.trace_line import is_refused_write
 from clusckpt.oracle.common.calls import call_failed, input_text, may_be_pending, resource_of
 from clusckpt.oracle.doubts.runs import Resource, Run, Runs
 from clusckpt.oracle.explanation.named_roots import added_root, named_root

@@ -11,7 +11,7 @@ from functools import cached_property, partial
 from itertools import accumulate
 from operator import attrgetter
 
-from clusckpt.files.trace_line import is_refused_write
+from clusckpt.files.traces.trace_line import is_refused_write
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.preparation.capture_delay import is_query
 from clusckpt_model.logs.moments import Moment, precedes

@@ -6,7 +6,7 @@ from functools import partial
 from itertools import chain
 from typing import Final
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.explanation.arrivals import Arrivals
 from clusckpt.oracle.explanation.checkpoint_roots import CheckpointRoots

@@ -17,7 +17,7 @@ from functools import cache
 from math import inf
 from typing import Final, NamedTuple
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.oracle.blame.seen_trees import SeenTrees
 from clusckpt.oracle.common.calls import call_failed, may_be_pending
 from clusckpt.oracle.explanation.written_data import written_slot

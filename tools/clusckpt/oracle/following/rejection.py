@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.traces.trace_line import status_number
 from clusckpt.oracle.common.candidates import Candidate, changes_at
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.key_differences import comparable

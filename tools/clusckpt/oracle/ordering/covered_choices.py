@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from itertools import pairwise
 from typing import Final, NamedTuple
 
-from clusckpt.files.hive_prefixes import HIVE
+from clusckpt.files.keys.hive_prefixes import HIVE
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt_model.key_filters import effective_excludes, fold_paths
 from clusckpt_model.logs.cluster import (

@@ -6,7 +6,7 @@ from typing import Final, Self
 
 from msgspec import structs
 
-from clusckpt.files.trace_line import is_extended
+from clusckpt.files.traces.trace_line import is_extended
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.refused_writes import without_refused_write
 from clusckpt.oracle.preparation.whole_keys import with_whole_keys

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
-from clusckpt.files.trace_line import is_extended, is_refused_write
+from clusckpt.files.traces.trace_line import is_extended, is_refused_write
 from clusckpt.oracle.common.policy import is_from_system
 from clusckpt_spec.formats.events import Observe
 from clusckpt_spec.formats.trace import Header, TraceLine

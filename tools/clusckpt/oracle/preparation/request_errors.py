@@ -23,7 +23,7 @@ from typing import Final, Literal, NamedTuple
 
 from msgspec.structs import replace
 
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.traces.trace_line import status_number
 from clusckpt.oracle.preparation.request_results import (
     failure_on_target,
     is_followed_by_change,

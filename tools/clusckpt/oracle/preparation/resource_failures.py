@@ -11,7 +11,7 @@ from itertools import chain, islice, pairwise
 
 import msgspec
 
-from clusckpt.files.trace_line import has_status
+from clusckpt.files.traces.trace_line import has_status
 from clusckpt.oracle.common.calls import call_failed, is_online_trigger
 from clusckpt.oracle.verdict import Report, Violation
 from clusckpt_model.names import fold

@@ -13,7 +13,7 @@ from importlib import resources
 from importlib.resources.abc import Traversable
 from typing import Any, Final
 
-from clusckpt.files.trace_file import load_trace
+from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle import Report, VerdictKind, evidence, judge
 from clusckpt.oracle.explanation import rules_tested
 from clusckpt_model.rules import rulebook

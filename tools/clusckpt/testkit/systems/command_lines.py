@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.files.messages import escaped
+from clusckpt.messages import escaped
 from clusckpt.pages.powershell import (
     cluster_command,
     listed_checkpoints,

@@ -6,8 +6,8 @@ from typing import Final, Literal
 
 import msgspec
 
-from clusckpt.files.key_checks import key_fault, value_fault
-from clusckpt.files.messages import listed
+from clusckpt.files.keys.key_checks import key_fault, value_fault
+from clusckpt.messages import listed
 from clusckpt.pages.powershell import cmdlet, listed_checkpoints, quoted_for_powershell
 from clusckpt.testkit.systems.prompts import Check
 from clusckpt.testkit.systems.reg_query import (

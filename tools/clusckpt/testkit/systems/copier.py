@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Mapping
 from contextlib import redirect_stdout
 from typing import Any
 
-from clusckpt.files.line_notations import PythonValue, plain_value
+from clusckpt.files.traces.line_notations import PythonValue, plain_value
 from clusckpt.testkit.exclusions import (
     Exclusion,
     as_list,

@@ -6,7 +6,7 @@ from itertools import takewhile
 from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import did_you_mean, invalid_argument, listed, quoted
+from clusckpt.messages import did_you_mean, invalid_argument, listed, quoted
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Capabilities

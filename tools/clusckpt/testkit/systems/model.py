@@ -5,9 +5,9 @@ from importlib.metadata import version
 from random import Random
 from typing import get_args
 
-from clusckpt.files.locations import LocatedFault, format_location
-from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.syntax.locations import LocatedFault, format_location
+from clusckpt.files.traces.trace_checks import ClusterNames, event_faults, header_faults
+from clusckpt.files.traces.trace_line import CALLS
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_model.buffers import Listing

@@ -8,16 +8,16 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from clusckpt.files.key_checks import bytes_fault
-from clusckpt.files.locations import LocatedFault, format_location
-from clusckpt.files.messages import (
+from clusckpt.files.keys.key_checks import bytes_fault
+from clusckpt.files.syntax.locations import LocatedFault, format_location
+from clusckpt.files.traces.trace_checks import ClusterNames, observation_faults
+from clusckpt.messages import (
     MAX_ADAPTER_CHARACTERS,
     cut,
     did_you_mean,
     format_value,
     quoted,
 )
-from clusckpt.files.trace_checks import ClusterNames, observation_faults
 from clusckpt.testkit.systems.adapter_process import AdapterProcess, EndOfLines
 from clusckpt.testkit.systems.launch_errors import not_started
 from clusckpt.testkit.systems.responses import InvalidResult, decode_result, why_not_a_response

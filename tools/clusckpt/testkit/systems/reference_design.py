@@ -5,12 +5,12 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
-from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.key_checks import KnownNames, reference_faults
-from clusckpt.files.locations import PythonCall
-from clusckpt.files.messages import describe, listed
-from clusckpt.files.written_keys import read_key
+from clusckpt.files.keys.key_checks import KnownNames, reference_faults
+from clusckpt.files.keys.written_keys import read_key
+from clusckpt.files.syntax.conversion import plain, to_struct
+from clusckpt.files.syntax.locations import PythonCall
+from clusckpt.messages import describe, listed
 from clusckpt.testkit.systems.small_cluster import EXAMPLES
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import registry_checkpoint

@@ -7,8 +7,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.files.key_checks import value_fault
-from clusckpt.files.messages import quoted
+from clusckpt.files.keys.key_checks import value_fault
 from clusckpt.importers.hives.reg_query import (
     DEFAULT_NAMES,
     NOT_FOUND,
@@ -16,6 +15,7 @@ from clusckpt.importers.hives.reg_query import (
     VALUE_LINE,
     printed_bytes,
 )
+from clusckpt.messages import quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 

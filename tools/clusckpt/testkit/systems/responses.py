@@ -6,10 +6,10 @@ from typing import Final, Literal, TypeVar
 
 import msgspec
 
-from clusckpt.files.conversion import to_struct
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import Fault, Location, error_at, value_at
-from clusckpt.files.messages import closest, cut, format_value, quoted
+from clusckpt.files.syntax.conversion import to_struct
+from clusckpt.files.syntax.locations import Fault, Location, error_at, value_at
+from clusckpt.messages import closest, cut, format_value, quoted
 from clusckpt.testkit.systems.rpc import Response, RpcError
 from clusckpt_spec.formats.values import MIN_SIGNED_DWORD
 

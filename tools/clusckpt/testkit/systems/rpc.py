@@ -11,8 +11,8 @@ from typing import IO, Any, Final, Literal, TypeVar
 
 import msgspec
 
-from clusckpt.files.messages import cut
-from clusckpt.files.trace_line import CALLS
+from clusckpt.files.traces.trace_line import CALLS
+from clusckpt.messages import cut
 from clusckpt.testkit.systems.system import FaultKind, ListsSubkeys, SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import (
     EXCLUDES,

@@ -5,11 +5,11 @@ from dataclasses import dataclass, field, fields, replace
 from functools import cache
 from typing import Any, get_type_hints
 
-from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.line_notations import HEADER_VALUES, with_plain_values
-from clusckpt.files.locations import FileLine
-from clusckpt.files.messages import did_you_mean, quoted
+from clusckpt.files.syntax.conversion import plain, to_struct
+from clusckpt.files.syntax.locations import FileLine
+from clusckpt.files.traces.line_notations import HEADER_VALUES, with_plain_values
+from clusckpt.messages import did_you_mean, quoted
 from clusckpt.oracle.api import checked_header
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

@@ -15,13 +15,13 @@ from typing import Final, NamedTuple
 from clusckpt.design.repairs.repair import OWNERS_REFUSED, cautions
 from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.files.documents import is_json
-from clusckpt.files.json_text import json_tokens
-from clusckpt.files.locations import scalars
-from clusckpt.files.messages import escaped, listed
-from clusckpt.files.source_text import has_bad_bytes, read_source
-from clusckpt.files.syntax import Token
-from clusckpt.files.written_keys import read_key
-from clusckpt.files.yaml_text import yaml_tokens
+from clusckpt.files.keys.written_keys import read_key
+from clusckpt.files.syntax.json_text import json_tokens
+from clusckpt.files.syntax.locations import scalars
+from clusckpt.files.syntax.source_text import has_bad_bytes, read_source
+from clusckpt.files.syntax.tokens import Token
+from clusckpt.files.syntax.yaml_text import yaml_tokens
+from clusckpt.messages import escaped, listed
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 from clusckpt_spec.formats.review import Repair, ReviewDocument

@@ -20,7 +20,7 @@ from clusckpt.design.review.difference_text import (
     standing,
 )
 from clusckpt.design.review.formats.summary import SYMBOLS, kind_of
-from clusckpt.files.messages import escaped, shortened
+from clusckpt.messages import escaped, shortened
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Finding, ReviewDocument

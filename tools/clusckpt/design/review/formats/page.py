@@ -45,8 +45,8 @@ from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
 from clusckpt.design.review.formats.svg import picture_of
 from clusckpt.design.review.placements import Placements
 from clusckpt.design.review.text import PREFERENCE_NOTE, failure_row
-from clusckpt.files.messages import escaped
-from clusckpt.files.trace_file import parse_trace
+from clusckpt.files.traces.trace_file import parse_trace
+from clusckpt.messages import escaped
 from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, Figure, figure
 from clusckpt.pages.html_frame import PAGE_STYLES, render_template, report_date

@@ -28,8 +28,8 @@ from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.design.review.report import NOT_DECIDED, Review
 from clusckpt.design.review.sources import computer_names
 from clusckpt.design.review.versions import Versions
-from clusckpt.files.messages import escaped
 from clusckpt.importers.pasted_text import is_printable
+from clusckpt.messages import escaped
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
 BYTE_ORDER_MARK: Final = "\ufeff"

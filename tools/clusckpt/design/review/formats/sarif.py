@@ -33,7 +33,7 @@ from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PEN
 from clusckpt.design.review.findings import fingerprint_of
 from clusckpt.design.review.origins import CheckpointId, Origin
 from clusckpt.design.review.text_layout import visible_items
-from clusckpt.files.messages import counted, shortened
+from clusckpt.messages import counted, shortened
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.review import (
     Advice,

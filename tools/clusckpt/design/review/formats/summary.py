@@ -20,7 +20,7 @@ from clusckpt.design.review.difference_text import (
     standing,
 )
 from clusckpt.design.review.evidence import alerts
-from clusckpt.files.messages import counted, shortened
+from clusckpt.messages import counted, shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
 
 Verdict = Severity | Literal["warning", "undecided", "accepted", "holds"]

@@ -8,7 +8,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
+from clusckpt.files.traces.trace_line import SUCCESS_OR_OMITTED
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.verdict import Violation
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.files.trace_checks import (
+from clusckpt.files.traces.trace_checks import (
     ClusterNames,
     event_faults,
     header_faults,

@@ -20,7 +20,7 @@ from itertools import product as cartesian_product
 
 from msgspec import structs
 
-from clusckpt.files.trace_line import has_status
+from clusckpt.files.traces.trace_line import has_status
 from clusckpt.oracle.common.budget import spend
 from clusckpt.oracle.common.candidates import NoLikelyState
 from clusckpt.oracle.following.bounds.one_value import Alternatives, OneValue

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.files.trace_line import has_status, status_number
+from clusckpt.files.traces.trace_line import has_status, status_number
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.candidates import Candidate, apply_event, closure
 from clusckpt.oracle.common.partial_order import observed_online

@@ -19,7 +19,7 @@ from functools import partial
 from operator import attrgetter
 from typing import Final
 
-from clusckpt.files.trace_line import SUCCESS_OR_OMITTED
+from clusckpt.files.traces.trace_line import SUCCESS_OR_OMITTED
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.factored.cell import CellStates, place_of, valid_value
 from clusckpt.oracle.following.factored.component import Component

@@ -12,7 +12,7 @@ line that shows SQL online also shows Disk online, unless Disk may have failed i
 from copy import copy
 from graphlib import TopologicalSorter
 
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.traces.trace_line import status_number
 from clusckpt.oracle.common.calls import resource_of
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook

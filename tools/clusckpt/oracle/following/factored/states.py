@@ -14,7 +14,7 @@ from typing import Final
 from msgspec import structs
 from rpds import HashTrieMap
 
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.traces.trace_line import status_number
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.partial_order import observed_online

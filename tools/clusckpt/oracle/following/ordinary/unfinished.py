@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.files.trace_line import status_number
+from clusckpt.files.traces.trace_line import status_number
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED

@@ -11,8 +11,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.files.trace_checks import ClusterNames, event_faults
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_checks import ClusterNames, event_faults
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.oracle.blame import REFUSED_WITH
 from clusckpt.oracle.following import UNDECIDED_ERRORS, FactoredFollower
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun

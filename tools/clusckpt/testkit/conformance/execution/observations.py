@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from clusckpt.files.hive_prefixes import HIVE
+from clusckpt.files.keys.hive_prefixes import HIVE
 from clusckpt.oracle.common import TooManyCandidates
 from clusckpt.oracle.following import apply_line
 from clusckpt.testkit.conformance.execution.checked_run import CheckedRun

@@ -6,7 +6,7 @@ Only a capture or a restore can have put it there, so a wrong one would have cha
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt_model.names import Folded, FoldedPath, fold
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.testkit.systems.methods import method_of
 from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
 from clusckpt_spec.formats import events

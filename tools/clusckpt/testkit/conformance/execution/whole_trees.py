@@ -10,8 +10,8 @@ from typing import Final, NamedTuple, NoReturn, TypeVar
 
 from msgspec.structs import replace
 
-from clusckpt.files.key_checks import CONTROL_CHARACTER
-from clusckpt.files.messages import quoted
+from clusckpt.files.keys.key_checks import CONTROL_CHARACTER
+from clusckpt.messages import quoted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
 from clusckpt_model.registry import MAX_KEY_NAME_LENGTH

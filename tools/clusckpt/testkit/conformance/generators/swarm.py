@@ -13,7 +13,7 @@ from itertools import combinations, count
 from random import Random
 from typing import Final
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.execution.transfers import transfers
 from clusckpt.testkit.conformance.execution.walk_state import Block

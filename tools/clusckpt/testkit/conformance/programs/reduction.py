@@ -20,7 +20,7 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import astuple, replace
 
-from clusckpt.files.trace_checks import header_faults
+from clusckpt.files.traces.trace_checks import header_faults
 from clusckpt.oracle.explanation import minimal_subsequence, simpler_starts
 from clusckpt.pages.abbreviation import counted_runs
 from clusckpt.testkit.conformance.programs.alphabets import is_key_name, is_value_name

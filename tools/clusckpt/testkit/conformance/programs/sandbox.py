@@ -14,8 +14,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.hive_prefixes import without_hive
-from clusckpt.files.messages import quoted
+from clusckpt.files.keys.hive_prefixes import without_hive
+from clusckpt.messages import quoted
 from clusckpt.testkit.conformance.programs.program import TEST_KEYS, Program
 from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt_model.buffers import read_string

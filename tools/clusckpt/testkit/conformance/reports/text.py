@@ -8,7 +8,7 @@ from itertools import groupby, islice
 
 from msgspec.structs import replace
 
-from clusckpt.files.messages import counted, escaped
+from clusckpt.messages import counted, escaped
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.pages.causes import CauseText
 from clusckpt.pages.console import PLAIN_WIDTH, wrapped

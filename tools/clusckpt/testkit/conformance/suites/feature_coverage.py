@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from itertools import combinations, product
 from typing import Final
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.testkit.conformance.execution.transfers import Transfer, transfers
 from clusckpt.testkit.conformance.execution.walk_state import KnownCluster
 from clusckpt.testkit.conformance.programs.program import Program

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 
-from clusckpt.files.trace_line import has_succeeded
+from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Capabilities

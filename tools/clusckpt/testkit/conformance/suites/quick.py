@@ -17,12 +17,12 @@ from msgspec.structs import replace
 
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import did_you_mean, quoted
-from clusckpt.files.secondary_output import secondary_output
-from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt.files.traces.trace_file import dump_trace, parse_trace
+from clusckpt.messages import did_you_mean, quoted
 from clusckpt.oracle.common import with_choice
 from clusckpt.pages.causes import CanRecord
 from clusckpt.pages.counterexample import counterexample_lines, first_sentence
+from clusckpt.secondary_output import secondary_output
 from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program

@@ -13,7 +13,7 @@ from typing import Final
 import msgspec
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.suites.quick_cases import EARLIER_SUITES, SUITE, Case
 from clusckpt_spec.formats.adapter import Capabilities

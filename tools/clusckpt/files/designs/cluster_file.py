@@ -7,18 +7,18 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from clusckpt.files.cluster_checks import cluster_faults
-from clusckpt.files.conversion import to_struct
-from clusckpt.files.design_examples import COMPLETE_DESIGN, WithExamples
-from clusckpt.files.design_shorthand import KEY_LISTS, expanded
+from clusckpt.files.designs.cluster_checks import cluster_faults
+from clusckpt.files.designs.design_examples import COMPLETE_DESIGN, WithExamples
+from clusckpt.files.designs.design_shorthand import KEY_LISTS, expanded
+from clusckpt.files.designs.unquoted_keys import source_doubts
 from clusckpt.files.documents import Document, load_document
-from clusckpt.files.doubtful_keys import SourceDoubt
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import Fault, Location, Source
-from clusckpt.files.messages import escaped, format_value, quoted
-from clusckpt.files.source_text import reject_lost_characters
-from clusckpt.files.unquoted_keys import source_doubts
-from clusckpt.files.written_keys import are_plain, read_key
+from clusckpt.files.keys.doubtful_keys import SourceDoubt
+from clusckpt.files.keys.written_keys import are_plain, read_key
+from clusckpt.files.syntax.conversion import to_struct
+from clusckpt.files.syntax.locations import Fault, Location, Source
+from clusckpt.files.syntax.source_text import reject_lost_characters
+from clusckpt.messages import escaped, format_value, quoted
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource
 
 
@@ -76,7 +76,7 @@ def parse_cluster(content: object, source: Source) -> Cluster:
     Raises:
         UnusableInput: The data is not a valid design.
 
-    >>> from clusckpt.files.locations import FileLine
+    >>> from clusckpt.files.syntax.locations import FileLine
     >>> plain = {"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}
     >>> parse_cluster(plain, FileLine("a.json")).nodes
     ('N1',)

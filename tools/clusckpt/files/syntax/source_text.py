@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import cast
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.syntax import SURROGATE
+from clusckpt.files.syntax.tokens import SURROGATE
 
 FILE_LIMIT = 256 * 1024 * 1024
 """The maximum size in bytes of a file that is read at once."""

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Self
 
-from clusckpt.files.cluster_checks import cluster_faults
-from clusckpt.files.key_checks import (
+from clusckpt.files.designs.cluster_checks import cluster_faults
+from clusckpt.files.keys.key_checks import (
     KnownNames,
     bytes_fault,
     container_fault,
@@ -25,8 +25,8 @@ from clusckpt.files.key_checks import (
     value_fault,
     value_name_fault,
 )
-from clusckpt.files.locations import Fault, LocatedFault
-from clusckpt.files.messages import did_you_mean, listed, quoted
+from clusckpt.files.syntax.locations import Fault, LocatedFault
+from clusckpt.messages import did_you_mean, listed, quoted
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label

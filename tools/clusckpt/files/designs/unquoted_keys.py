@@ -14,13 +14,13 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import Final, NamedTuple
 
-from clusckpt.files.design_shorthand import KEY_LISTS, items_at
+from clusckpt.files.designs.design_shorthand import KEY_LISTS, items_at
 from clusckpt.files.documents import Document, is_json
-from clusckpt.files.doubtful_keys import SourceDoubt, doubt_about, is_rooted, looks_rooted
-from clusckpt.files.locations import Location, scalars, value_at
-from clusckpt.files.syntax import Token
-from clusckpt.files.written_keys import read_key
-from clusckpt.files.yaml_text import yaml_tokens
+from clusckpt.files.keys.doubtful_keys import SourceDoubt, doubt_about, is_rooted, looks_rooted
+from clusckpt.files.keys.written_keys import read_key
+from clusckpt.files.syntax.locations import Location, scalars, value_at
+from clusckpt.files.syntax.tokens import Token
+from clusckpt.files.syntax.yaml_text import yaml_tokens
 from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats.cluster import View
 

@@ -14,28 +14,28 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.files.call_pairs import HalfLine, joined_calls
-from clusckpt.files.cluster_file import check_format
-from clusckpt.files.conversion import to_struct
-from clusckpt.files.cut_json import CutObject
-from clusckpt.files.design_shorthand import expanded
+from clusckpt.files.designs.cluster_file import check_format
+from clusckpt.files.designs.design_shorthand import expanded
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.hive_prefixes import (
+from clusckpt.files.keys.hive_prefixes import (
     header_without_hives,
 )
-from clusckpt.files.line_notations import HEADER_VALUES, with_plain_values
-from clusckpt.files.locations import Fault, FileLine
-from clusckpt.files.source_text import (
+from clusckpt.files.syntax.conversion import to_struct
+from clusckpt.files.syntax.cut_json import CutObject
+from clusckpt.files.syntax.locations import Fault, FileLine
+from clusckpt.files.syntax.source_text import (
     REPLACEMENT_CHARACTER,
     empty_file_error,
     is_comment,
     text_lines,
 )
-from clusckpt.files.trace_checks import (
+from clusckpt.files.traces.call_pairs import HalfLine, joined_calls
+from clusckpt.files.traces.line_notations import HEADER_VALUES, with_plain_values
+from clusckpt.files.traces.trace_checks import (
     ClusterNames,
     header_faults,
 )
-from clusckpt.files.trace_line import (
+from clusckpt.files.traces.trace_line import (
     JSON_ARRAY,
     CachingLineParser,
     parse_object,

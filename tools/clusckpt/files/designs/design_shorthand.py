@@ -4,8 +4,8 @@ import re
 from copy import deepcopy
 from typing import Final
 
-from clusckpt.files.locations import Fault, Location, Source, value_at
-from clusckpt.files.messages import invalid, quoted
+from clusckpt.files.syntax.locations import Fault, Location, Source, value_at
+from clusckpt.messages import invalid, quoted
 
 KEY_LISTS: Final = ("registry_checkpoints", "required_keys")
 
@@ -21,7 +21,7 @@ def expanded(content: object, source: Source) -> object:
     Raises:
         UnusableInput: A string looks like a mistyped object, or a name is not read as a string.
 
-    >>> from clusckpt.files.locations import FileLine
+    >>> from clusckpt.files.syntax.locations import FileLine
     >>> expanded({"groups": ["G1"]}, FileLine("a.yaml"))
     {'groups': [{'name': 'G1'}]}
     """

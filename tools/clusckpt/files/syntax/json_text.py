@@ -10,8 +10,7 @@ import re
 from collections.abc import Iterator
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import quoted
-from clusckpt.files.syntax import (
+from clusckpt.files.syntax.tokens import (
     DEPTH_LIMIT,
     MAX_NUMBER_LENGTH,
     Scalar,
@@ -24,6 +23,7 @@ from clusckpt.files.syntax import (
     is_too_deep,
     number_error,
 )
+from clusckpt.messages import quoted
 
 COMMA_LIMIT = 5_000_000
 """The maximum number of commas in a document. With the depth limit, it bounds the value count."""

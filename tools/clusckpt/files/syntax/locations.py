@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from typing import NamedTuple, Protocol, cast
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import cut, invalid, invalid_argument
-from clusckpt.files.syntax import Scalar, Token
+from clusckpt.files.syntax.tokens import Scalar, Token
+from clusckpt.messages import cut, invalid, invalid_argument
 
 Location = tuple[str | int, ...]
 """The path from the top of a document to a value: field names and zero-based list indexes."""
@@ -165,7 +165,7 @@ def line_at(tokens: Iterable[Token], location: Location) -> int | None:
 def scalars(tokens: Iterable[Token]) -> Iterator[tuple[Location, Token]]:
     r"""Yield every scalar of a document with its location, in order.
 
-    >>> from clusckpt.files.yaml_text import yaml_tokens
+    >>> from clusckpt.files.syntax.yaml_text import yaml_tokens
     >>> for location, step in scalars(yaml_tokens("nodes:\n- N1\n- N2\n", "a.yaml")):
     ...     print(location, step.line, step.value)
     ('nodes', 0) 2 N1

@@ -10,8 +10,7 @@ from collections.abc import Iterator
 import yaml
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import cut, quoted
-from clusckpt.files.syntax import (
+from clusckpt.files.syntax.tokens import (
     MAX_NUMBER_LENGTH,
     Scalar,
     Token,
@@ -21,6 +20,7 @@ from clusckpt.files.syntax import (
     depth_error,
     number_error,
 )
+from clusckpt.messages import cut, quoted
 
 VALUE_LIMIT = 1_000_000
 """The maximum number of values in a YAML document. Parsing more would be too slow."""

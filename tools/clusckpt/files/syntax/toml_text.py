@@ -10,16 +10,16 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import Fault, Location, error_at
-from clusckpt.files.messages import cut
-from clusckpt.files.source_text import (
+from clusckpt.files.syntax.locations import Fault, Location, error_at
+from clusckpt.files.syntax.source_text import (
     blaming_encoding,
     decoded_text,
     has_bad_bytes,
     read_source,
     reject_lost_characters,
 )
-from clusckpt.files.syntax import DEPTH_LIMIT
+from clusckpt.files.syntax.tokens import DEPTH_LIMIT
+from clusckpt.messages import cut
 
 TEXT_LIMIT = 64 * 1024
 """The maximum number of characters in a TOML document."""

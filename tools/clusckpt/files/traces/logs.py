@@ -14,21 +14,20 @@ from typing import Final, Literal
 
 from msgspec.structs import replace
 
-from clusckpt.files.call_pairs import cut_half, joined_calls
-from clusckpt.files.cut_json import cut_object, object_in, split_glued
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import FileLine
-from clusckpt.files.logger_fields import is_other_message, logger_mistake
-from clusckpt.files.messages import counted
-from clusckpt.files.source_text import (
+from clusckpt.files.syntax.cut_json import cut_object, object_in, split_glued
+from clusckpt.files.syntax.locations import FileLine
+from clusckpt.files.syntax.source_text import (
     STANDARD_INPUT,
     TruncatedGzip,
     check_line,
     empty_file_error,
     text_lines,
 )
-from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_file import (
+from clusckpt.files.traces.call_pairs import cut_half, joined_calls
+from clusckpt.files.traces.logger_fields import is_other_message, logger_mistake
+from clusckpt.files.traces.trace_checks import ClusterNames
+from clusckpt.files.traces.trace_file import (
     MAY_BE_EXTENDED,
     CutLine,
     TraceFile,
@@ -36,7 +35,8 @@ from clusckpt.files.trace_file import (
     parse_header,
     streamed_trace,
 )
-from clusckpt.files.trace_line import CachingLineParser
+from clusckpt.files.traces.trace_line import CachingLineParser
+from clusckpt.messages import counted
 from clusckpt_spec.formats.check import LogFile, LogWarning
 from clusckpt_spec.formats.events import Started
 from clusckpt_spec.formats.trace import Header, TraceLine

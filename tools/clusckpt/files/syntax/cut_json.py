@@ -6,7 +6,7 @@ from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import parse_json
+from clusckpt.files.syntax.json_text import parse_json
 
 _TOKEN: Final = re.compile(r'"(?:[^"\\]++|\\.?)*+(?P<closed>")?|[][{}:,]|[^][{}:,"\s]++')
 _REVERSED_TOKEN: Final = re.compile(r'"(?:[^"]++|"(?=\\))*+"|[{}]')

@@ -6,7 +6,7 @@ Each check yields its faults in document order, and the reader reports the first
 from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 
-from clusckpt.files.key_checks import (
+from clusckpt.files.keys.key_checks import (
     VALID_KEY,
     KnownNames,
     crypto_fault,
@@ -14,8 +14,8 @@ from clusckpt.files.key_checks import (
     invalid_name_faults,
     key_fault,
 )
-from clusckpt.files.locations import Fault, LocatedFault, Location
-from clusckpt.files.messages import listed, quoted
+from clusckpt.files.syntax.locations import Fault, LocatedFault, Location
+from clusckpt.messages import listed, quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
 

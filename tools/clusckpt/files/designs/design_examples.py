@@ -4,9 +4,9 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.files.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import Fault, Location, Source
+from clusckpt.files.syntax.conversion import SEE_FORMAT_DOCS
+from clusckpt.files.syntax.locations import Fault, Location, Source
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 
 _KEY: Final = r"key: Software\Acme"

@@ -16,7 +16,7 @@ from types import TracebackType
 from typing import Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import cut, escaped
+from clusckpt.messages import cut, escaped
 
 TRACEBACK_VARIABLE: Final = "CLUSCKPT_TRACEBACK"
 """The environment variable that turns on tracebacks for internal errors."""

@@ -12,8 +12,15 @@ from typing import Final, TypeVar, cast
 
 import msgspec
 
-from clusckpt.files.locations import Fault, LocatedFault, Location, PythonCall, Source, value_at
-from clusckpt.files.messages import did_you_mean, invalid, invalid_argument, listed, quoted
+from clusckpt.files.syntax.locations import (
+    Fault,
+    LocatedFault,
+    Location,
+    PythonCall,
+    Source,
+    value_at,
+)
+from clusckpt.messages import did_you_mean, invalid, invalid_argument, listed, quoted
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import RawValue
 
@@ -136,7 +143,7 @@ def to_struct(content: object, kind: type[Structure], source: Source) -> Structu
         UnusableInput: The data does not match the structure.
 
     >>> from clusckpt_spec.formats.cluster import Group
-    >>> from clusckpt.files.locations import FileLine
+    >>> from clusckpt.files.syntax.locations import FileLine
     >>> to_struct({"name": "G"}, Group, FileLine("a.json"))
     Group(name='G', owner=None, preferred_owners=())
     """
@@ -153,7 +160,7 @@ def plain(value: object, source: Source) -> object:
     Raises:
         UnusableInput: A value cannot be serialized.
 
-    >>> from clusckpt.files.locations import FileLine
+    >>> from clusckpt.files.syntax.locations import FileLine
     >>> from clusckpt_spec.formats.cluster import Group
     >>> plain([Group("G", owner="N1")], FileLine("a"))
     [{'name': 'G', 'owner': 'N1'}]

@@ -13,16 +13,18 @@ from typing import Any, Final, Literal, get_args
 
 import msgspec
 
-from clusckpt.files.call_aliases import event_of_cmdlet, suggest_events
-from clusckpt.files.call_pairs import PAIRING_FIELDS, half_line, pop_pairing
-from clusckpt.files.conversion import SEE_FORMAT_DOCS, to_struct
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.hive_prefixes import (
+from clusckpt.files.keys.hive_prefixes import (
     event_without_hive,
     observation_without_hives,
 )
-from clusckpt.files.json_text import parse_json
-from clusckpt.files.line_notations import (
+from clusckpt.files.syntax.conversion import SEE_FORMAT_DOCS, to_struct
+from clusckpt.files.syntax.json_text import parse_json
+from clusckpt.files.syntax.locations import Fault, FileLine
+from clusckpt.files.syntax.source_text import LOST_CHARACTER, REPLACEMENT_CHARACTER, encoding_error
+from clusckpt.files.traces.call_aliases import event_of_cmdlet, suggest_events
+from clusckpt.files.traces.call_pairs import PAIRING_FIELDS, half_line, pop_pairing
+from clusckpt.files.traces.line_notations import (
     LINE_VALUES,
     MIN_MILLISECONDS,
     in_seconds,
@@ -30,16 +32,14 @@ from clusckpt.files.line_notations import (
     with_plain_values,
     with_state_labels,
 )
-from clusckpt.files.locations import Fault, FileLine
-from clusckpt.files.logger_fields import required_beside, without_logger_fields
-from clusckpt.files.messages import did_you_mean, format_value, invalid, quoted
-from clusckpt.files.source_text import LOST_CHARACTER, REPLACEMENT_CHARACTER, encoding_error
-from clusckpt.files.trace_checks import (
+from clusckpt.files.traces.logger_fields import required_beside, without_logger_fields
+from clusckpt.files.traces.trace_checks import (
     ClusterNames,
     event_faults,
     length_faults,
     observation_faults,
 )
+from clusckpt.messages import did_you_mean, format_value, invalid, quoted
 from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_model.registry import content_fits_everywhere, value_of
 from clusckpt_spec.api.status import OUTSIDE_ERRORS, Status

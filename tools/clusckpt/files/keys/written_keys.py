@@ -10,9 +10,9 @@ from collections.abc import Iterable
 from string import ascii_letters, digits
 from typing import Final, NamedTuple
 
-from clusckpt.files.key_checks import key_fault
-from clusckpt.files.locations import Fault
-from clusckpt.files.messages import quoted
+from clusckpt.files.keys.key_checks import key_fault
+from clusckpt.files.syntax.locations import Fault
+from clusckpt.messages import quoted
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 

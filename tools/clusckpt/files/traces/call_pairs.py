@@ -7,10 +7,10 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
-from clusckpt.files.conversion import to_struct
-from clusckpt.files.cut_json import CutObject
-from clusckpt.files.locations import Fault, FileLine
-from clusckpt.files.messages import escaped, format_value
+from clusckpt.files.syntax.conversion import to_struct
+from clusckpt.files.syntax.cut_json import CutObject
+from clusckpt.files.syntax.locations import Fault, FileLine
+from clusckpt.messages import escaped, format_value
 from clusckpt_spec.formats.events import RunEvent, Started, TraceOnly
 from clusckpt_spec.formats.trace import UNKNOWN, Pairing, TraceLine
 
