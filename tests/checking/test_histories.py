@@ -10,8 +10,8 @@ import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import dump_trace, parse_trace
 from clusckpt.oracle.preparation.history import History
-from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
+from clusckpt.reporting.diagram_builder import build_diagram
 from clusckpt_spec.formats import events
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import run

@@ -9,7 +9,7 @@ import pytest
 
 from clusckpt.cli.app import SUMMARIES, TASKS
 from clusckpt.cli.output import write_verbatim
-from clusckpt.pages.console import PlainConsole
+from clusckpt.reporting.console import PlainConsole
 from tests.support.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))

@@ -51,7 +51,7 @@ CASES = [
     (EXPLAIN, "explain.answer._repair", 0, "text json"),
     ((*EXPLAIN, *STORED), "cli.explain.stored_copy_as_reg", 2, "text json"),
     (CONFORM, "testkit.conformance.programs.reduction._with_fewer_calls", 1, "text json junit"),
-    (CONFORM, "pages.counterexample.describe_event", 1, "json"),
+    (CONFORM, "reporting.counterexample.describe_event", 1, "json"),
     (ARTIFACTS, "testkit.conformance.reports.artifacts.replay_script", 1, "json"),
     (QUICK, "testkit.conformance.suites.quick.session_header", 2, "text json junit"),
     ((*QUERIES, "--steps", "2"), "cli.prove.dump_trace", 1, "text json"),
@@ -156,7 +156,8 @@ def test_prove_reports_failed_certificates(monkeypatch, form):
 
 
 @pytest.mark.parametrize(
-    "target", ["pages.counterexample.describe_event", "pytest_plugin.oracle.CheckpointOracle.text"]
+    "target",
+    ["reporting.counterexample.describe_event", "pytest_plugin.oracle.CheckpointOracle.text"],
 )
 def test_the_plugin_reports_the_error(monkeypatch, pytester, target):
     """It appears in the report of the failed test and in JUnit XML, even without capture."""

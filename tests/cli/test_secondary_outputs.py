@@ -150,7 +150,7 @@ def test_proofs_continue_after_a_certificate_fails(monkeypatch):
 
 def test_the_plugin_reports_a_violation_without_its_steps(monkeypatch, capsys):
     """The test still fails with the rule."""
-    _break(monkeypatch, "clusckpt.pages.counterexample.describe_event")
+    _break(monkeypatch, "clusckpt.reporting.counterexample.describe_event")
     oracle = CheckpointOracle([MSCS_PAGE])
     oracle.begin(SmallCluster())
 

@@ -74,7 +74,7 @@ TOOLS_LAYERS = (
     "secondary_output",
     "importers",
     "oracle",
-    "pages",
+    "reporting",
     "design",
     "explain",
     "testkit",

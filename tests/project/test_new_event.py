@@ -18,8 +18,8 @@ from clusckpt.oracle.following.factored.outline import Outline
 from clusckpt.oracle.following.factored.reach import affected_cells
 from clusckpt.oracle.following.factored.routing import Router
 from clusckpt.oracle.following.impossible import TraceFacts
-from clusckpt.pages.descriptions import describe_event
-from clusckpt.pages.diagram import is_write
+from clusckpt.reporting.descriptions import describe_event
+from clusckpt.reporting.diagram import is_write
 from clusckpt.testkit.conformance.execution.tolerances import is_unspecified
 from clusckpt.testkit.systems.command_lines import command_line
 from clusckpt_model.rules import Move, rulebook

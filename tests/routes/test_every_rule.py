@@ -11,8 +11,8 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import dump_trace
-from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
+from clusckpt.reporting.seven_rules import SUBJECTS
 from clusckpt.stateful import clusters, machine
 from clusckpt.testkit.conformance.execution.calls import execute
 from clusckpt.testkit.conformance.programs.program import Program

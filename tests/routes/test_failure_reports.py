@@ -9,9 +9,9 @@ from msgspec.structs import astuple
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
-from clusckpt.pages.abbreviation import counted_runs
-from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
+from clusckpt.reporting.abbreviation import counted_runs
+from clusckpt.reporting.counterexample import counterexample_lines
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt.stateful.coverage import Coverage, take_reports
 from clusckpt.testkit.conformance.programs.program import Program

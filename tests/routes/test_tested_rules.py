@@ -6,8 +6,8 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import dump_trace
-from clusckpt.pages.seven_rules import SUBJECTS
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
+from clusckpt.reporting.seven_rules import SUBJECTS
 from clusckpt.testkit import conformance
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.readings import WINDOWS_OBSERVED

@@ -21,7 +21,7 @@ from clusckpt.checking.decision import decision_for
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision import BudgetedLines
-from clusckpt.pages.causes import CanRecord, CauseText, describe_cause
+from clusckpt.reporting.causes import CanRecord, CauseText, describe_cause
 from tests.support.planted_causes import CAUSES, PlantedRun
 from tests.support.shown_copies import FAULTS, RunWithCopies
 from tests.support.simulation.__main__ import views_of

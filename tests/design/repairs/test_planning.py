@@ -11,7 +11,7 @@ from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan, renami
 from clusckpt.design.repairs.verification import violation
 from clusckpt.design.review import ReviewInput, document_of, review_design
 from clusckpt.design.review.formats.powershell import repair_script
-from clusckpt.pages.powershell import quoted_for_powershell
+from clusckpt.reporting.powershell import quoted_for_powershell
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
 from tests.support.design.repairs.resources import resource

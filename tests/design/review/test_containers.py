@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from clusckpt.pages.powershell import cluster_command
+from clusckpt.reporting.powershell import cluster_command
 from clusckpt_spec.formats.events import ClusterResourceControl
 from tests.support.commands import run, unwrapped
 from tests.support.design.review.containers import ENHANCED, STRONG

@@ -15,8 +15,8 @@ from clusckpt.checking.line_names import with_line_names
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.blame.wording import ROWS, TreeKind
 from clusckpt.oracle.verdict import Cause, Violation
-from clusckpt.pages.causes import CauseText, describe_cause
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
+from clusckpt.reporting.causes import CauseText, describe_cause
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt_spec.formats.check import LogFile
 from clusckpt_spec.register import RuleID, rule

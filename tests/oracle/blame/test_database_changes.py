@@ -8,7 +8,7 @@ import pytest
 
 import clusckpt
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
-from clusckpt.pages.causes import describe_cause
+from clusckpt.reporting.causes import describe_cause
 from clusckpt_spec.register import RuleID
 from tests.support.oracle.database_faults import BOXES, differing_runs, record, violation_in
 from tests.support.stateful import full_replicator as bugs

@@ -3,7 +3,7 @@
 import pytest
 
 import clusckpt
-from clusckpt.pages.causes import CauseText
+from clusckpt.reporting.causes import CauseText
 from clusckpt_spec.register import RuleID, rule
 from tests.support.checking.ordinary_traces import KEY, OFFLINE, online, trace_file
 from tests.support.commands import run, unwrapped

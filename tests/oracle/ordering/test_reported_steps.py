@@ -5,7 +5,7 @@ import pytest
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.decision.passes import full_report
 from clusckpt.oracle.preparation import prepare
-from clusckpt.pages.descriptions import describe_step
+from clusckpt.reporting.descriptions import describe_step
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats import events
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from clusckpt.pages.seven_rules import SUBJECTS
+from clusckpt.reporting.seven_rules import SUBJECTS
 from tests.support.commands import run
 from tests.support.documents import DOCS
 

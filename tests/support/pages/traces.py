@@ -15,8 +15,8 @@ from clusckpt.oracle import (
     judge,
 )
 from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
-from clusckpt.pages.diagram import Diagram, DiagramStep
-from clusckpt.pages.diagram_builder import build_diagram
+from clusckpt.reporting.diagram import Diagram, DiagramStep
+from clusckpt.reporting.diagram_builder import build_diagram
 from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook, rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import (

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 
-from clusckpt.pages.powershell import literal
+from clusckpt.reporting.powershell import literal
 from tests.support.powershell.repairs import PRELUDE
 from tests.support.powershell.runspaces import run_in_runspace
 from tests.support.powershell.stale_clusters import NODES

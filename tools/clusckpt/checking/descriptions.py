@@ -5,7 +5,7 @@ from typing import Final
 
 from clusckpt.checking.line_names import describe_line, locate
 from clusckpt.oracle import WINDOWS_READINGS
-from clusckpt.pages.seven_rules import RULE_7_NOTE, SUBJECTS
+from clusckpt.reporting.seven_rules import RULE_7_NOTE, SUBJECTS
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
     CheckReport,

@@ -14,8 +14,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
 from clusckpt.oracle.explanation import VerdictBasis
 from clusckpt.oracle.verdict import Slice
-from clusckpt.pages.causes import describe_cause
-from clusckpt.pages.descriptions import describe_slice, with_time
+from clusckpt.reporting.causes import describe_cause
+from clusckpt.reporting.descriptions import describe_slice, with_time
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats import check as doc
 from clusckpt_spec.formats.trace import TraceLine

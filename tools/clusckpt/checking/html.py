@@ -13,12 +13,12 @@ from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.common import Step, default_budget, is_planned, work_budget
 from clusckpt.oracle.decision import count_checkpoints
 from clusckpt.oracle.following import follower_for
-from clusckpt.pages.causes import CauseText
-from clusckpt.pages.descriptions import describe_other_rule
-from clusckpt.pages.diagram import Diagram
-from clusckpt.pages.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
-from clusckpt.pages.figure import SCRIPT, STYLE, figure
-from clusckpt.pages.html_frame import PAGE_STYLES, render_template
+from clusckpt.reporting.causes import CauseText
+from clusckpt.reporting.descriptions import describe_other_rule
+from clusckpt.reporting.diagram import Diagram
+from clusckpt.reporting.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
+from clusckpt.reporting.figure import SCRIPT, STYLE, figure
+from clusckpt.reporting.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.check import CheckReport, ReadingReport, TraceReport
 from clusckpt_spec.formats.trace import Header, TraceLine
 

@@ -19,8 +19,8 @@ from clusckpt.checking.descriptions import (
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.checking.line_names import describe_line, for_readers, locate
 from clusckpt.messages import escaped
-from clusckpt.pages.descriptions import describe_violation
-from clusckpt.pages.junit import add, suite_text
+from clusckpt.reporting.descriptions import describe_violation
+from clusckpt.reporting.junit import add, suite_text
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 
 INCONCLUSIVE: Final = ("unspecified", "undecided")

@@ -7,7 +7,7 @@ from typing import Final
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import Violation
 from clusckpt.oracle.common import is_from_system
-from clusckpt.pages.seven_rules import SUBJECTS
+from clusckpt.reporting.seven_rules import SUBJECTS
 from clusckpt_model.logs.cluster import OFFLINE, ONLINE, PARTLY_ONLINE, STOPPING
 from clusckpt_model.names import fold
 from clusckpt_model.placement import place_groups

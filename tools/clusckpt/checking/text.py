@@ -24,9 +24,9 @@ from clusckpt.checking.descriptions import (
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.checking.line_names import describe_line, for_readers, locate
 from clusckpt.messages import escaped, shell_command
-from clusckpt.pages.causes import CauseText
-from clusckpt.pages.console import printed, wrapped
-from clusckpt.pages.descriptions import describe_other_rule
+from clusckpt.reporting.causes import CauseText
+from clusckpt.reporting.console import printed, wrapped
+from clusckpt.reporting.descriptions import describe_other_rule
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
     CheckReport,

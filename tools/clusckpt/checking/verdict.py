@@ -43,7 +43,7 @@ from clusckpt.oracle.doubts import (
 )
 from clusckpt.oracle.explanation import header_hint, writes_in_transitions
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
-from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
+from clusckpt.reporting.descriptions import RECREATED_KEY_ADVICE
 from clusckpt.secondary_output import failed_outputs, secondary_output
 from clusckpt_spec.readings import MS_CMRP, READINGS
 

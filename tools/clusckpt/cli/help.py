@@ -10,7 +10,7 @@ from typing import Any, Final
 from rich.console import Console
 from rich.text import Text
 
-from clusckpt.pages.console import without_padding
+from clusckpt.reporting.console import without_padding
 
 MAX_USAGE_WIDTH: Final = 26
 """The widest first column of a panel. At 80 columns, that leaves 48 for the descriptions."""

@@ -15,7 +15,7 @@ from typing import Final
 import hypothesis
 
 from clusckpt.messages import counted, cut, escaped
-from clusckpt.pages.seven_rules import SUBJECTS
+from clusckpt.reporting.seven_rules import SUBJECTS
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.fixed_programs import FixedPrograms
 from clusckpt.stateful.shrinking import Shrinking

@@ -17,8 +17,8 @@ from clusckpt.files.traces.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading
 from clusckpt.oracle.decision import failure_of
 from clusckpt.oracle.verdict import RuleBroken, Violation
-from clusckpt.pages.causes import CanRecord
-from clusckpt.pages.counterexample import failure_message
+from clusckpt.reporting.causes import CanRecord
+from clusckpt.reporting.counterexample import failure_message
 from clusckpt.stateful.coverage import (
     Examples,
 )

@@ -13,7 +13,7 @@ from typing import Final, get_args
 from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.messages import counted, escaped
 from clusckpt.oracle import Violation
-from clusckpt.pages.abbreviation import without_middle
+from clusckpt.reporting.abbreviation import without_middle
 from clusckpt.testkit.conformance.generators.awkward_data import ORDINARY, catalogue
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_model.names import fold, is_under

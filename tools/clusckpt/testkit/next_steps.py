@@ -7,7 +7,7 @@ import msgspec
 
 from clusckpt.oracle import Violation
 from clusckpt.oracle.doubts import Writes
-from clusckpt.pages.abbreviation import counted_runs, numbered_part
+from clusckpt.reporting.abbreviation import counted_runs, numbered_part
 from clusckpt.testkit.exclusions import ORDINARY_KEY, is_plain, kinds_of
 from clusckpt.testkit.systems.methods import arguments_of, method_of
 from clusckpt_model.names import SEPARATOR

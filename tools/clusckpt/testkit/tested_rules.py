@@ -3,7 +3,7 @@
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from clusckpt.pages.seven_rules import RULE_7_NOTE, SUBJECTS
+from clusckpt.reporting.seven_rules import RULE_7_NOTE, SUBJECTS
 from clusckpt.testkit.systems.copier import Copier
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.register import RuleID

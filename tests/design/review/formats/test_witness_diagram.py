@@ -4,7 +4,7 @@ from hypothesis import given, settings
 
 from clusckpt.design.review import ReviewInput, document_of, review_design
 from clusckpt.design.review.formats.page import witness_figure
-from clusckpt.pages.diagram import MoveKind
+from clusckpt.reporting.diagram import MoveKind
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import Cluster
 from tests.support.design.review.formats.designs import sql_server, three_findings

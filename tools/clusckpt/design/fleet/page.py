@@ -16,7 +16,7 @@ from clusckpt.design.fleet.summary import (
 )
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
 from clusckpt.messages import shell_command
-from clusckpt.pages.html_frame import PAGE_STYLES, render_template
+from clusckpt.reporting.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow, FleetSummary
 
 VERDICTS: Final = {FOUND: "violates", NOT_DECIDED: "undecided", HOLDS: "conforms"}

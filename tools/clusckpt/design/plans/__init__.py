@@ -22,7 +22,7 @@ from clusckpt.design.plans.plan import (
 from clusckpt.design.plans.powershell import render
 from clusckpt.design.plans.replay import after_captures, key_path, successors
 from clusckpt.design.plans.verifier import Failure, Goal, Property, good_copies, verify
-from clusckpt.pages.powershell import Placeholder, literal
+from clusckpt.reporting.powershell import Placeholder, literal
 
 __all__ = [
     "CopyKey",

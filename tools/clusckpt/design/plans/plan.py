@@ -5,7 +5,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from clusckpt.pages.powershell import Placeholder
+from clusckpt.reporting.powershell import Placeholder
 from clusckpt_model.names import join_path, parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import Platform, View

@@ -12,7 +12,7 @@ from clusckpt.design.plans.plan import (
     physical_key,
 )
 from clusckpt.messages import escaped
-from clusckpt.pages.powershell import Placeholder, cluster_command, cmdlet, literal
+from clusckpt.reporting.powershell import Placeholder, cluster_command, cmdlet, literal
 from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View

@@ -19,7 +19,7 @@ from clusckpt.design.plans.replay import (
     with_captures,
 )
 from clusckpt.design.plans.required import required_by
-from clusckpt.pages.powershell import Placeholder, literal
+from clusckpt.reporting.powershell import Placeholder, literal
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import FoldedPath, fold, lies_under
 from clusckpt_model.registry import RegistryKey, find

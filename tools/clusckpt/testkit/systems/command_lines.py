@@ -9,7 +9,7 @@ from typing import Any, Final
 import msgspec
 
 from clusckpt.messages import escaped
-from clusckpt.pages.powershell import (
+from clusckpt.reporting.powershell import (
     cluster_command,
     listed_checkpoints,
     literal,

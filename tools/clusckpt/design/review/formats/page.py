@@ -47,9 +47,9 @@ from clusckpt.design.review.placements import Placements
 from clusckpt.design.review.text import PREFERENCE_NOTE, failure_row
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.messages import escaped
-from clusckpt.pages.diagram_builder import build_diagram
-from clusckpt.pages.figure import SCRIPT, STYLE, Figure, figure
-from clusckpt.pages.html_frame import PAGE_STYLES, render_template, report_date
+from clusckpt.reporting.diagram_builder import build_diagram
+from clusckpt.reporting.figure import SCRIPT, STYLE, Figure, figure
+from clusckpt.reporting.html_frame import PAGE_STYLES, render_template, report_date
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource

@@ -16,8 +16,8 @@ from clusckpt.design.review.formats.design_map import (
 )
 from clusckpt.design.review.formats.summary import SYMBOLS
 from clusckpt.messages import shortened
-from clusckpt.pages.html_frame import COLOURS, render_template
-from clusckpt.pages.text_wrap import BOLD, TEXT_SIZE, wrap_name
+from clusckpt.reporting.html_frame import COLOURS, render_template
+from clusckpt.reporting.text_wrap import BOLD, TEXT_SIZE, wrap_name
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 

@@ -4,7 +4,7 @@ from itertools import chain
 from typing import Final
 from xml.etree import ElementTree as ET
 
-from clusckpt.pages.junit import add, suite_text
+from clusckpt.reporting.junit import add, suite_text
 from clusckpt.testkit.conformance.reports.text import caveats
 from clusckpt_spec.formats.conformance import CaseRecord, ConformanceReport, RuleResult
 

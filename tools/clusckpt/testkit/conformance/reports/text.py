@@ -10,9 +10,9 @@ from msgspec.structs import replace
 
 from clusckpt.messages import counted, escaped
 from clusckpt.oracle import PRODUCT_READINGS
-from clusckpt.pages.causes import CauseText
-from clusckpt.pages.console import PLAIN_WIDTH, wrapped
-from clusckpt.pages.counterexample import fitted
+from clusckpt.reporting.causes import CauseText
+from clusckpt.reporting.console import PLAIN_WIDTH, wrapped
+from clusckpt.reporting.counterexample import fitted
 from clusckpt.testkit.conformance.execution.subkeys import NOT_CHECKED
 from clusckpt.testkit.conformance.execution.whole_trees import VALUES_NOT_CHECKED
 from clusckpt.testkit.conformance.generators.histories import histories_text

@@ -20,8 +20,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import dump_trace, parse_trace
 from clusckpt.messages import did_you_mean, quoted
 from clusckpt.oracle.common import with_choice
-from clusckpt.pages.causes import CanRecord
-from clusckpt.pages.counterexample import counterexample_lines, first_sentence
+from clusckpt.reporting.causes import CanRecord
+from clusckpt.reporting.counterexample import counterexample_lines, first_sentence
 from clusckpt.secondary_output import secondary_output
 from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.generators.clusters import node_names

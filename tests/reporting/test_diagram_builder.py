@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt.pages import diagram_builder
-from clusckpt.pages.diagram import DiagramStep
-from clusckpt.pages.diagram_builder import MAX_STEPS
-from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place, Root
+from clusckpt.reporting import diagram_builder
+from clusckpt.reporting.diagram import DiagramStep
+from clusckpt.reporting.diagram_builder import MAX_STEPS
+from clusckpt.reporting.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place, Root
 from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
 from clusckpt_model.names import fold
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES

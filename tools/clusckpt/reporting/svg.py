@@ -9,10 +9,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from clusckpt.pages.diagram import Cells, Diagram, DiagramStep, DrawnMove, MoveKind
-from clusckpt.pages.layout import HEADING, NARROW_CUT, TEXT_WIDTH, Column, Lane, lanes, width
-from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place
-from clusckpt.pages.text_wrap import wrap_text
+from clusckpt.reporting.diagram import Cells, Diagram, DiagramStep, DrawnMove, MoveKind
+from clusckpt.reporting.layout import HEADING, NARROW_CUT, TEXT_WIDTH, Column, Lane, lanes, width
+from clusckpt.reporting.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place
+from clusckpt.reporting.text_wrap import wrap_text
 
 LINE: Final = 16
 """The height of a line of text."""
@@ -150,7 +150,7 @@ def chart(diagram: Diagram) -> Chart:
     """Compute the geometry of a diagram, row by row.
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
-    >>> from clusckpt.pages.diagram_builder import build_diagram
+    >>> from clusckpt.reporting.diagram_builder import build_diagram
     >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)

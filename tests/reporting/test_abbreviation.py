@@ -5,8 +5,8 @@ import re
 import pytest
 
 from clusckpt.messages import cut
-from clusckpt.pages.abbreviation import around_difference, without_middle
-from clusckpt.pages.text_wrap import wrap_text
+from clusckpt.reporting.abbreviation import around_difference, without_middle
+from clusckpt.reporting.text_wrap import wrap_text
 
 TEXT = "the application on the first node still wrote its settings after this start, at line 12"
 CUTS = {

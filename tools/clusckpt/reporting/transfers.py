@@ -16,8 +16,8 @@ from dataclasses import dataclass, field
 
 from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.oracle.common import source_of
-from clusckpt.pages.diagram import DataMove, MoveKind
-from clusckpt.pages.snapshots import NOWHERE, Place, Root
+from clusckpt.reporting.diagram import DataMove, MoveKind
+from clusckpt.reporting.snapshots import NOWHERE, Place, Root
 from clusckpt_model.names import Folded, fold, overlap
 from clusckpt_model.rules.capture import local_copy
 from clusckpt_model.rules.restore import find_blocker

@@ -19,7 +19,7 @@ import jinja2
 from clusckpt.files.errors import UnusableInput
 from clusckpt.messages import printable, quoted, shortened
 
-SHARED: Final = "pages"
+SHARED: Final = "reporting"
 """The subpackage of `clusckpt` whose templates, styles and scripts every report can use."""
 
 COLOURS: Final = "colours.css"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.pages.text_wrap import wrap_name, wrap_text
+from clusckpt.reporting.text_wrap import wrap_name, wrap_text
 
 
 @pytest.mark.parametrize("lines", [1, 2])

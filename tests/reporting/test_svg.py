@@ -1,6 +1,6 @@
 """Tests for the geometry of a diagram's columns, rows, bars and arrows."""
 
-from clusckpt.pages.svg import Chart, chart
+from clusckpt.reporting.svg import Chart, chart
 from clusckpt_spec.formats.events import AnyEvent
 from tests.support.pages.traces import CRASH, MOVE, ONLINE, diagram, trace, unrestored, write
 

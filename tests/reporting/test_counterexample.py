@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle import Violation, replay
-from clusckpt.pages.counterexample import MAX_LINES, MAX_WIDTH, counterexample_lines
+from clusckpt.reporting.counterexample import MAX_LINES, MAX_WIDTH, counterexample_lines
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import (

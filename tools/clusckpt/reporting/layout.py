@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.messages import escaped
-from clusckpt.pages.diagram import Diagram
-from clusckpt.pages.snapshots import NOWHERE, UNCERTAIN, Place, Root, first_of_name
-from clusckpt.pages.text_wrap import BOLD, wrap_name
+from clusckpt.reporting.diagram import Diagram
+from clusckpt.reporting.snapshots import NOWHERE, UNCERTAIN, Place, Root, first_of_name
+from clusckpt.reporting.text_wrap import BOLD, wrap_name
 from clusckpt_model.names import Folded
 
 TEXT_WIDTH: Final = 336
@@ -63,7 +63,7 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
     """Return one lane for each node, followed by the lane of the quorum.
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
-    >>> from clusckpt.pages.diagram_builder import build_diagram
+    >>> from clusckpt.reporting.diagram_builder import build_diagram
     >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)
@@ -104,7 +104,7 @@ def root_numbers(diagram: Diagram) -> dict[Root, int]:
     """Number the roots from 1, for use in the headings and the legend.
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
-    >>> from clusckpt.pages.diagram_builder import build_diagram
+    >>> from clusckpt.reporting.diagram_builder import build_diagram
     >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)

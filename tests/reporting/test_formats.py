@@ -4,7 +4,7 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 from clusckpt.files.traces.trace_file import dump_trace
-from clusckpt.pages.diagram_builder import MAX_STEPS
+from clusckpt.reporting.diagram_builder import MAX_STEPS
 from clusckpt_spec.formats.trace import Observation, Trace
 from tests.support.commands import run
 from tests.support.pages.traces import MOVE, ONLINE, holding, trace, unrestored, write

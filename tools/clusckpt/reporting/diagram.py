@@ -11,7 +11,7 @@ from typing import TypeGuard
 
 from clusckpt.oracle import Violation
 from clusckpt.oracle.common import Step, precedes, source_of
-from clusckpt.pages.snapshots import (
+from clusckpt.reporting.snapshots import (
     NOTHING,
     UNKNOWN,
     Blank,

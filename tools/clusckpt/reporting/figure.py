@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.messages import counted
-from clusckpt.pages.diagram import Diagram
-from clusckpt.pages.layout import root_numbers
-from clusckpt.pages.snapshots import Root
-from clusckpt.pages.svg import COLOURS, PATTERNS, Chart, chart
+from clusckpt.reporting.diagram import Diagram
+from clusckpt.reporting.layout import root_numbers
+from clusckpt.reporting.snapshots import Root
+from clusckpt.reporting.svg import COLOURS, PATTERNS, Chart, chart
 
 STYLE: Final = "diagram.css"
 SCRIPT: Final = "diagram.js"
@@ -46,7 +46,7 @@ def figure(name: str, diagram: Diagram, marked: int = 0, *, is_recorded: bool = 
     """Lay out a diagram and return it as a `Figure` whose ID is `name`.
 
     >>> from clusckpt.testkit.predictions.verdicts import bundled_trace
-    >>> from clusckpt.pages.diagram_builder import build_diagram
+    >>> from clusckpt.reporting.diagram_builder import build_diagram
     >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> figure("t1", build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)).left_out

@@ -15,8 +15,8 @@ from clusckpt.oracle.following import (
     follower_for,
 )
 from clusckpt.oracle.verdict import Mismatch, Violation
-from clusckpt.pages.descriptions import describe_duration, describe_status, describe_step
-from clusckpt.pages.diagram import (
+from clusckpt.reporting.descriptions import describe_duration, describe_status, describe_step
+from clusckpt.reporting.diagram import (
     DataMove,
     Diagram,
     DiagramStep,
@@ -25,7 +25,7 @@ from clusckpt.pages.diagram import (
     MoveKind,
     carry_forward,
 )
-from clusckpt.pages.snapshots import (
+from clusckpt.reporting.snapshots import (
     MAX_STATES,
     NOWHERE,
     UNCERTAIN,
@@ -41,7 +41,7 @@ from clusckpt.pages.snapshots import (
     scope_of,
     take_snapshot,
 )
-from clusckpt.pages.transfers import Transfers
+from clusckpt.reporting.transfers import Transfers
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, FoldedPath, lies_under

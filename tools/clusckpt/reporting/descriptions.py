@@ -12,7 +12,7 @@ from clusckpt.messages import KEEP_KEY_ADVICE, printable
 from clusckpt.oracle.common import Step, input_text, source_of
 from clusckpt.oracle.explanation import describe_observation
 from clusckpt.oracle.verdict import OtherRule, Slice, status_name
-from clusckpt.pages.causes import CauseText
+from clusckpt.reporting.causes import CauseText
 from clusckpt_model.logs.moments import LinePart
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name

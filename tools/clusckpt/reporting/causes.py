@@ -12,7 +12,7 @@ from clusckpt.messages import escaped
 from clusckpt.oracle import Violation
 from clusckpt.oracle.common import source_of
 from clusckpt.oracle.verdict import Decisive
-from clusckpt.pages.abbreviation import without_middle
+from clusckpt.reporting.abbreviation import without_middle
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register import Rule, RuleID, rule
 

@@ -9,16 +9,16 @@ from msgspec.structs import asdict, astuple, replace
 from clusckpt.messages import counted, escaped
 from clusckpt.oracle import Violation
 from clusckpt.oracle.explanation import MAX_WRONG_VALUES, Focus
-from clusckpt.pages.abbreviation import (
+from clusckpt.reporting.abbreviation import (
     around_difference,
     counted_runs,
     first_items,
     without_middle,
     wrapped_items,
 )
-from clusckpt.pages.causes import CanRecord, CauseText, describe_cause
-from clusckpt.pages.console import PLAIN_WIDTH, wrapped
-from clusckpt.pages.descriptions import (
+from clusckpt.reporting.causes import CanRecord, CauseText, describe_cause
+from clusckpt.reporting.console import PLAIN_WIDTH, wrapped
+from clusckpt.reporting.descriptions import (
     describe_event,
     describe_results,
     describe_status,
