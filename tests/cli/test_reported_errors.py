@@ -40,8 +40,13 @@ CASES = [
     (CHECK, "oracle.explanation.minimization.slices.minimize_trace", 1, "text json html junit"),
     (REVIEW, REPAIRS, 1, REVIEW_FORMATS),
     ((*REVIEW, "--fail-on", "never"), REPAIRS, 0, "text json"),
-    ((*REVIEW, "--witness"), "design.review.document._witness", 1, "text json html"),
-    ((*REVIEW, "--witness", "--fail-on", "never"), "design.review.document._witness", 2, "json"),
+    ((*REVIEW, "--witness"), "design.review.report.document._witness", 1, "text json html"),
+    (
+        (*REVIEW, "--witness", "--fail-on", "never"),
+        "design.review.report.document._witness",
+        2,
+        "json",
+    ),
     (
         ("review", "--fleet", "fleet", "--output", "out"),
         "cli.review_fleet.write_json_lines",

@@ -7,7 +7,7 @@ import sys
 import pytest
 from typer.testing import CliRunner
 
-import clusckpt.design.review.document  # noqa: F401 - defines every warning that a review reports
+import clusckpt.design.review.report.document  # noqa: F401 - defines every warning that a review reports
 from clusckpt.cli.app import app
 from clusckpt.cli.rules import REVIEW_ADVICE
 from clusckpt.design.advice.definitions import AdviceText

@@ -87,7 +87,7 @@ def test_the_verdict_survives_a_full_disk(command, status, verdict):
         (ARTIFACTS, "testkit.conformance.reports.artifacts.minimize_trace", "violates"),
         (CONFORM, "testkit.conformance.programs.reduction._with_fewer_calls", "violates"),
         (REVIEW, "design.review.findings.repair_design", "1 finding"),
-        ((*REVIEW, "--witness"), "design.review.document._witness", "1 finding"),
+        ((*REVIEW, "--witness"), "design.review.report.document._witness", "1 finding"),
     ],
 )
 def test_a_violation_survives_an_internal_error(monkeypatch, command, target, verdict):

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from clusckpt.design.advice import ALL_ADVICE, places_of_advice
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.plans import physical_key
-from clusckpt.design.review.inputs import read_design
+from clusckpt.design.review.inputs.review_input import read_design
 from clusckpt.explain.objections import NEVER_CHECKPOINTED
 from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt_spec.formats.cluster import RegistryCheckpoint

@@ -11,7 +11,7 @@ from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
 from clusckpt.cli.explain_questions import ask_facts
-from clusckpt.design.review.inputs import design_of
+from clusckpt.design.review.inputs.review_input import design_of
 from clusckpt.explain.answer import explain
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.evidence import read_evidence

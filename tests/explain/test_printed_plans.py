@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.design.plans import Failure, ImportKey, PlanStep, Property, verify
 from clusckpt.design.plans.verifier import good_copies
-from clusckpt.design.review.inputs import read_design
+from clusckpt.design.review.inputs.review_input import read_design
 from clusckpt.explain.diagnosis import Incident, diagnose
 from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.repair import find_plan

@@ -10,8 +10,8 @@ from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
 from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
-from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.pseudonyms import with_pseudonyms
+from clusckpt.design.review.inputs.pseudonyms import with_pseudonyms
+from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
 from clusckpt.files.traces.trace_file import dump_trace, load_trace, parse_trace

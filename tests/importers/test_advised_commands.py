@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from clusckpt.design.review.merging import WHOSE
+from clusckpt.design.review.inputs.merging import WHOSE
 from clusckpt.design.review.missing_input import EXPORT_DATABASE
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS

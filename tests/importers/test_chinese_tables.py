@@ -6,7 +6,7 @@ from unittest.mock import patch
 import pytest
 
 import clusckpt
-from clusckpt.design.review.row_index import RowIndex
+from clusckpt.design.review.inputs.row_index import RowIndex
 
 PADDINGS = {
     "characters": len,

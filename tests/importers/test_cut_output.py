@@ -257,8 +257,16 @@ def test_the_advised_output_makes_up_for_damaged_output(seeds):
 @pytest.mark.parametrize(
     ("check", "target", "mutant"),
     [
-        (passed_collision, "design.review.damaged_rows.ClusterOutput.open_parts", lambda *_: ()),
-        (useless_advice, "design.review.damaged_rows.ClusterOutput.has_in_full", lambda *_: False),
+        (
+            passed_collision,
+            "design.review.inputs.damaged_rows.ClusterOutput.open_parts",
+            lambda *_: (),
+        ),
+        (
+            useless_advice,
+            "design.review.inputs.damaged_rows.ClusterOutput.has_in_full",
+            lambda *_: False,
+        ),
         (false_claim, "importers.powershell.table_rows.cell_value", lambda cell: cell),
     ],
 )

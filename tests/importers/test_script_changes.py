@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.design.review.inputs import design_of
+from clusckpt.design.review.inputs.review_input import design_of
 from clusckpt.importers.detection import read_contents, read_facts
 from clusckpt.importers.effects import CMDLETS, NOT_KNOWN, SWITCHES, Effect
 from clusckpt.importers.reader import FileContents

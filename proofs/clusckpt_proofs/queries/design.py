@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final, NoReturn
 
 from clusckpt.design.collisions.hosts import Reach, dependency_closures
-from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt.design.review.report.descriptions import abbreviated_list
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.registry_links import follow_links, with_links_resolved
 from clusckpt.messages import did_you_mean, quoted

@@ -8,7 +8,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from clusckpt.design.collisions import TooManyOverlaps
-from clusckpt.design.review.inputs import ReviewInput, read_design
+from clusckpt.design.review.inputs.review_input import ReviewInput, read_design
 from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.registry_links import follow_links

@@ -12,7 +12,7 @@ from clusckpt.design.collisions.conflicts import (
     pairs_without_a_host,
 )
 from clusckpt.design.collisions.pairs import Pair
-from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt.design.review.report.descriptions import abbreviated_list
 from clusckpt_model.state import CheckpointKind
 from clusckpt_proofs.queries.building import SYMBOLS
 from clusckpt_proofs.queries.design import Design

@@ -10,7 +10,7 @@ from typing import Final, TypeVar
 
 from msgspec.structs import replace
 
-from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt.design.review.report.descriptions import abbreviated_list
 from clusckpt.oracle.common import Policy
 from clusckpt.oracle.decision import BudgetedLines, decide
 from clusckpt.oracle.preparation import Alternatives

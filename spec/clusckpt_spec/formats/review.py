@@ -464,4 +464,4 @@ class ReviewDocument(Result, frozen=True):
     checkpoints: tuple[Root, ...] = ()
     has_pseudonyms: bool = False
 
-    _renderer: ClassVar[str] = "clusckpt.design.review.text:as_text"
+    _renderer: ClassVar[str] = "clusckpt.design.review.report.text:as_text"

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.review import Review, ReviewInput, ReviewOptions, review_design
-from clusckpt.design.review.report import accepted_on, notes_on
+from clusckpt.design.review.analysis import accepted_on, notes_on
 from clusckpt.files.designs.baseline_file import load_baseline
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Accepted, Baseline

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt.design.collisions import Relation, find_conflicts, find_witness, roots_of
 from clusckpt.design.repairs import repair_design, repaired_cluster
-from clusckpt.design.review import document
+from clusckpt.design.review.report import document
 from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import parse_trace

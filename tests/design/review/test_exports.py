@@ -11,7 +11,7 @@ from clusckpt.design.repairs import repaired_cluster
 from clusckpt.design.review import Review, ReviewInput, document_of, read_design, review_design
 from clusckpt.design.review.formats.page import page
 from clusckpt.design.review.formats.powershell import repair_script
-from clusckpt.design.review.inputs import design_of
+from clusckpt.design.review.inputs.review_input import design_of
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import Cluster

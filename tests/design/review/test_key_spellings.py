@@ -9,7 +9,7 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt.cli.explain import parse_key_option
 from clusckpt.design.review import read_design, review_design
-from clusckpt.design.review.pseudonyms import with_pseudonyms
+from clusckpt.design.review.inputs.pseudonyms import with_pseudonyms
 from clusckpt.explain.facts import Names
 from clusckpt.explain.topology import locate
 from clusckpt.files.errors import UnusableInput

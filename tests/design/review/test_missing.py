@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.review import Review, read_design, review_design
-from clusckpt.design.review.inputs import design_of
-from clusckpt.design.review.merging import WHOSE
+from clusckpt.design.review.inputs.merging import WHOSE
+from clusckpt.design.review.inputs.review_input import design_of
 from clusckpt.design.review.missing_input import EXPORT_DATABASE, LIST_CHECKPOINTS
 from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.importers.facts import (

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.review import read_design
-from clusckpt.design.review.origins import Origin, find_origins
+from clusckpt.design.review.inputs.origins import Origin, find_origins
 from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.files.syntax.source_text import decode
 from clusckpt_model.names import fold

@@ -9,7 +9,7 @@ import pytest
 import clusckpt
 from clusckpt.design.review.formats.markdown import markdown
 from clusckpt.design.review.formats.page import page
-from clusckpt.design.review.placements import Placements
+from clusckpt.design.review.report.placements import Placements
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import clusckpt
-from clusckpt.design.review import row_index
+from clusckpt.design.review.inputs import row_index
 from clusckpt.importers.checkpoint_list import could_show
 from tests.support.benchmarks.cut_rows import write_tables
 

@@ -1,7 +1,7 @@
 """The simulation of node failures lists exactly the failures that matter."""
 
 from clusckpt.design.collisions import find_conflicts
-from clusckpt.design.review.report import find_failures
+from clusckpt.design.review.analysis import find_failures
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 
 NODES = ("N1", "N2", "N3")

@@ -7,8 +7,9 @@ from clusckpt.design.collisions import conflicts
 from clusckpt.design.fleet import discovery
 from clusckpt.design.plans import replay as plan_replay
 from clusckpt.design.repairs import verification
-from clusckpt.design.review import document, findings, report
+from clusckpt.design.review import analysis, findings
 from clusckpt.design.review.formats import markdown, page, sarif
+from clusckpt.design.review.report import document
 from clusckpt.explain import free_text, traces
 from clusckpt.files.syntax import json_text, source_text, tokens, toml_text, yaml_text
 from clusckpt.importers.hives import reg_text

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.design.review.inputs import read_design
+from clusckpt.design.review.inputs.review_input import read_design
 from tests.support.explain.printed_plans import CASES, commands
 from tests.support.powershell.runspaces import run_in_runspace
 

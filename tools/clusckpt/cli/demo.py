@@ -17,7 +17,7 @@ from clusckpt.cli.options import OutputOption
 from clusckpt.cli.output import open_output
 from clusckpt.cli.progress import transient_bar
 from clusckpt.design.api import review
-from clusckpt.design.review.descriptions import SEVERITY_TEXT
+from clusckpt.design.review.report.descriptions import SEVERITY_TEXT
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.coverage import CoverageWarning
 from clusckpt.testkit.hypothesis_internals import without_local_constants

@@ -25,7 +25,7 @@ from clusckpt.cli.explain_questions import (
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.output import errors_field, open_report, stderr_console, write_json
 from clusckpt.design.plans import key_path, physical_key
-from clusckpt.design.review.inputs import ReviewInput, read_design
+from clusckpt.design.review.inputs.review_input import ReviewInput, read_design
 from clusckpt.explain import containers
 from clusckpt.explain.answer import Verdict
 from clusckpt.explain.answer import explain as explain_incident

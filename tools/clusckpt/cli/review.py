@@ -30,10 +30,10 @@ from clusckpt.design.review import (
     review_design,
     show_review,
 )
-from clusckpt.design.review.comparison import compare_with_earlier
+from clusckpt.design.review.analysis import accepted_on, notes_on
+from clusckpt.design.review.inputs.pseudonyms import review_with_pseudonyms
 from clusckpt.design.review.options import FailOn
-from clusckpt.design.review.pseudonyms import review_with_pseudonyms
-from clusckpt.design.review.report import accepted_on, notes_on
+from clusckpt.design.review.report.comparison import compare_with_earlier
 from clusckpt.files.designs.baseline_file import load_baseline
 from clusckpt.messages import escaped
 from clusckpt.secondary_output import errors_so_far, secondary_output
@@ -330,7 +330,7 @@ def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> s
     from clusckpt.design.review.formats.powershell import repair_script
     from clusckpt.design.review.formats.sarif import sarif
     from clusckpt.design.review.formats.svg import svg
-    from clusckpt.design.review.origins import find_origins
+    from clusckpt.design.review.inputs.origins import find_origins
 
     given = reviewed.given
     renderers: Mapping[ReviewFormat, Callable[[], str]] = {

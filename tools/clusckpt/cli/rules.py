@@ -14,7 +14,7 @@ from clusckpt.cli.output import open_output, write_json
 from clusckpt.design.advice import ALL_ADVICE, Advice, places_of_advice
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.review.evidence import EVIDENCE_ADVICE
-from clusckpt.design.review.text_layout import indented, plain
+from clusckpt.design.review.report.text_layout import indented, plain
 from clusckpt.messages import quoted
 from clusckpt.testkit.rule_table import Cell, Column, link_errors, links, table
 from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity, AmbiguityID

@@ -5,8 +5,8 @@ from dataclasses import replace
 from pathlib import PurePath
 
 from clusckpt.design.plans import key_path
-from clusckpt.design.review.inputs import ReviewInput, design_of
-from clusckpt.design.review.sources import is_output
+from clusckpt.design.review.inputs.review_input import ReviewInput, design_of
+from clusckpt.design.review.inputs.sources import is_output
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.exports import (
     compare,

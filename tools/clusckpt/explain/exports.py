@@ -6,7 +6,7 @@ from itertools import combinations
 from typing import Final
 
 from clusckpt.design.plans import Placeholder, key_path
-from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.explain.nodes import comparable
 from clusckpt.explain.topology import Topology
 from clusckpt.files.errors import UnusableInput

@@ -8,8 +8,8 @@ from functools import cache
 import msgspec
 import pytest
 
-from clusckpt.design.review.descriptions import NOT_CAPTURED
 from clusckpt.design.review.formats.page import page
+from clusckpt.design.review.report.descriptions import NOT_CAPTURED
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.review import (
     Acceptance,

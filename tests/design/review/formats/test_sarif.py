@@ -12,7 +12,7 @@ import pytest
 
 from clusckpt.design.advice import ALL_ADVICE
 from clusckpt.design.review.formats.sarif import sarif
-from clusckpt.design.review.origins import find_origins
+from clusckpt.design.review.inputs.origins import find_origins
 from clusckpt_spec.formats.review import Acceptance, NotKnown, UndecidedPair, Unread
 from tests.support.design.review.formats.designs import (
     LONG,

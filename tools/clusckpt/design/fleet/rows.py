@@ -6,14 +6,14 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from clusckpt.design.fleet.discovery import ClusterFiles
-from clusckpt.design.review.descriptions import not_known_names
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.evidence import alerts
+from clusckpt.design.review.report.descriptions import not_known_names
+from clusckpt.design.review.report.difference_text import (
     WORST_IS_PROPOSED,
     finding_preface,
     risk_text,
     standing,
 )
-from clusckpt.design.review.evidence import alerts
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow, Graded
 from clusckpt_spec.formats.review import SEVERITIES, Advice, Finding, ReviewDocument
 

@@ -11,10 +11,10 @@ from rich.console import Group, RenderableType
 
 from clusckpt.design.fleet.results import Results
 from clusckpt.design.fleet.rows import GRADES
-from clusckpt.design.review.descriptions import SEVERITY_TEXT
-from clusckpt.design.review.difference_text import WORST_IS_PROPOSED
-from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED, expiry_note
-from clusckpt.design.review.text_layout import indented, plain, section, table
+from clusckpt.design.review.analysis import FOUND, HOLDS, NOT_DECIDED, expiry_note
+from clusckpt.design.review.report.descriptions import SEVERITY_TEXT
+from clusckpt.design.review.report.difference_text import WORST_IS_PROPOSED
+from clusckpt.design.review.report.text_layout import indented, plain, section, table
 from clusckpt.messages import counted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.baseline import Baseline

@@ -14,7 +14,7 @@ from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.rows import ClusterResult, rows_of, timed_out, unfinished, unusable
 from clusckpt.design.fleet.task import VERSION, Task
 from clusckpt.design.review import ReviewInput, document_of, review_design
-from clusckpt.design.review.inputs import design_of, empty_folder
+from clusckpt.design.review.inputs.review_input import design_of, empty_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import Facts

@@ -7,7 +7,7 @@ from typing import Final
 
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.coverage.gaps import Gap
-from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.importers.facts import Sighting, SightingKind, StartOrStop
 from clusckpt_model.names import Folded, fold, is_under
 from clusckpt_model.placement import reachable, sets_of_alternatives

@@ -9,14 +9,14 @@ import dataclasses
 from msgspec.structs import replace
 
 from clusckpt.design.collisions import TooManyOverlaps
-from clusckpt.design.review.inputs import (
+from clusckpt.design.review.analysis import review_design
+from clusckpt.design.review.inputs.review_input import (
     WITHOUT_FILE,
     ReviewInput,
     design_of,
     with_open_checkpoints,
 )
 from clusckpt.design.review.options import ReviewOptions
-from clusckpt.design.review.report import review_design
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt.messages import listed

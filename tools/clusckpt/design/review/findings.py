@@ -19,12 +19,12 @@ from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.collisions.roots import CheckpointedRoot
 from clusckpt.design.repairs import Repair, repair_design
-from clusckpt.design.review.descriptions import abbreviated_list, natural_key
 from clusckpt.design.review.evidence import EVIDENCE_ADVICE, evidence_warnings
-from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.merging import ListedKey
+from clusckpt.design.review.inputs.merging import ListedKey
+from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.design.review.misread_keys import reasons_not_to_repair, with_source_doubts
 from clusckpt.design.review.options import ReviewOptions
+from clusckpt.design.review.report.descriptions import abbreviated_list, natural_key
 from clusckpt.importers.facts import Action, Change
 from clusckpt.secondary_output import secondary_output
 from clusckpt_model.components import connected_components

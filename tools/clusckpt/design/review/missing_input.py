@@ -27,7 +27,7 @@ from clusckpt.design.collisions.pairs import (
     PROVIDER_LEFT_OUT,
     TWO_TYPES,
 )
-from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.importers.missing_format import ADD_FORMAT
 from clusckpt.importers.powershell.columns import (
     LIST_CHECKPOINTS,

@@ -10,7 +10,7 @@ import networkx as nx
 
 from clusckpt.design.collisions import Conflict, Undecided, hosts_of_resources
 from clusckpt.design.collisions.writable_graph import WritableGraph
-from clusckpt.design.review.report import Review
+from clusckpt.design.review.analysis import Review
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.review import SEVERITIES
 

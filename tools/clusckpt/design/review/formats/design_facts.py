@@ -2,12 +2,12 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from clusckpt.design.review.drift.real_cluster import DesignFact
 from clusckpt.design.review.formats.script_plans import (
     NodeNames,
     as_on_cluster,
     listed_checkpoints,
 )
-from clusckpt.design.review.real_cluster import DesignFact
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 

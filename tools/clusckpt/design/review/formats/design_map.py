@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from itertools import islice, zip_longest
 from typing import Final
 
-from clusckpt.design.review.descriptions import natural_key
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.report.descriptions import natural_key
+from clusckpt.design.review.report.difference_text import (
     standing,
 )
-from clusckpt.design.review.text import failure_row
+from clusckpt.design.review.report.text import failure_row
 from clusckpt.messages import counted, escaped, shortened
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster

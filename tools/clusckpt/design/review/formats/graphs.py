@@ -16,10 +16,10 @@ from clusckpt.design.collisions.graph import (
     Vertex,
     collision_graph,
 )
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.formats.summary import SYMBOLS, kind_of
+from clusckpt.design.review.report.difference_text import (
     standing,
 )
-from clusckpt.design.review.formats.summary import SYMBOLS, kind_of
 from clusckpt.messages import escaped, shortened
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster

@@ -8,8 +8,10 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
-from clusckpt.design.review.comparison import comparison_sections
-from clusckpt.design.review.descriptions import (
+from clusckpt.design.review.formats.record import Record
+from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
+from clusckpt.design.review.report.comparison import comparison_sections
+from clusckpt.design.review.report.descriptions import (
     MAX_NAMES,
     MAY_READ,
     NEXT_FAILOVER,
@@ -26,17 +28,15 @@ from clusckpt.design.review.descriptions import (
     missing_text,
     possible_readers,
 )
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.report.difference_text import (
     DIFFERENCES,
     finding_preface,
     other_differences,
     risk_text,
 )
-from clusckpt.design.review.formats.record import Record
-from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
-from clusckpt.design.review.placements import Placement, Placements
-from clusckpt.design.review.text import PREFERENCE_NOTE, failure_row
-from clusckpt.design.review.text_layout import (
+from clusckpt.design.review.report.placements import Placement, Placements
+from clusckpt.design.review.report.text import PREFERENCE_NOTE, failure_row
+from clusckpt.design.review.report.text_layout import (
     detailed_findings,
     is_long,
     overflow_note,

@@ -15,7 +15,13 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.design.review.descriptions import (
+from clusckpt.design.review.evidence import ALERTS
+from clusckpt.design.review.formats.design_map import design_map
+from clusckpt.design.review.formats.record import Record
+from clusckpt.design.review.formats.summary import SYMBOLS, summary_of
+from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
+from clusckpt.design.review.formats.svg import picture_of
+from clusckpt.design.review.report.descriptions import (
     MAY_READ,
     NO_COLLISION,
     NO_COLLISION_MEANS,
@@ -30,21 +36,15 @@ from clusckpt.design.review.descriptions import (
     possible_readers,
     without_finding,
 )
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.report.difference_text import (
     DIFFERENCES,
     finding_preface,
     other_differences,
     risk_text,
     standing,
 )
-from clusckpt.design.review.evidence import ALERTS
-from clusckpt.design.review.formats.design_map import design_map
-from clusckpt.design.review.formats.record import Record
-from clusckpt.design.review.formats.summary import SYMBOLS, summary_of
-from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
-from clusckpt.design.review.formats.svg import picture_of
-from clusckpt.design.review.placements import Placements
-from clusckpt.design.review.text import PREFERENCE_NOTE, failure_row
+from clusckpt.design.review.report.placements import Placements
+from clusckpt.design.review.report.text import PREFERENCE_NOTE, failure_row
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.messages import escaped
 from clusckpt.reporting.diagram_builder import build_diagram

@@ -12,7 +12,14 @@ from textwrap import wrap
 from typing import Final
 
 from clusckpt.design.plans import literal
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.analysis import NOT_DECIDED, Review
+from clusckpt.design.review.drift.versions import Versions
+from clusckpt.design.review.formats.design_facts import DesignFacts
+from clusckpt.design.review.formats.script_checks import ScriptChecks, collisions
+from clusckpt.design.review.formats.script_plans import Calls, Data, NodeNames, ScriptPlans
+from clusckpt.design.review.formats.summary import open_findings
+from clusckpt.design.review.inputs.sources import computer_names
+from clusckpt.design.review.report.difference_text import (
     DIFFERENCES,
     NOT_IN_CLUSTER,
     disagreement_text,
@@ -20,14 +27,7 @@ from clusckpt.design.review.difference_text import (
     other_differences,
     standing,
 )
-from clusckpt.design.review.document import document_of
-from clusckpt.design.review.formats.design_facts import DesignFacts
-from clusckpt.design.review.formats.script_checks import ScriptChecks, collisions
-from clusckpt.design.review.formats.script_plans import Calls, Data, NodeNames, ScriptPlans
-from clusckpt.design.review.formats.summary import open_findings
-from clusckpt.design.review.report import NOT_DECIDED, Review
-from clusckpt.design.review.sources import computer_names
-from clusckpt.design.review.versions import Versions
+from clusckpt.design.review.report.document import document_of
 from clusckpt.importers.pasted_text import is_printable
 from clusckpt.messages import escaped
 from clusckpt_spec.formats.review import Finding, ReviewDocument

@@ -16,23 +16,23 @@ from typing import Any, Final
 from urllib.parse import quote
 
 from clusckpt.design.repairs.repair import cautions
-from clusckpt.design.review.descriptions import (
+from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PENDING_OVERWRITE
+from clusckpt.design.review.findings import fingerprint_of
+from clusckpt.design.review.inputs.origins import CheckpointId, Origin
+from clusckpt.design.review.report.descriptions import (
     MAX_NAMES,
     abbreviated_list,
     change_sentence,
     failover_text,
     missing_text,
 )
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.report.difference_text import (
     difference_sentences,
     finding_preface,
     risk_text,
     standing,
 )
-from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PENDING_OVERWRITE
-from clusckpt.design.review.findings import fingerprint_of
-from clusckpt.design.review.origins import CheckpointId, Origin
-from clusckpt.design.review.text_layout import visible_items
+from clusckpt.design.review.report.text_layout import visible_items
 from clusckpt.messages import counted, shortened
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.review import (

@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from pathlib import PurePath
 from typing import Final, Literal
 
-from clusckpt.design.review.descriptions import (
+from clusckpt.design.review.evidence import alerts
+from clusckpt.design.review.report.descriptions import (
     NO_COLLISION,
     change_sentence,
     is_about_container,
@@ -14,12 +15,11 @@ from clusckpt.design.review.descriptions import (
     not_known_names,
     without_finding,
 )
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.report.difference_text import (
     cluster_sentences,
     risk_text,
     standing,
 )
-from clusckpt.design.review.evidence import alerts
 from clusckpt.messages import counted, shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
 

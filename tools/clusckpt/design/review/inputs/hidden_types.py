@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping
 from msgspec.structs import replace
 
 from clusckpt.design.advice import places_of_advice
-from clusckpt.design.review.merging import Unreadable
+from clusckpt.design.review.inputs.merging import Unreadable
 from clusckpt.importers.facts import Unread
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
-from clusckpt.design.review.descriptions import MAX_NAMES, SEVERITY_TEXT, abbreviated_list
+from clusckpt.design.review.report.descriptions import MAX_NAMES, SEVERITY_TEXT, abbreviated_list
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.review import (
     Condition,

@@ -8,9 +8,9 @@ from clusckpt.design.collisions import CheckpointedRoot, Conflict
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
 from clusckpt.design.collisions.pairs import Pair
-from clusckpt.design.review.differences import by_subject
+from clusckpt.design.review.drift.differences import by_subject
+from clusckpt.design.review.drift.versions import Versions
 from clusckpt.design.review.findings import Finding
-from clusckpt.design.review.versions import Versions
 from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import sets_of_alternatives

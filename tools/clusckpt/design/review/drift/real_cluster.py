@@ -14,13 +14,13 @@ from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.conflicts import has_complete_lists
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.collisions.roots import Entry, entries_of
-from clusckpt.design.review.dependency_edits import with_open_owners
-from clusckpt.design.review.dependency_sets import restricted_to
-from clusckpt.design.review.differences import by_subject, without_checkpoints
-from clusckpt.design.review.merging import DesignMerger
-from clusckpt.design.review.omitted_roles import empty_roles, shows_all_checkpoints
-from clusckpt.design.review.partial_objects import PartialResource
-from clusckpt.design.review.sources import is_output, lists_every_resource
+from clusckpt.design.review.drift.differences import by_subject, without_checkpoints
+from clusckpt.design.review.inputs.dependency_edits import with_open_owners
+from clusckpt.design.review.inputs.dependency_sets import restricted_to
+from clusckpt.design.review.inputs.merging import DesignMerger
+from clusckpt.design.review.inputs.omitted_roles import empty_roles, shows_all_checkpoints
+from clusckpt.design.review.inputs.partial_objects import PartialResource
+from clusckpt.design.review.inputs.sources import is_output, lists_every_resource
 from clusckpt.files.keys.registry_links import with_links_resolved
 from clusckpt.importers.facts import Facts
 from clusckpt_model.names import Folded, fold

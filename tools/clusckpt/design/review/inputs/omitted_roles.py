@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterator
 
-from clusckpt.design.review.sources import is_output
+from clusckpt.design.review.inputs.sources import is_output
 from clusckpt.importers.checkpoint_list import could_show
 from clusckpt.importers.core_groups import CORE_GROUP_NAMES, is_core_group_name
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts

@@ -11,12 +11,12 @@ from pathlib import Path
 from typing import Final
 
 from clusckpt.design.repairs.alternatives import names_or_count
-from clusckpt.design.review.descriptions import SEVERITY_TEXT
-from clusckpt.design.review.difference_text import risk_text
-from clusckpt.design.review.document import checkpoints_in, document_of
-from clusckpt.design.review.inputs import read_design
+from clusckpt.design.review.analysis import Review, review_design
+from clusckpt.design.review.inputs.review_input import read_design
 from clusckpt.design.review.missing_input import UNREAD_PARTS
-from clusckpt.design.review.report import Review, review_design
+from clusckpt.design.review.report.descriptions import SEVERITY_TEXT
+from clusckpt.design.review.report.difference_text import risk_text
+from clusckpt.design.review.report.document import checkpoints_in, document_of
 from clusckpt.files.documents import document_in
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.conversion import to_struct

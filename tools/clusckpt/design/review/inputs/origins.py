@@ -10,7 +10,7 @@ from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput
+from clusckpt.design.review.inputs.review_input import WITHOUT_FILE, ReviewInput
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.written_keys import read_key

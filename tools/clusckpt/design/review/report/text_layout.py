@@ -12,8 +12,8 @@ from rich.segment import Segment
 from rich.table import Table
 from rich.text import Text
 
-from clusckpt.design.review.descriptions import MAX_NAMES
-from clusckpt.design.review.inputs import WITHOUT_FILE
+from clusckpt.design.review.inputs.review_input import WITHOUT_FILE
+from clusckpt.design.review.report.descriptions import MAX_NAMES
 from clusckpt.messages import escaped, shell_command
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 

@@ -19,22 +19,22 @@ from msgspec.structs import replace
 
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.hosts import stranded_resources
-from clusckpt.design.review.dependency_edits import with_open_owners
-from clusckpt.design.review.differences import (
+from clusckpt.design.review.drift.differences import (
     by_subject,
     find_differences,
     find_disagreements,
     script_differences,
     without_checkpoints,
 )
-from clusckpt.design.review.merging import DesignMerger
-from clusckpt.design.review.partial_objects import PartialResource
-from clusckpt.design.review.real_cluster import (
+from clusckpt.design.review.drift.real_cluster import (
     DesignFact,
     RealCluster,
     with_valid_dependencies,
 )
-from clusckpt.design.review.sources import is_listing, is_output
+from clusckpt.design.review.inputs.dependency_edits import with_open_owners
+from clusckpt.design.review.inputs.merging import DesignMerger
+from clusckpt.design.review.inputs.partial_objects import PartialResource
+from clusckpt.design.review.inputs.sources import is_listing, is_output
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt_model.hosts import Hosts, all_hosts, possible_owners

@@ -13,9 +13,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from clusckpt.design.collisions.conflicts import has_complete_lists
-from clusckpt.design.review.merging import DesignMerger
-from clusckpt.design.review.partial_objects import PartialObject
-from clusckpt.design.review.sources import is_listing, is_output, lists_every_resource
+from clusckpt.design.review.inputs.merging import DesignMerger
+from clusckpt.design.review.inputs.partial_objects import PartialObject
+from clusckpt.design.review.inputs.sources import is_listing, is_output, lists_every_resource
 from clusckpt.importers.facts import Facts
 from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import Folded, fold

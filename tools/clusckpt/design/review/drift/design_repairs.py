@@ -18,10 +18,10 @@ from clusckpt.design.repairs import NarrowedOwners, Repair, RepairStrategy, repa
 from clusckpt.design.repairs.alternatives import ACCEPTANCE, one_checkpoint
 from clusckpt.design.repairs.changes import MIN_NODES, nodes_to_separate, why_owners_are_fixed
 from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
+from clusckpt.design.review.drift.version_collisions import checkpoint_id, checkpoints_of, pair_id
+from clusckpt.design.review.drift.versions import Versions
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.options import ReviewOptions
-from clusckpt.design.review.version_collisions import checkpoint_id, checkpoints_of, pair_id
-from clusckpt.design.review.versions import Versions
 from clusckpt_model.hosts import possible_owners
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import GroupPlacement, place_groups

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from clusckpt.design.collisions.hosts import ANYWHERE
-from clusckpt.design.review.descriptions import abbreviated_list
+from clusckpt.design.review.report.descriptions import abbreviated_list
 from clusckpt_model.hosts import Hosts
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.placement import place_groups

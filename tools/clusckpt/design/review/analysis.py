@@ -21,9 +21,10 @@ from clusckpt.design.collisions import (
 from clusckpt.design.collisions.failures import Failure, FailureSimulator
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.coverage.failover import simulate_failovers
-from clusckpt.design.review.attribution import Attribution
-from clusckpt.design.review.cautions import decided_by_script, ended_by_script, unknown_owners
-from clusckpt.design.review.descriptions import MAX_NAMES, abbreviated_list
+from clusckpt.design.review.drift.attribution import Attribution
+from clusckpt.design.review.drift.version_collisions import pair_id
+from clusckpt.design.review.drift.version_notes import version_notes
+from clusckpt.design.review.drift.versions import Versions
 from clusckpt.design.review.evidence import losses
 from clusckpt.design.review.findings import (
     Finding,
@@ -34,9 +35,9 @@ from clusckpt.design.review.findings import (
     most_severe_first,
     with_uncounted,
 )
-from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.lost_groups import group_dependent_pairs, with_lost_limits
-from clusckpt.design.review.merging import Unreadable
+from clusckpt.design.review.inputs.lost_groups import group_dependent_pairs, with_lost_limits
+from clusckpt.design.review.inputs.merging import Unreadable
+from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.design.review.missing_input import (
     ASSUMPTION,
     EXPORT_CAUTION,
@@ -48,10 +49,13 @@ from clusckpt.design.review.missing_input import (
     with_hints,
 )
 from clusckpt.design.review.options import FailOn, ReviewOptions, is_worse
-from clusckpt.design.review.reading_notes import ignored_settings
-from clusckpt.design.review.version_collisions import pair_id
-from clusckpt.design.review.version_notes import version_notes
-from clusckpt.design.review.versions import Versions
+from clusckpt.design.review.report.cautions import (
+    decided_by_script,
+    ended_by_script,
+    unknown_owners,
+)
+from clusckpt.design.review.report.descriptions import MAX_NAMES, abbreviated_list
+from clusckpt.design.review.report.reading_notes import ignored_settings
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.key_checks import KnownNames
 from clusckpt.files.syntax.locations import FileLine

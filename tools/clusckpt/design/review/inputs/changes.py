@@ -14,7 +14,7 @@ from pathlib import PureWindowsPath
 from typing import Final, NamedTuple
 
 from clusckpt.design.collisions.containers import split_container
-from clusckpt.design.review.partial_objects import PartialResource, Source
+from clusckpt.design.review.inputs.partial_objects import PartialResource, Source
 from clusckpt.importers.checkpoint_list import containers_of, is_certain_selection, resources_after
 from clusckpt.importers.facts import ADDITIONS, Action, Change, ResourceFacts
 from clusckpt.importers.reader import UnclearInput, reject_if

@@ -15,15 +15,15 @@ from msgspec.structs import replace
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
 from clusckpt.design.collisions.corrections import PossibleCollision, possible_collisions
 from clusckpt.design.collisions.overlaps import has_32bit_keys
-from clusckpt.design.review.changes import Uncounted
-from clusckpt.design.review.damaged_rows import ClusterOutput
-from clusckpt.design.review.dependency_edits import with_open_alternatives
-from clusckpt.design.review.descriptions import abbreviated_list
-from clusckpt.design.review.hidden_types import hiding_a_type
-from clusckpt.design.review.lost_groups import possible_groups, without_doubted_owners
-from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
-from clusckpt.design.review.sources import is_output, with_one_name_per_node, with_roles
-from clusckpt.design.review.versions import Versions, has_conflict, split_versions
+from clusckpt.design.review.drift.versions import Versions, has_conflict, split_versions
+from clusckpt.design.review.inputs.changes import Uncounted
+from clusckpt.design.review.inputs.damaged_rows import ClusterOutput
+from clusckpt.design.review.inputs.dependency_edits import with_open_alternatives
+from clusckpt.design.review.inputs.hidden_types import hiding_a_type
+from clusckpt.design.review.inputs.lost_groups import possible_groups, without_doubted_owners
+from clusckpt.design.review.inputs.merging import DesignMerger, ListedKey, Unreadable
+from clusckpt.design.review.inputs.sources import is_output, with_one_name_per_node, with_roles
+from clusckpt.design.review.report.descriptions import abbreviated_list
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.registry_links import with_links_resolved
 from clusckpt.files.syntax.source_text import empty_file_error, opened

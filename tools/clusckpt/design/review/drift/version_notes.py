@@ -3,11 +3,11 @@
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from clusckpt.design.review.descriptions import MAX_NAMES, abbreviated_list
-from clusckpt.design.review.difference_text import disagreement_text
+from clusckpt.design.review.drift.real_cluster import FactKind
+from clusckpt.design.review.drift.versions import Versions
 from clusckpt.design.review.findings import Finding
-from clusckpt.design.review.real_cluster import FactKind
-from clusckpt.design.review.versions import Versions
+from clusckpt.design.review.report.descriptions import MAX_NAMES, abbreviated_list
+from clusckpt.design.review.report.difference_text import disagreement_text
 
 
 def version_notes(versions: Versions, findings: Sequence[Finding]) -> Iterator[str]:

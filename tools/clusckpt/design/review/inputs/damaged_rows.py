@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
-from clusckpt.design.review.row_index import FullRow, RowIndex
+from clusckpt.design.review.inputs.row_index import FullRow, RowIndex
 from clusckpt.importers.checkpoint_list import Checkpoint, columns_of
 from clusckpt.importers.effects import Effect
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, DamagedRow, Facts, Kinds, Shown, Unread

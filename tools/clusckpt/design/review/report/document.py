@@ -21,21 +21,21 @@ from clusckpt.design.repairs import RenamedRoot, Repair
 from clusckpt.design.repairs.alternatives import ACCEPTANCE
 from clusckpt.design.repairs.repair import costs
 from clusckpt.design.repairs.script_steps import script_step
-from clusckpt.design.review.descriptions import (
+from clusckpt.design.review.analysis import MAX_CONFLICTS as MAX_SIMULATED
+from clusckpt.design.review.analysis import Review
+from clusckpt.design.review.drift.version_collisions import pair_id
+from clusckpt.design.review.findings import Finding, FoundAdvice
+from clusckpt.design.review.inputs.merging import Unreadable
+from clusckpt.design.review.inputs.review_input import ReviewInput
+from clusckpt.design.review.missing_input import deciding_command
+from clusckpt.design.review.report.descriptions import (
     abbreviated_list,
     event_text,
     join_names,
     loss_condition,
     natural_key,
 )
-from clusckpt.design.review.findings import Finding, FoundAdvice
-from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.merging import Unreadable
-from clusckpt.design.review.missing_input import deciding_command
-from clusckpt.design.review.reading_notes import NO_WITNESS
-from clusckpt.design.review.report import MAX_CONFLICTS as MAX_SIMULATED
-from clusckpt.design.review.report import Review
-from clusckpt.design.review.version_collisions import pair_id
+from clusckpt.design.review.report.reading_notes import NO_WITNESS
 from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.importers.logs.findings import log_findings
 from clusckpt.secondary_output import errors_so_far

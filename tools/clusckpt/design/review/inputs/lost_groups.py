@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from clusckpt.design.collisions import Conflict, Undecided, find_conflicts
 from clusckpt.design.collisions.hosts import hosts_of_resources
-from clusckpt.design.review.dependency_edits import with_open_owners
+from clusckpt.design.review.inputs.dependency_edits import with_open_owners
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.facts import DamagedRow
 from clusckpt.importers.pasted_text import ELLIPSIS

@@ -12,17 +12,17 @@ from typing import Final
 
 from clusckpt.design.collisions import Analysis, Conflict, find_conflicts
 from clusckpt.design.repairs import Repair
-from clusckpt.design.review.design_repairs import DesignRepairs
-from clusckpt.design.review.finding_differences import CausingDifferences
-from clusckpt.design.review.findings import MAX_REPAIRS, TOO_MANY, Finding, most_severe_first
-from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.options import ReviewOptions
-from clusckpt.design.review.version_collisions import (
+from clusckpt.design.review.drift.design_repairs import DesignRepairs
+from clusckpt.design.review.drift.finding_differences import CausingDifferences
+from clusckpt.design.review.drift.version_collisions import (
     VersionCollisions,
     checkpoints_of,
     pair_id,
 )
-from clusckpt.design.review.versions import Versions
+from clusckpt.design.review.drift.versions import Versions
+from clusckpt.design.review.findings import MAX_REPAIRS, TOO_MANY, Finding, most_severe_first
+from clusckpt.design.review.inputs.review_input import ReviewInput
+from clusckpt.design.review.options import ReviewOptions
 from clusckpt.importers.powershell.columns import LIST_OWNERS
 from clusckpt.secondary_output import secondary_output
 from clusckpt_spec.formats.cluster import Cluster

@@ -10,22 +10,22 @@ from dataclasses import dataclass, field, replace
 from itertools import compress, groupby
 
 from clusckpt.design.collisions import TooManyOverlaps, find_conflicts
-from clusckpt.design.review.changes import ChangeApplier, Uncounted
-from clusckpt.design.review.damaged_rows import ClusterOutput
-from clusckpt.design.review.dependency_edits import may_join_a_pair, widened_groups
-from clusckpt.design.review.dependency_sets import (
+from clusckpt.design.review.inputs.changes import ChangeApplier, Uncounted
+from clusckpt.design.review.inputs.damaged_rows import ClusterOutput
+from clusckpt.design.review.inputs.dependency_edits import may_join_a_pair, widened_groups
+from clusckpt.design.review.inputs.dependency_sets import (
     restricted_to,
     without_redundant_sets,
 )
-from clusckpt.design.review.omitted_roles import omitted_roles
-from clusckpt.design.review.partial_objects import (
+from clusckpt.design.review.inputs.omitted_roles import omitted_roles
+from clusckpt.design.review.inputs.partial_objects import (
     PartialGroup,
     PartialObject,
     PartialResource,
     Source,
 )
-from clusckpt.design.review.sources import is_output, lists_every_resource, short_name
-from clusckpt.design.review.unknown_dependencies import (
+from clusckpt.design.review.inputs.sources import is_output, lists_every_resource, short_name
+from clusckpt.design.review.inputs.unknown_dependencies import (
     with_unknown_dependencies,
     without_known_dependencies,
 )

@@ -13,14 +13,14 @@ from clusckpt.design.advice.mistakes import DOUBTFUL_KEY
 from clusckpt.design.collisions.corrections import PossibleCollision
 from clusckpt.design.collisions.roots import Entry
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
-from clusckpt.design.review.changes import Uncounted
-from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
-from clusckpt.design.review.merging import ListedKey, Unreadable
+from clusckpt.design.review.analysis import Review, review_design
+from clusckpt.design.review.drift.real_cluster import DesignFact
+from clusckpt.design.review.drift.versions import Versions
+from clusckpt.design.review.inputs.changes import Uncounted
+from clusckpt.design.review.inputs.merging import ListedKey, Unreadable
+from clusckpt.design.review.inputs.review_input import WITHOUT_FILE, ReviewInput, design_of
 from clusckpt.design.review.misread_keys import with_source_doubts
 from clusckpt.design.review.options import ReviewOptions
-from clusckpt.design.review.real_cluster import DesignFact
-from clusckpt.design.review.report import Review, review_design
-from clusckpt.design.review.versions import Versions
 from clusckpt.files.pseudonyms import Pseudonyms, UnsuitableMapping, changed_result_error
 from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting, StartOrStop
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree

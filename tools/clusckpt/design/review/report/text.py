@@ -9,8 +9,9 @@ from math import comb
 
 from rich.console import Console, Group, RenderableType
 
-from clusckpt.design.review.comparison import comparison_sections
-from clusckpt.design.review.descriptions import (
+from clusckpt.design.review.evidence import alerts
+from clusckpt.design.review.report.comparison import comparison_sections
+from clusckpt.design.review.report.descriptions import (
     ACCEPT_AFTER_A_MOVE,
     MAX_NAMES,
     MAY_READ,
@@ -35,17 +36,16 @@ from clusckpt.design.review.descriptions import (
     one_of,
     possible_readers,
 )
-from clusckpt.design.review.difference_text import (
+from clusckpt.design.review.report.difference_text import (
     DIFFERENCES,
     finding_preface,
     other_differences,
     risk_text,
     standing,
 )
-from clusckpt.design.review.evidence import alerts
-from clusckpt.design.review.placements import Placements
-from clusckpt.design.review.reading_notes import NO_WITNESS
-from clusckpt.design.review.text_layout import (
+from clusckpt.design.review.report.placements import Placements
+from clusckpt.design.review.report.reading_notes import NO_WITNESS
+from clusckpt.design.review.report.text_layout import (
     KEY_PART,
     MAX_LINES,
     MAX_SMALL_REVIEW,
