@@ -11,7 +11,7 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle.explanation import basis
+from clusckpt.oracle.coverage import basis
 from clusckpt_spec.formats.check import CheckReport
 from tests.support.by_the_rules import without_doubts
 from tests.support.commands import run, unwrapped

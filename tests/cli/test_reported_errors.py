@@ -37,7 +37,7 @@ REPAIRS = "design.review.findings.repair_design"
 REVIEW_FORMATS = "text json html markdown sarif svg dot graphml diff powershell"
 QUERIES = ("prove", "--invariant", str(DATA / "queries" / "never_stored.py"))
 CASES = [
-    (CHECK, "oracle.explanation.minimization.slices.minimize_trace", 1, "text json html junit"),
+    (CHECK, "oracle.minimization.slices.minimize_trace", 1, "text json html junit"),
     (REVIEW, REPAIRS, 1, REVIEW_FORMATS),
     ((*REVIEW, "--fail-on", "never"), REPAIRS, 0, "text json"),
     ((*REVIEW, "--witness"), "design.review.report.document._witness", 1, "text json html"),

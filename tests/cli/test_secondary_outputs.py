@@ -77,7 +77,7 @@ def test_the_verdict_survives_a_full_disk(command, status, verdict):
 @pytest.mark.parametrize(
     ("command", "target", "verdict"),
     [
-        (CHECK, "oracle.explanation.minimization.slices.minimize_trace", "violates"),
+        (CHECK, "oracle.minimization.slices.minimize_trace", "violates"),
         ((*CHECK, "--diagnose"), "explain.answer.explain", "violates"),
         (CHECK, "checking.additions.with_other_readings", "violates"),
         ((*CHECK, "--evidence"), "checking.additions.collect_evidence", "violates"),

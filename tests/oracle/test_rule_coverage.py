@@ -3,8 +3,8 @@
 import pytest
 
 from clusckpt.oracle.common.budget import work_budget
-from clusckpt.oracle.explanation.basis import UnreadTree, VerdictBasis, verdict_basis
-from clusckpt.oracle.explanation.rule_coverage import rules_tested
+from clusckpt.oracle.coverage.basis import UnreadTree, VerdictBasis, verdict_basis
+from clusckpt.oracle.coverage.rule_coverage import rules_tested
 from clusckpt.testkit.predictions import bundled_trace
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource

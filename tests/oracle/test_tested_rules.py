@@ -11,9 +11,9 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.oracle.common.policy import system_header
-from clusckpt.oracle.explanation import NEED_AN_ARRIVAL
-from clusckpt.oracle.explanation.basis import verdict_basis
-from clusckpt.oracle.explanation.rule_coverage import rules_tested
+from clusckpt.oracle.coverage import NEED_AN_ARRIVAL
+from clusckpt.oracle.coverage.basis import verdict_basis
+from clusckpt.oracle.coverage.rule_coverage import rules_tested
 from clusckpt.testkit.conformance.execution.calls import execute
 from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt.testkit.conformance.programs import sandbox

@@ -276,7 +276,7 @@ def test_no_modules_import_each_other() -> None:
 
 ORACLE_STAGES = (
     *("common", "verdict", "preparation", "ordering", "following", "blame", "decision"),
-    *("explanation", "doubts", "evidence", "api"),
+    *("coverage", "doubts", "explanation", "minimization", "evidence", "api"),
 )
 
 

@@ -10,8 +10,8 @@ from clusckpt import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, initial_state
 from clusckpt.files.traces.trace_line import LINE_CALLS
 from clusckpt.oracle.blame.rules import rule_of_impossible_event
 from clusckpt.oracle.common.calls import is_online_trigger
+from clusckpt.oracle.coverage.refutable import has_service_status
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.oracle.explanation.refutable import has_service_status
 from clusckpt.oracle.following.factored import cell
 from clusckpt.oracle.following.factored.layout import initial_layout
 from clusckpt.oracle.following.factored.outline import Outline

@@ -28,9 +28,9 @@ from clusckpt.oracle.common.budget import (
 from clusckpt.oracle.common.policy import Policy
 from clusckpt.oracle.decision.live import LiveCheck
 from clusckpt.oracle.evidence import evidence
-from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.follower import Follower
+from clusckpt.oracle.minimization.minimize import minimize_trace
 from clusckpt.pytest_plugin import SmallCluster
 from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine

@@ -18,8 +18,8 @@ from rich.table import Table
 
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace
 from clusckpt.oracle import replay
-from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
 from clusckpt.oracle.following.factored.transitions import shared_transitions
+from clusckpt.oracle.minimization.minimize import minimize_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 

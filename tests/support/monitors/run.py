@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from clusckpt.oracle.explanation.minimization.shrinking import minimal_subsequence
+from clusckpt.oracle.minimization.shrinking import minimal_subsequence
 from clusckpt.testkit.systems.model import Behaviour
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.settling import canonical_text

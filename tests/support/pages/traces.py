@@ -14,7 +14,7 @@ from clusckpt.oracle import (
     VerdictKind,
     judge,
 )
-from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
+from clusckpt.oracle.minimization.minimize import minimize_trace
 from clusckpt.reporting.diagram import Diagram, DiagramStep
 from clusckpt.reporting.diagram_builder import build_diagram
 from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook, rulebook

@@ -7,7 +7,7 @@ import pytest
 
 from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle import VerdictKind, replay
-from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
+from clusckpt.oracle.minimization.minimize import minimize_trace
 from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector
 from clusckpt_model.rules import MSCS_PAGE_RULES

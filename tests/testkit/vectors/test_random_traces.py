@@ -8,8 +8,8 @@ import msgspec
 import pytest
 
 from clusckpt.oracle import VerdictKind, replay
-from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
-from clusckpt.oracle.explanation.minimization.trials import keep_results, result_paths
+from clusckpt.oracle.minimization.minimize import minimize_trace
+from clusckpt.oracle.minimization.trials import keep_results, result_paths
 from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.vectors.exploration import Explorer, Model
 from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector

@@ -10,7 +10,7 @@ from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence, judge
 from clusckpt.oracle.common import rulebook_for, with_choice
 from clusckpt.oracle.decision import count_checkpoints, judge_prepared
-from clusckpt.oracle.explanation import slice_of
+from clusckpt.oracle.minimization import slice_of
 from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt_model.names import fold, fold_path, parse_path
 from clusckpt_spec.ambiguities import AmbiguityID

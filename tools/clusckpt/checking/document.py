@@ -12,7 +12,7 @@ from clusckpt.checking.required_rules import how_to_test, untested_rules
 from clusckpt.checking.results import CheckedTrace, TraceEvidence
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
-from clusckpt.oracle.explanation import VerdictBasis
+from clusckpt.oracle.coverage import VerdictBasis
 from clusckpt.oracle.verdict import Slice
 from clusckpt.reporting.causes import describe_cause
 from clusckpt.reporting.descriptions import describe_slice, with_time

@@ -5,7 +5,7 @@ from typing import Final
 
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.oracle import JudgementKind
-from clusckpt.oracle.explanation import REFUTABLE_BY, STATUS
+from clusckpt.oracle.coverage import REFUTABLE_BY, STATUS
 from clusckpt_spec.register import RuleID
 
 _READ: Final = 'a read of the key with "whole_tree": true'

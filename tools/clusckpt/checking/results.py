@@ -8,8 +8,8 @@ from msgspec.structs import replace
 from clusckpt.checking.options import CheckOptions
 from clusckpt.oracle import Evidence, Judgement
 from clusckpt.oracle.common import rulebook_for
+from clusckpt.oracle.coverage import VerdictBasis
 from clusckpt.oracle.decision import Findings
-from clusckpt.oracle.explanation import VerdictBasis
 from clusckpt.oracle.following import FollowerFactory, OrdinaryFollower, follower_for
 from clusckpt.oracle.verdict import Slice
 from clusckpt_model.rules import Rulebook

@@ -8,7 +8,7 @@ from msgspec.structs import asdict, astuple, replace
 
 from clusckpt.messages import counted, escaped
 from clusckpt.oracle import Violation
-from clusckpt.oracle.explanation import MAX_WRONG_VALUES, Focus
+from clusckpt.oracle.minimization import MAX_WRONG_VALUES, Focus
 from clusckpt.reporting.abbreviation import (
     around_difference,
     counted_runs,

@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
-from clusckpt.oracle.explanation import simpler_starts
+from clusckpt.oracle.minimization import simpler_starts
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.reduction import shrink_calls
 from clusckpt_spec.formats.adapter import ResetParams

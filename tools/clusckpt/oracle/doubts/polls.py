@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from clusckpt.messages import escaped
 from clusckpt.oracle.common import is_from_system
-from clusckpt.oracle.explanation import has_existed
+from clusckpt.oracle.coverage import has_existed
 from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt.oracle.verdict import Violation
 from clusckpt_model.logs.cluster import (

@@ -23,8 +23,8 @@ from clusckpt.oracle.blame.seen_trees import (
 )
 from clusckpt.oracle.common.calls import call_failed
 from clusckpt.oracle.common.steps import Step, precedes, source_of
+from clusckpt.oracle.coverage.written_data import written_slot
 from clusckpt.oracle.explanation.transitions import PendingWrites
-from clusckpt.oracle.explanation.written_data import written_slot
 from clusckpt_model.backups import backup_id
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.cluster import STARTING, Write

@@ -20,7 +20,7 @@ from typing import Final, NamedTuple
 from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.oracle.blame.seen_trees import SeenTrees
 from clusckpt.oracle.common.calls import call_failed, may_be_pending
-from clusckpt.oracle.explanation.written_data import written_slot
+from clusckpt.oracle.coverage.written_data import written_slot
 from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.cluster import (

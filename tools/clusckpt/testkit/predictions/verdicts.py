@@ -15,7 +15,7 @@ from typing import Any, Final
 
 from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle import Report, VerdictKind, evidence, judge
-from clusckpt.oracle.explanation import rules_tested
+from clusckpt.oracle.coverage import rules_tested
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace

@@ -6,7 +6,7 @@ from typing import Any, Final
 import msgspec
 
 from clusckpt.files.traces.trace_line import status_number
-from clusckpt.oracle.explanation import RETURNED, ResultPath, result_paths
+from clusckpt.oracle.minimization import RETURNED, ResultPath, result_paths
 from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.vectors.cases import GeneratedCase, Returned, case_id, statuses
 from clusckpt.testkit.vectors.exploration import (

@@ -21,7 +21,7 @@ import msgspec
 from msgspec.structs import astuple, replace
 
 from clusckpt.files.traces.trace_checks import header_faults
-from clusckpt.oracle.explanation import minimal_subsequence, simpler_starts
+from clusckpt.oracle.minimization import minimal_subsequence, simpler_starts
 from clusckpt.reporting.abbreviation import counted_runs
 from clusckpt.testkit.conformance.programs.alphabets import is_key_name, is_value_name
 from clusckpt.testkit.conformance.programs.contents import NAME_POOL

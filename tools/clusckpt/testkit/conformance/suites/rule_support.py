@@ -3,7 +3,7 @@
 from typing import Final
 
 from clusckpt.files.traces.trace_line import CALLS
-from clusckpt.oracle.explanation import NEED_AN_ARRIVAL, REFUTABLE_BY, STATE_RULES, STATUS
+from clusckpt.oracle.coverage import NEED_AN_ARRIVAL, REFUTABLE_BY, STATE_RULES, STATUS
 from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
 from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.objects import ObjectSystem

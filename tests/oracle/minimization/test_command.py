@@ -8,8 +8,8 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle.explanation.minimization import slices
-from clusckpt.oracle.explanation.minimization.minimize import NotViolated
+from clusckpt.oracle.minimization import slices
+from clusckpt.oracle.minimization.minimize import NotViolated
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
 BREAKING = DATA / "rc11-login-mode-flips.jsonl"

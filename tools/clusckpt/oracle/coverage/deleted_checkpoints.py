@@ -6,7 +6,7 @@ A checkpoint that had outlived the deletion would restore its copy, and so remov
 
 from collections.abc import Iterator
 
-from clusckpt.oracle.explanation.wrong_copies import Slot
+from clusckpt.oracle.coverage.wrong_copies import Slot
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby, islice
 from typing import Final
 
-from clusckpt.oracle.explanation.minimization.dependencies import (
+from clusckpt.oracle.minimization.dependencies import (
     Entity,
     dependency_edges,
     event_entities,

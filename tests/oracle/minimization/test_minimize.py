@@ -11,17 +11,17 @@ from hypothesis import strategies as st
 
 from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.oracle import Violation
-from clusckpt.oracle.explanation.minimization.minimize import (
+from clusckpt.oracle.explanation.observation_text import describe_observation
+from clusckpt.oracle.minimization.minimize import (
     NotViolated,
     minimize_trace,
     violating_part,
 )
-from clusckpt.oracle.explanation.minimization.trials import (
+from clusckpt.oracle.minimization.trials import (
     TrialRunner,
     remove_results,
     result_paths,
 )
-from clusckpt.oracle.explanation.observation_text import describe_observation
 from clusckpt.oracle.verdict import Slice
 from clusckpt_model.rules import MS_CMRP_RULES, MSCS_PAGE_RULES, Rulebook
 from clusckpt_spec.formats.events import (

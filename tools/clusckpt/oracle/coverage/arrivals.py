@@ -12,7 +12,7 @@ A restore at a restart on the same node could not expose any of these bugs:
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from clusckpt.oracle.explanation.wrong_copies import Host
+from clusckpt.oracle.coverage.wrong_copies import Host
 from clusckpt_model.names import Folded, FoldedPath
 from clusckpt_spec.register import RuleID
 

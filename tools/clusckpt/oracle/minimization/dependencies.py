@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from clusckpt.oracle.explanation.minimization.trials import (
+from clusckpt.oracle.minimization.trials import (
     Lines,
     ResultPath,
     keep_results,

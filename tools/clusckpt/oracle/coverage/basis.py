@@ -7,8 +7,8 @@ from typing import Final
 
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import is_out_of_work
-from clusckpt.oracle.explanation.refutable import has_service_status
-from clusckpt.oracle.explanation.rule_coverage import RuleCoverage
+from clusckpt.oracle.coverage.refutable import has_service_status
+from clusckpt.oracle.coverage.rule_coverage import RuleCoverage
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import (
     FollowerFactory,

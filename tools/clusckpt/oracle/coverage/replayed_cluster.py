@@ -8,14 +8,14 @@ from typing import Final
 
 from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.oracle.common.steps import source_of
-from clusckpt.oracle.explanation.arrivals import Arrivals
-from clusckpt.oracle.explanation.checkpoint_roots import CheckpointRoots
-from clusckpt.oracle.explanation.deleted_checkpoints import DeletedCheckpoints
-from clusckpt.oracle.explanation.known_values import KnownValues, Values, upwards
-from clusckpt.oracle.explanation.named_roots import added_root, named_root
-from clusckpt.oracle.explanation.overlaps import Overlaps, Write
-from clusckpt.oracle.explanation.refutable import STATE_RULES
-from clusckpt.oracle.explanation.wrong_copies import Host, Possible, Slot, WrongCopies
+from clusckpt.oracle.coverage.arrivals import Arrivals
+from clusckpt.oracle.coverage.checkpoint_roots import CheckpointRoots
+from clusckpt.oracle.coverage.deleted_checkpoints import DeletedCheckpoints
+from clusckpt.oracle.coverage.known_values import KnownValues, Values, upwards
+from clusckpt.oracle.coverage.named_roots import added_root, named_root
+from clusckpt.oracle.coverage.overlaps import Overlaps, Write
+from clusckpt.oracle.coverage.refutable import STATE_RULES
+from clusckpt.oracle.coverage.wrong_copies import Host, Possible, Slot, WrongCopies
 from clusckpt_model.backups import backup_id
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path

@@ -30,10 +30,14 @@ import msgspec
 from clusckpt.oracle.blame.violations import report_of, violation_of
 from clusckpt.oracle.common.budget import is_out_of_work
 from clusckpt.oracle.decision.open_choices import count_checkpoints
-from clusckpt.oracle.explanation.minimization.dependencies import Subtrace, connected_subtraces
-from clusckpt.oracle.explanation.minimization.origins import sighting_of
-from clusckpt.oracle.explanation.minimization.shrinking import minimal_subsequence, simpler_starts
-from clusckpt.oracle.explanation.minimization.trials import (
+from clusckpt.oracle.explanation.observation_text import describe_observation
+from clusckpt.oracle.following.factory import FollowerFactory, follower_for
+from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
+from clusckpt.oracle.following.key_differences import EXCERPT
+from clusckpt.oracle.minimization.dependencies import Subtrace, connected_subtraces
+from clusckpt.oracle.minimization.origins import sighting_of
+from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
+from clusckpt.oracle.minimization.trials import (
     MAX_WORK,
     RETURNED,
     BudgetExhausted,
@@ -48,10 +52,6 @@ from clusckpt.oracle.explanation.minimization.trials import (
     remove_results,
     result_paths,
 )
-from clusckpt.oracle.explanation.observation_text import describe_observation
-from clusckpt.oracle.following.factory import FollowerFactory, follower_for
-from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
-from clusckpt.oracle.following.key_differences import EXCERPT
 from clusckpt.oracle.verdict import Slice, VerdictKind, Violation
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook

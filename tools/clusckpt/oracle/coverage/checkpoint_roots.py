@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
-from clusckpt.oracle.explanation.known_values import upwards
+from clusckpt.oracle.coverage.known_values import upwards
 from clusckpt_model.names import Folded, FoldedPath, fold
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats.cluster import Cluster

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from itertools import chain
 
-from clusckpt.oracle.explanation.wrong_copies import Possible, Slot
+from clusckpt.oracle.coverage.wrong_copies import Possible, Slot
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 from clusckpt_model.registry import RegistryKey, Value, key_path, value_of, walk

@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt.files.traces.trace_file import load_trace
-from clusckpt.oracle.explanation.minimization.minimize import minimize_trace
+from clusckpt.oracle.minimization.minimize import minimize_trace
 from clusckpt.reporting.counterexample import describe_setup
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats import events

@@ -15,16 +15,16 @@ from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.calls import resource_of
 from clusckpt.oracle.common.candidates import Candidate
 from clusckpt.oracle.common.steps import source_of
-from clusckpt.oracle.explanation.arrivals import NEED_AN_ARRIVAL
-from clusckpt.oracle.explanation.known_values import (
+from clusckpt.oracle.coverage.arrivals import NEED_AN_ARRIVAL
+from clusckpt.oracle.coverage.known_values import (
     Values,
     container_slot,
     upwards,
 )
-from clusckpt.oracle.explanation.latest_changes import LatestChanges
-from clusckpt.oracle.explanation.named_roots import named_root
-from clusckpt.oracle.explanation.overlaps import Overlaps, Write
-from clusckpt.oracle.explanation.refutable import (
+from clusckpt.oracle.coverage.latest_changes import LatestChanges
+from clusckpt.oracle.coverage.named_roots import named_root
+from clusckpt.oracle.coverage.overlaps import Overlaps, Write
+from clusckpt.oracle.coverage.refutable import (
     REFUTABLE_BY,
     RESTATED,
     STATE_RULES,
@@ -33,8 +33,8 @@ from clusckpt.oracle.explanation.refutable import (
     has_service_status,
     shows_backed_up_copy,
 )
-from clusckpt.oracle.explanation.replayed_cluster import ReplayedCluster
-from clusckpt.oracle.explanation.wrong_copies import Slot, WrongCopies
+from clusckpt.oracle.coverage.replayed_cluster import ReplayedCluster
+from clusckpt.oracle.coverage.wrong_copies import Slot, WrongCopies
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factored.provenance import Witness
 from clusckpt.oracle.following.factory import follower_for

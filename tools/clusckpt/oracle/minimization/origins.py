@@ -8,8 +8,8 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 
-from clusckpt.oracle.explanation.minimization.dependencies import event_entities, key_entities
-from clusckpt.oracle.explanation.minimization.trials import Lines, result_paths
+from clusckpt.oracle.minimization.dependencies import event_entities, key_entities
+from clusckpt.oracle.minimization.trials import Lines, result_paths
 from clusckpt_model.names import FoldedPath, fold, lies_under
 from clusckpt_model.registry import value_of
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code

@@ -7,17 +7,17 @@ from typing import Final
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.steps import Step, is_planned
 from clusckpt.oracle.decision.passes import ordinary_report
-from clusckpt.oracle.explanation.minimization.minimize import (
-    FIRST_LINE,
-    NotViolated,
-    minimize_trace,
-)
-from clusckpt.oracle.explanation.minimization.relevant_steps import relevant_steps
-from clusckpt.oracle.explanation.minimization.trials import MAX_WORK
 from clusckpt.oracle.following.factory import follower_for
 from clusckpt.oracle.following.ordinary.follower import (
     OrdinaryFollower,
 )
+from clusckpt.oracle.minimization.minimize import (
+    FIRST_LINE,
+    NotViolated,
+    minimize_trace,
+)
+from clusckpt.oracle.minimization.relevant_steps import relevant_steps
+from clusckpt.oracle.minimization.trials import MAX_WORK
 from clusckpt.oracle.preparation.capture_delay import with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, exact_header
 from clusckpt.oracle.verdict import Report, Slice, Violation
