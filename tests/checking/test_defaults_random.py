@@ -7,7 +7,7 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
-from clusckpt.oracle.doubts import Writes
+from clusckpt.oracle.conclusion import Writes
 from tests.support.checking.plain_doubts import HEADER, draw_lines, plain_verdicts
 from tests.support.selection import sampled
 

@@ -7,7 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import check, load_trace, replay
-from clusckpt.checking import html, verdict
+from clusckpt.checking import html, trace_check
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import trace_file as read_trace
@@ -228,7 +228,7 @@ def test_error_in_the_assumptions_gives_no_pass(monkeypatch):
 def test_error_in_another_part_is_reported_and_raises_in_these_tests(tmp_path, monkeypatch):
     """The first line is then not that of a plain pass."""
     path = trace_file(tmp_path, online(), write(2), move(seen(2)))
-    monkeypatch.setattr(verdict, "basis_of", Mock(side_effect=KeyError("planted")))
+    monkeypatch.setattr(trace_check, "basis_of", Mock(side_effect=KeyError("planted")))
     with pytest.raises(KeyError):
         check(path)
     monkeypatch.delenv(RAISE_VARIABLE)
@@ -269,6 +269,6 @@ def test_diagram_past_its_budget_has_blank_steps(monkeypatch):
     """The verdict stays."""
     monkeypatch.setattr(html, "DIAGRAM_SHARE", 0.0005)
     options = CheckOptions(other_readings=False)
-    checked = verdict.check_trace(read_trace(DATA / "lost-write-8.jsonl"), options)
+    checked = trace_check.check_trace(read_trace(DATA / "lost-write-8.jsonl"), options)
 
     assert html.draw_trace(checked).diagram.steps[-1].why_blank.startswith("not checked")

@@ -229,7 +229,7 @@ def test_a_long_log_is_examined_until_the_rule_is_tested(save, writes, view):
 
 
 def test_the_report_says_if_the_budget_ends_first(save, monkeypatch):
-    monkeypatch.setattr("clusckpt.checking.verdict.REQUIRED_RULES_SHARE", 1e-5)
+    monkeypatch.setattr("clusckpt.checking.trace_check.REQUIRED_RULES_SHARE", 1e-5)
     path = save(*late_failover(300, "operator"))
     result = run("check", path, "--require", RESTORE)
 

@@ -138,7 +138,7 @@ def test_slice_has_only_the_wrong_value_and_violates(name, tmp_path):
 
 
 def test_violation_is_reported_if_slicing_runs_out_of_work(monkeypatch):
-    monkeypatch.setattr("clusckpt.checking.verdict.ADDITION_SHARE", 0)
+    monkeypatch.setattr("clusckpt.checking.trace_check.ADDITION_SHARE", 0)
 
     assert [violation.line for violation in report_on("runs/bad-torn").violations] == [90]
 

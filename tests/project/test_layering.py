@@ -276,7 +276,7 @@ def test_no_modules_import_each_other() -> None:
 
 ORACLE_STAGES = (
     *("common", "verdict", "preparation", "ordering", "following", "blame", "decision"),
-    *("coverage", "doubts", "explanation", "minimization", "evidence", "api"),
+    *("coverage", "conclusion", "explanation", "minimization", "evidence", "api"),
 )
 
 

@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 from clusckpt import WINDOWS_OBSERVED_RULES, ReferenceCluster
-from clusckpt.oracle.doubts import Writes
+from clusckpt.oracle.conclusion import Writes
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED

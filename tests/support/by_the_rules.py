@@ -7,7 +7,7 @@ wording, recordings and stored files must see that verdict, and so must not use 
 from contextlib import contextmanager
 from unittest.mock import patch
 
-from clusckpt.oracle.doubts import Doubt, doubt_about
+from clusckpt.oracle.conclusion import Doubt, doubt_about
 
 
 def _no_doubt(*arguments, **options):
@@ -18,7 +18,7 @@ def _no_doubt(*arguments, **options):
 def without_doubts():
     """Let `check` and `replay` return `Judgement.by_the_rules`. Their reports keep the notes."""
     with (
-        patch("clusckpt.checking.verdict.doubt_about", _no_doubt),
+        patch("clusckpt.checking.trace_check.doubt_about", _no_doubt),
         patch("clusckpt.oracle.api.doubt_about", _no_doubt),
     ):
         yield

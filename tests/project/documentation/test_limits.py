@@ -27,7 +27,7 @@ PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference" / "limits.md"
 LIMITS = {
     "Size of a file that is read at once, in MiB": source_text.FILE_LIMIT // 2**20,
     "Characters in one line of a trace": source_text.LINE_LIMIT,
-    "Nesting depth of JSON or YAML": syntax.DEPTH_LIMIT,
+    "Nesting depth of JSON or YAML": tokens.DEPTH_LIMIT,
     "Commas in a JSON document": json_text.COMMA_LIMIT,
     "Values in a YAML document": yaml_text.VALUE_LIMIT,
     "Characters in a TOML reading": toml_text.TEXT_LIMIT,
@@ -51,7 +51,7 @@ LIMITS = {
     "Characters of free text for `explain`": free_text.MAX_LENGTH,
     "Nodes, resources or keys in `prove --scope`": bounded.MAX_SIZE,
     "Pairs of overlapping roots": conflicts.MAX_OVERLAPS,
-    "Collisions in the simulation of node failures": report.MAX_CONFLICTS,
+    "Collisions in the simulation of node failures": analysis.MAX_CONFLICTS,
     "Findings in a design that gets repairs": findings.MAX_REPAIRS,
     "Findings with a witness": document.MAX_WITNESSES,
     "Collisions listed for one finding": document.MAX_CONFLICTS,

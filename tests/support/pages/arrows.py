@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from clusckpt.checking import CheckOptions
 from clusckpt.checking.html import draw_trace
-from clusckpt.checking.verdict import check_trace
+from clusckpt.checking.trace_check import check_trace
 from clusckpt.files.traces.trace_file import TraceFile, parse_trace
 from clusckpt.reporting.svg import chart
 from tests.support.pages.recorded_runs import Transfer

@@ -10,6 +10,6 @@ from clusckpt.checking.document import document_of
 from clusckpt.checking.inputs import read_trace
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
-from clusckpt.checking.verdict import check_trace
+from clusckpt.checking.trace_check import check_trace
 
 __all__ = ["CheckOptions", "CheckedTrace", "check_trace", "document_of", "read_trace"]

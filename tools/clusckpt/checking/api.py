@@ -7,7 +7,7 @@ from clusckpt.checking.diagnosis import with_diagnoses
 from clusckpt.checking.document import document_of
 from clusckpt.checking.inputs import read_trace
 from clusckpt.checking.options import ALL, CheckOptions, checked_budget
-from clusckpt.checking.verdict import check_trace
+from clusckpt.checking.trace_check import check_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.logs import Log, grouped
 from clusckpt.files.traces.trace_file import TraceFile

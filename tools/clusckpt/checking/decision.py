@@ -11,6 +11,7 @@ from msgspec import structs
 from clusckpt.checking.options import CheckOptions
 from clusckpt.oracle import with_open_choices
 from clusckpt.oracle.common import incomplete_settings
+from clusckpt.oracle.conclusion import assumptions_of
 from clusckpt.oracle.coverage import REFUTABLE_BY, VerdictBasis, verdict_basis
 from clusckpt.oracle.decision import (
     BudgetedLines,
@@ -19,7 +20,6 @@ from clusckpt.oracle.decision import (
     decide,
     ordinary_violations,
 )
-from clusckpt.oracle.doubts import assumptions_of
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, OwnChoice
 from clusckpt_spec.register import RuleID

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.checking.results import CheckedTrace
-from clusckpt.checking.verdict import ADDITION_SHARE
+from clusckpt.checking.trace_check import ADDITION_SHARE
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.traces import MAX_LINES, incident_in_run
 from clusckpt.oracle import JudgementKind

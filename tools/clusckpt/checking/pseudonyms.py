@@ -11,7 +11,7 @@ from clusckpt.checking.document import document_of
 from clusckpt.checking.inputs import read_trace
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
-from clusckpt.checking.verdict import check_trace
+from clusckpt.checking.trace_check import check_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms, UnsuitableMapping, changed_result_error
 from clusckpt.files.traces.logs import Log

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from clusckpt.messages import quoted
-from clusckpt.oracle.doubts import CHECKPOINT_THE_KEY, WRITE_THAT_SURVIVES, Writes
+from clusckpt.oracle.conclusion import CHECKPOINT_THE_KEY, WRITE_THAT_SURVIVES, Writes
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.readings import Reading

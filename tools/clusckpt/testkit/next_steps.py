@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 import msgspec
 
 from clusckpt.oracle import Violation
-from clusckpt.oracle.doubts import Writes
+from clusckpt.oracle.conclusion import Writes
 from clusckpt.reporting.abbreviation import counted_runs, numbered_part
 from clusckpt.testkit.exclusions import ORDINARY_KEY, is_plain, kinds_of
 from clusckpt.testkit.systems.methods import arguments_of, method_of

@@ -9,7 +9,7 @@ from clusckpt.design.collisions.corrections import doubtful_containers, doubtful
 from clusckpt.design.collisions.hosts import hosts_of_resources, stranded_resources
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.roots import Entry, roots_of
-from clusckpt.files.keys.doubtful_keys import Doubt
+from clusckpt.files.keys.doubtful_keys import KeyDoubt
 from clusckpt.messages import listed, quoted
 from clusckpt_model.names import fold
 from clusckpt_model.placement import idle_members
@@ -19,7 +19,7 @@ from clusckpt_spec.formats.cluster import Cluster, Resource
 def _doubtful_keys(cluster: Cluster) -> Iterator[Place]:
     for resource in cluster.resources:
         entries = (*resource.registry_checkpoints, *resource.required_keys)
-        doubts: dict[Entry, Doubt] = dict(doubtful_entries(entries))
+        doubts: dict[Entry, KeyDoubt] = dict(doubtful_entries(entries))
         doubts.update(doubtful_containers(resource))
         for entry, doubt in doubts.items():
             yield Place(resource, entry, comparison_key(entry, cluster.platform), doubt.description)

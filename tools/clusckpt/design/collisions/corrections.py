@@ -11,7 +11,7 @@ from clusckpt.design.collisions.hosts import Reach, reach_of_resources, with_cur
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.files.keys.doubtful_keys import (
     ANY,
-    Doubt,
+    KeyDoubt,
     SourceDoubt,
     doubt_about,
     doubt_about_container,
@@ -67,13 +67,13 @@ class _DoubtfulKey(NamedTuple):
 
 def doubtful_entries(
     entries: tuple[RegistryCheckpoint, ...],
-) -> Iterator[tuple[RegistryCheckpoint, Doubt]]:
+) -> Iterator[tuple[RegistryCheckpoint, KeyDoubt]]:
     """Yield each doubtful key of a list, with the doubt."""
     if not are_plain(entries):
         yield from ((entry, doubt) for entry in entries if (doubt := doubt_about(entry.key)))
 
 
-def doubtful_containers(resource: Resource) -> Iterator[tuple[str, Doubt]]:
+def doubtful_containers(resource: Resource) -> Iterator[tuple[str, KeyDoubt]]:
     """Yield each doubtful container of a resource, with the doubt."""
     for given in resource.crypto_checkpoints:
         if doubt := doubt_about_container(given):

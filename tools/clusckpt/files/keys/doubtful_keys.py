@@ -87,7 +87,7 @@ _PARENT_OF: Final[dict[str, str]] = {
 }
 
 
-class Doubt(NamedTuple):
+class KeyDoubt(NamedTuple):
     """What is unusual about a key, and the keys that may have been meant, most likely first."""
 
     causes: tuple[str, ...]
@@ -151,11 +151,11 @@ def looks_rooted(text: str) -> bool:
 
 
 @lru_cache(maxsize=1024)
-def doubt_about(key: str) -> Doubt | None:
+def doubt_about(key: str) -> KeyDoubt | None:
     r"""Return the doubt about a valid key, or None if it is ordinary.
 
     >>> doubt_about("Software/Acme")
-    Doubt(causes=('a forward slash or another separator',), corrections=('Software\\Acme',))
+    KeyDoubt(causes=('a forward slash or another separator',), corrections=('Software\\Acme',))
     >>> doubt_about(r"Software\Acme"), doubt_about("A")
     (None, None)
     """
@@ -169,19 +169,21 @@ def doubt_about(key: str) -> Doubt | None:
         without += (*(of_bare.corrections if of_bare else ()), bare)
     causes, others = doubt or ((), ())
     if doubt and key[remark.end() :][:1].isalnum() and remark[0].isspace():
-        return Doubt(causes, tuple(dict.fromkeys((*others, *without))))  # Probably a stray space.
-    return Doubt(("a remark at its end",), tuple(dict.fromkeys((*without, *others))))
+        return KeyDoubt(
+            causes, tuple(dict.fromkeys((*others, *without)))
+        )  # Probably a stray space.
+    return KeyDoubt(("a remark at its end",), tuple(dict.fromkeys((*without, *others))))
 
 
-def _doubt_about_spelling(key: str) -> Doubt | None:
+def _doubt_about_spelling(key: str) -> KeyDoubt | None:
     if len(parts := _BETWEEN_KEYS.split(key)) > 1:
-        return Doubt(("several keys in one",), tuple(read_key(part).key for part in parts))
+        return KeyDoubt(("several keys in one",), tuple(read_key(part).key for part in parts))
     first, _, rest = key.partition(SEPARATOR)
     if fold(first) not in TOP_LEVEL_KEYS and (below := read_key(rest).key) != rest:
         # The first name may be a computer's, which `read_key` could not be sure of.
         doubt = doubt_about(below)
         corrections = [*(doubt.corrections if doubt else ()), below]
-        return Doubt((f"{quoted(first)} before the hive",), tuple(dict.fromkeys(corrections)))
+        return KeyDoubt((f"{quoted(first)} before the hive",), tuple(dict.fromkeys(corrections)))
     causes, cleaned = _cleaned(key)
     if (start := _open_part(cleaned)) is not None:
         causes.append("a wildcard or a variable")
@@ -198,11 +200,11 @@ def _doubt_about_spelling(key: str) -> Doubt | None:
     distinct = tuple(correction for correction in dict.fromkeys(corrections) if correction != key)
     if cleaned == key and key.endswith(ANY):
         distinct = (*distinct, key)
-    return Doubt(tuple(causes), distinct) if causes else None
+    return KeyDoubt(tuple(causes), distinct) if causes else None
 
 
 @lru_cache(maxsize=1024)
-def doubt_about_container(given: str) -> Doubt | None:
+def doubt_about_container(given: str) -> KeyDoubt | None:
     r"""Return the doubt about a valid container, or None if it is ordinary.
 
     A name may have almost any character, so only the traces of copying count. A provider with a
@@ -238,7 +240,7 @@ def doubt_about_container(given: str) -> Doubt | None:
     if any(_open_part(masked_container(part)) is not None for part in (provider, name)):
         causes.append("a placeholder")
     corrections = (_with_open_parts(number, *parts) for parts in spellings)
-    return Doubt(tuple(causes), tuple(dict.fromkeys(corrections))) if causes else None
+    return KeyDoubt(tuple(causes), tuple(dict.fromkeys(corrections))) if causes else None
 
 
 def masked_container(text: str) -> str:

@@ -56,11 +56,11 @@ class _Backup(NamedTuple):
     line: TraceLine
     lists: _Lists
     stored: dict[CheckpointHistory, Slots]
-    doubts: dict[CheckpointHistory, dict[object, "_Doubt"]]
+    doubts: dict[CheckpointHistory, dict[object, "_SuspectChange"]]
 
 
 @dataclass
-class _Doubt:
+class _SuspectChange:
     """A change that may have harmed a stored copy, that copy, and what was seen of it since."""
 
     change: _Change
@@ -93,7 +93,7 @@ class DatabaseChanges:
         self._by_resource: dict[Folded, _Change] = {}
         # For each checkpoint, the removals on other resources since a list last showed it.
         self._since_listed: dict[CheckpointHistory, dict[object, _Change]] = defaultdict(dict)
-        self._doubts: dict[CheckpointHistory, dict[object, _Doubt]] = defaultdict(dict)
+        self._doubts: dict[CheckpointHistory, dict[object, _SuspectChange]] = defaultdict(dict)
         self._stored: dict[CheckpointHistory, Slots] = {}
         self._backed_up: dict[CheckpointHistory, Slots] = {}
 
@@ -163,7 +163,9 @@ class DatabaseChanges:
     def _doubt(self, change: _Change, histories: Iterable[CheckpointHistory]) -> None:
         for history in histories:
             if history.is_listed:
-                self._doubts[history][change.words] = _Doubt(change, history.versions[-1].tree)
+                self._doubts[history][change.words] = _SuspectChange(
+                    change, history.versions[-1].tree
+                )
             else:
                 self._doubts.pop(history, None)
 
@@ -194,7 +196,7 @@ class DatabaseChanges:
                 del self._since_listed[history]
 
     def _accept_copies(self, line: TraceLine, seen: Observation) -> None:
-        """Record the data that a line shows to be in a stored copy, for `_Doubt.is_cleared`.
+        """Record the data that a line shows to be in a stored copy, for `_SuspectChange.is_cleared`.
 
         After `a = 1, backup, restore the backup`, the copy is in doubt. A line adds a = 1 to what
         is `shown` if it reads the copy, or if a start has just replaced another value with it.

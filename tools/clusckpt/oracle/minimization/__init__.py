@@ -1,7 +1,9 @@
 """Stage 9: reduce a violating trace to the lines that matter. The verdict is final by now.
 
-`slices` is the entry point for a report. `minimize` removes lines, and `trials` checks each shorter
-trace. `relevance` selects the calls to print without a replay.
+Start with `minimize`, which `slices` applies to a report. `trials` and `origins` define what counts
+as the same violation, `dependencies` finds the lines that can affect it, and `shrinking` has the
+generic delta debugging, which the conformance kit also uses. `relevance` selects the calls to
+print without a replay.
 """
 
 from clusckpt.oracle.minimization.minimize import coarse_subtraces, minimize_trace

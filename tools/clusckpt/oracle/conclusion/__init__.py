@@ -9,8 +9,8 @@ besides. `writes` follows each written value to the reads that show it, with the
 do not, because they choose their own calls and reads.
 """
 
-from clusckpt.oracle.doubts.polls import unseen_event_advice
-from clusckpt.oracle.doubts.reasons import (
+from clusckpt.oracle.conclusion.polls import unseen_event_advice
+from clusckpt.oracle.conclusion.reasons import (
     CHECKPOINT_THE_KEY,
     WRITE_THAT_SURVIVES,
     Doubt,
@@ -18,7 +18,7 @@ from clusckpt.oracle.doubts.reasons import (
     doubt_about,
     with_certain_violations,
 )
-from clusckpt.oracle.doubts.writes import TrackedLines, Writes
+from clusckpt.oracle.conclusion.writes import TrackedLines, Writes
 
 __all__ = [
     "CHECKPOINT_THE_KEY",

@@ -12,8 +12,8 @@ from typing import Final, NamedTuple
 
 from clusckpt.files.traces.trace_line import is_refused_write
 from clusckpt.oracle.common.calls import call_failed, input_text, may_be_pending, resource_of
+from clusckpt.oracle.conclusion.runs import Resource, Run, Runs
 from clusckpt.oracle.coverage.named_roots import added_root, named_root
-from clusckpt.oracle.doubts.runs import Resource, Run, Runs
 from clusckpt_model.logs.cluster import PENDING, Write, container_path
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path, value_of

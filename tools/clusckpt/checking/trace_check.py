@@ -27,19 +27,19 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
+from clusckpt.oracle.conclusion import (
+    TrackedLines,
+    Writes,
+    doubt_about,
+    unseen_event_advice,
+    with_certain_violations,
+)
 from clusckpt.oracle.decision import (
     BudgetedLines,
     Decision,
     causes,
     crash_after_stop,
     longer_time,
-)
-from clusckpt.oracle.doubts import (
-    TrackedLines,
-    Writes,
-    doubt_about,
-    unseen_event_advice,
-    with_certain_violations,
 )
 from clusckpt.oracle.explanation import header_hint, writes_in_transitions
 from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes

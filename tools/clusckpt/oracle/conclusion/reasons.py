@@ -13,12 +13,12 @@ from clusckpt.messages import counted, listed, quoted
 from clusckpt.oracle.common.budget import OutOfWork
 from clusckpt.oracle.common.policy import Policy, is_from_system
 from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.conclusion.polls import poll_doubt
+from clusckpt.oracle.conclusion.writes import Loss, Omission, TrackedLines, Writes
 from clusckpt.oracle.coverage import REFUTABLE_BY, STATUS, verdict_basis
 from clusckpt.oracle.decision import BudgetedLines, Decision, causes, decide
 from clusckpt.oracle.decision.advice import NOTHING
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
-from clusckpt.oracle.doubts.polls import poll_doubt
-from clusckpt.oracle.doubts.writes import Loss, Omission, TrackedLines, Writes
 from clusckpt.oracle.preparation import without_refused_writes
 from clusckpt.oracle.preparation.idle_checkpoints import IdleCheckpoints
 from clusckpt_model.logs.cluster import DETECTION_SECONDS, PENDING_SECONDS, capture_seconds
