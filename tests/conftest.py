@@ -77,15 +77,6 @@ def machine_steps(monkeypatch):
 
 
 @pytest.fixture
-def by_the_rules():
-    """Let `check` and `replay` report what the rules allow, however little a trace shows."""
-    from tests.support.by_the_rules import without_doubts  # noqa: PLC0415 - slow
-
-    with without_doubts():
-        yield
-
-
-@pytest.fixture
 def no_awkward_data():
     """Leave out the catalogue of awkward data, which takes most of the time of a short run."""
     from tests.support.stateful.machine_runs import without_catalogue  # noqa: PLC0415 - slow

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.files.traces.trace_file import parse_trace
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 from tests.support.oracle.histories.tiny_logs import BACKUP, KEY, tiny_log
 
@@ -20,10 +21,10 @@ LIST = {
 }
 
 
-def checked(log, *, strict=True, **options):
+def checked(log, *, strict=True, check=clusckpt.check, **options):
     if isinstance(log, str):
         log = tiny_log(*log.split(", "))
-    (trace,) = clusckpt.check(log, strict=strict, other_readings=False, **options).traces
+    (trace,) = check(log, strict=strict, other_readings=False, **options).traces
     assert not trace.errors
     return trace
 
@@ -74,7 +75,6 @@ def test_a_refusal_whose_cause_the_line_states_is_not_inferred():
     assert (trace.verdict, trace.inferred) == ("conforms", ())
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("lines", "right", "wrong"),
     [
@@ -101,20 +101,19 @@ def test_a_refusal_whose_cause_the_line_states_is_not_inferred():
     ],
 )
 def test_a_refusal_changes_nothing(lines, right, wrong):
-    assert checked(f"{lines} {right}").verdict == "conforms"
-    assert checked(f"{lines} {wrong}").verdict == "violates"
+    assert checked(f"{lines} {right}", check=check_by_the_rules).verdict == "conforms"
+    assert checked(f"{lines} {wrong}", check=check_by_the_rules).verdict == "violates"
 
 
 def test_a_refused_backup_cannot_be_restored():
     assert checked("1 backup 112, 2 restore N1").verdict == "violates"
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("roots", "wanted"), [([KEY], "conforms"), ([], "violates")])
 def test_the_observation_of_a_refused_call_is_checked(roots, wanted):
     line = UNFORCED | {"returned": 5086, "observed": {"checkpoints": {"A": roots}}}
 
-    assert checked(tiny_log("1 backup", line)).verdict == wanted
+    assert checked(tiny_log("1 backup", line), check=check_by_the_rules).verdict == wanted
 
 
 @pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
@@ -140,7 +139,6 @@ def test_pseudonyms_keep_two_spellings_of_a_backup_together():
     assert checked(Pseudonyms().whole_trace(log, "log")).verdict == "conforms"
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("before", "after", "is_lost"),
     [
@@ -153,7 +151,8 @@ def test_pseudonyms_keep_two_spellings_of_a_backup_together():
 )
 def test_a_crash_is_blamed_only_for_a_write_that_it_has_lost(before, after, is_lost):
     trace = checked(
-        f"1 Started A N1, {before}, 3 set N1 5, 4 NodeCrash N1, {after}, 9 Started A N2 1"
+        f"1 Started A N1, {before}, 3 set N1 5, 4 NodeCrash N1, {after}, 9 Started A N2 1",
+        check=check_by_the_rules,
     )
 
     assert trace.verdict == "conforms"

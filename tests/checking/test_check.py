@@ -22,6 +22,7 @@ from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run, unwrapped
 
 DATA = Path(__file__).parents[1] / "data" / "realistic"
@@ -51,7 +52,7 @@ def _trace(*lines, **fields) -> Trace:
     return parse_trace("\n".join(map(json.dumps, (header, *lines))), "trace")
 
 
-def _report(trace, **options) -> TraceReport:
+def _report(trace, check=clusckpt.check, **options) -> TraceReport:
     return check(trace, other_readings=False, **options).traces[0]
 
 
@@ -66,11 +67,12 @@ def test_the_first_lines_name_the_assumption(name, kind):
     """The advice that follows does not claim a violation."""
     path = DATA / f"{name}.jsonl"
     done = run("check", str(path))
-    first, second, *_ = done.stdout.splitlines()
+    first, reason, second, *_ = done.stdout.splitlines()
 
     assert (done.returncode, done.stderr) == (3, "")
     assert first.startswith("undecided ")
     assert "; to decide, record " in first
+    assert reason.startswith("  reason   ")
     assert second.startswith("  allowed if ")
     assert "The trace violates" not in unwrapped(done.stdout)
     assert {assumption.kind for assumption in _report(path).assumptions} == {kind}
@@ -122,11 +124,10 @@ FAILED_RESTORE = {"logged": [{"id": 1024, "resource": "Payroll"}]}
         ((STARTED, STALE, OPEN, _moved(2, **FAILED_RESTORE)), []),
     ],
 )
-@pytest.mark.usefixtures("by_the_rules")
 def test_only_needed_and_unobserved_assumptions_are_listed(lines, expected):
     """The plugin lists the same ones."""
     trace, oracle = _trace(*lines), CheckpointOracle([WINDOWS_OBSERVED])
-    report = _report(trace)
+    report = _report(trace, check=check_by_the_rules)
     _record(oracle, trace)
 
     assert report.verdict == "conforms"

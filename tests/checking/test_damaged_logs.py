@@ -21,6 +21,7 @@ from clusckpt.files.traces.logger_fields import without_logger_fields
 from clusckpt.files.traces.logs import Log, read_logs
 from clusckpt.files.traces.trace_line import LINE_CALLS
 from clusckpt_spec.formats.events import Started
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 
 DATA = Path(__file__).parents[1] / "data" / "concurrent"
@@ -60,9 +61,9 @@ def saved(*contents):
     return [f"f{number}" for number in range(len(contents))]
 
 
-def result(*contents):
+def result(*contents, check=clusckpt.check):
     """Return the verdict and the kinds of warning, or the error."""
-    report = clusckpt.check(saved(*contents), strict=True, other_readings=False)
+    report = check(saved(*contents), strict=True, other_readings=False)
     if report.unreadable:
         (entry,) = report.unreadable
         return f"{entry.trace}:{entry.line}: {entry.got}"
@@ -146,14 +147,13 @@ def test_corrupt_and_oversized_gzip_are_errors(monkeypatch):
     assert result(HEADER, gzip.compress(b" " * 1000)) == "undecided, no events"
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("unit", [1, 10**3, 10**6, 10**9])
 @pytest.mark.parametrize(("gap", "verdict"), [(2, "conforms"), (100, "violates")])
 def test_unit_of_time_changes_no_verdict(unit, gap, verdict):
     at = [(1777636800 + seconds) * unit for seconds in (0, 1, 1 + gap, 200)]
     log = started(at[0], "N1", Port=1) + write(at[1], 2) + write(at[2], 3, done=at[2] + unit)
 
-    assert result(HEADER, log, started(at[3], "N2", Port=1)) == verdict
+    assert result(HEADER, log, started(at[3], "N2", Port=1), check=check_by_the_rules) == verdict
 
 
 def test_doubtful_units_get_a_warning():
@@ -295,17 +295,21 @@ def test_a_loggers_field_does_not_replace_ours():
     assert result(HEADER + N1 + write(6, 2, error="x")) == 'f0:5: "error" without "returned"'
 
 
-@pytest.mark.usefixtures("by_the_rules")
 def test_defects_are_named_only_if_they_can_matter():
     three = HEADER.replace('"N2"]', '"N2", "N3"]')
 
-    assert result(HEADER, N1, N1, LOST) == "violates, duplicate"
-    assert result(HEADER, N1, LOST + write(20, 3, "N2") * 2) == "violates"
-    assert result(HEADER, stopped(5, "N1"), KEPT) == "violates, no start"
-    assert result(HEADER + KEPT) == "violates, no log"
-    assert result(three + N1 + started(9, "N2", Port=7)) == "violates, no log"
-    assert result(three + N1 + LOST) == "violates"
-    assert result(HEADER + RUNNING + write(3, 3, clock="n1")) == "conforms"
+    assert result(HEADER, N1, N1, LOST, check=check_by_the_rules) == "violates, duplicate"
+    assert result(HEADER, N1, LOST + write(20, 3, "N2") * 2, check=check_by_the_rules) == "violates"
+    assert result(HEADER, stopped(5, "N1"), KEPT, check=check_by_the_rules) == "violates, no start"
+    assert result(HEADER + KEPT, check=check_by_the_rules) == "violates, no log"
+    assert (
+        result(three + N1 + started(9, "N2", Port=7), check=check_by_the_rules)
+        == "violates, no log"
+    )
+    assert result(three + N1 + LOST, check=check_by_the_rules) == "violates"
+    assert (
+        result(HEADER + RUNNING + write(3, 3, clock="n1"), check=check_by_the_rules) == "conforms"
+    )
 
 
 @pytest.mark.parametrize("path", sorted(DATA.glob("runs/*.jsonl")), ids=lambda path: path.stem)

@@ -4,8 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.checking.decision import decision_for
-from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.oracle.decision.whole_trace import BudgetedLines
 from tests.support.commands import run, unwrapped
 from tests.support.oracle.histories.agreement import verdict

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt import check
 from clusckpt.checking import CheckOptions
-from clusckpt.checking.decision import decision_for
+from clusckpt.checking.options import decision_for
 from clusckpt.oracle.decision import BudgetedLines
 from tests.support.oracle.histories.tiny_logs import tiny_log
 

@@ -9,6 +9,7 @@ import clusckpt
 from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.pytest_plugin.oracle import RuleBroken
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
@@ -22,8 +23,8 @@ LIMITS = {
 }
 
 
-def checked(trace, **options):
-    report = clusckpt.check(trace, **{"strict": True, "other_readings": False} | options)
+def checked(trace, check=clusckpt.check, **options):
+    report = check(trace, **{"strict": True, "other_readings": False} | options)
     assert not report.unreadable
     return report.traces[0]
 
@@ -106,14 +107,15 @@ REQUESTS = [
 ]
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("call", REQUESTS, ids=lambda call: call["call"])
 @pytest.mark.parametrize("times", [{}, {"at": 1, "done": 1}], ids=["in order", "timed"])
 def test_a_refused_request_changes_nothing(call, times):
     def verdict(status, state="Online"):
         seen = {"observed": {"states": {"A": state}, "owners": {"G": "N1"}}}
         lines = REQUESTS[2] | {"returned": 0}, call | {"returned": status} | seen
-        return checked(tiny_log(*(line | times for line in lines))).verdict
+        return checked(
+            tiny_log(*(line | times for line in lines)), check=check_by_the_rules
+        ).verdict
 
     refusals = 5, 87, 1722, 5960, "ERROR_ACCESS_DENIED", 0x80070005 - 2**32, 0x80004005
     assert {verdict(status) for status in refusals} == {"conforms"}
@@ -138,22 +140,25 @@ def test_a_failed_request_does_not_excuse_an_offline_change(status):
     assert checked(tiny_log(*lines, "9 Started A N1 7")).verdict == "violates"
 
 
-@pytest.mark.usefixtures("by_the_rules")
 def test_a_capture_that_found_the_quorum_full_is_not_overdue():
     full = {"at": 9, "call": "QuorumChange", "quorum": "full"}
     lines = "1 Started A N1", "2 set N1 5", "100 Stopped A N1", "110 Started A N2 1"
 
-    assert checked(tiny_log(*lines, full)).verdict == "conforms"
-    assert checked(tiny_log(*lines, full | {"at": 90})).verdict == "violates"
+    assert checked(tiny_log(*lines, full), check=check_by_the_rules).verdict == "conforms"
+    assert (
+        checked(tiny_log(*lines, full | {"at": 90}), check=check_by_the_rules).verdict == "violates"
+    )
 
 
-@pytest.mark.usefixtures("by_the_rules")
 def test_status_5_can_still_be_that_of_a_failed_restore():
     deny = {"call": "RegSetKeySecurity", "node": "N1", "key": KEY, "writable": False}
     poll = {"call": "Observe", "observed": {"states": {"A": "Failed"}}}
     trace = tiny_log(deny, REQUESTS[2] | {"returned": 5}, poll)
 
-    assert checked(trace, strict=False, reading="mscs-page").verdict == "conforms"
+    assert (
+        checked(trace, strict=False, reading="mscs-page", check=check_by_the_rules).verdict
+        == "conforms"
+    )
 
 
 def test_saw_rejects_a_refusal(checkpoint_oracle, checkpoint_cluster):

@@ -6,6 +6,7 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.idle_alternatives import with_times
 
 KEY, BOX = "App", "1\\\\Box"
@@ -50,11 +51,10 @@ LOGS = {
 }
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("form", [list, with_times])
 @pytest.mark.parametrize(("header", "lines", "status"), LOGS.values(), ids=LOGS)
 def test_only_a_capture_that_replaces_no_data_needs_no_change(header, lines, status, form):
-    assert clusckpt.check(trace(header, lines, form), strict=True).status == status
+    assert check_by_the_rules(trace(header, lines, form), strict=True).status == status
 
 
 def test_the_ordinary_check_accepts_a_first_copy():

@@ -14,6 +14,7 @@ from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt.reporting.diagram_builder import build_diagram
 from clusckpt_spec.formats import events
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 from tests.support.messages import assert_facts
 
@@ -38,8 +39,8 @@ MERGED = [name for name in EXPECTED if "." in name]
 KEY, OTHER = "Software\\Acme", "Software\\Other"
 
 
-def report_on(trace, **options):
-    return clusckpt.check(trace, other_readings=False, **options).traces[0]
+def report_on(trace, check=clusckpt.check, **options):
+    return check(trace, other_readings=False, **options).traces[0]
 
 
 def outcome(trace, **options):
@@ -429,10 +430,9 @@ CASES = {
 }
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("lines", "expected"), CASES.values(), ids=CASES)
 def test_small_history(lines, expected):
-    assert outcome(trace_of(*lines)) == expected
+    assert outcome(trace_of(*lines), check=check_by_the_rules) == expected
 
 
 @pytest.mark.parametrize(("own", "other", "expected"), [(1, 2, "conforms"), (2, 1, "violates")])

@@ -7,6 +7,7 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 from tests.support.messages import assert_facts
 
@@ -64,11 +65,11 @@ def poll(at, state, owner="N1"):
     }
 
 
-def checked(*lines, strict=True):
+def checked(*lines, strict=True, check=clusckpt.check):
     """A starts with Port 1 on N1, and B with Port 2 on N2."""
     header = (DATA / "small" / "rule6-logged-crash.jsonl").read_text().splitlines()[0]
     trace = parse_trace("\n".join([header, *map(json.dumps, lines)]), "log")
-    return clusckpt.check(trace, strict=strict, other_readings=False).traces[0]
+    return check(trace, strict=strict, other_readings=False).traces[0]
 
 
 FIRST = started(1, "A", "N1", Port=1)
@@ -76,7 +77,6 @@ RAN, KEPT = [FIRST, stopped(5, "A", "N1")], started(402, "A", "N1", Port=9)
 CRASH = {"at": 5, "call": "NodeCrash", "node": "N1"}
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("lines", "verdict"),
     [
@@ -101,7 +101,7 @@ CRASH = {"at": 5, "call": "NodeCrash", "node": "N1"}
     ],
 )
 def test_a_start_takes_time_only_where_the_log_gives_a_reason(lines, verdict):
-    assert checked(*lines).verdict == verdict
+    assert checked(*lines, check=check_by_the_rules).verdict == verdict
 
 
 def test_a_pass_names_the_overwrite():

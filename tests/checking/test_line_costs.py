@@ -13,14 +13,15 @@ from clusckpt.oracle.preparation import PreparedTrace
 from tests.support.benchmarks import line_costs
 from tests.support.benchmarks.line_costs import trace_of
 from tests.support.benchmarks.width import save
+from tests.support.by_the_rules import check_by_the_rules
 
 DATA = Path(__file__).parents[1] / "data" / "verdicts"
 ROOT = "Software\\App"
 
 
-def strict(path):
+def strict(path, check=clusckpt.check):
     """Return the verdict of strict mode, and the line of the violation if there is one."""
-    (report,) = clusckpt.check(path, strict=True, other_readings=False).traces
+    (report,) = check(path, strict=True, other_readings=False).traces
     return report.verdict, report.violations[0].line if report.violations else None
 
 
@@ -33,11 +34,10 @@ def units(tmp_path, lines):
     return budget.spent
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.gate_cases("backups-300", "open_keys-500", "big_tree")
 @pytest.mark.parametrize("name", ["backups-300", "file_server-200", "open_keys-500", "big_tree"])
 def test_a_legal_trace_with_much_state_passes_in_strict_mode(name):
-    assert strict(DATA / f"{name}.jsonl") == ("conforms", None)
+    assert strict(DATA / f"{name}.jsonl", check=check_by_the_rules) == ("conforms", None)
 
 
 @pytest.mark.parametrize(
@@ -153,7 +153,6 @@ def _after_a_crash(seen_later, count=40):
     return [header, start, *writes("N1", "v"), crash, *writes("N2", "w")[:5], *looks]
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("seen_later", "verdict"),
     [
@@ -166,7 +165,10 @@ def _after_a_crash(seen_later, count=40):
     ],
 )
 def test_a_guessed_version_changes_no_verdict(seen_later, verdict, tmp_path):
-    assert strict(save(tmp_path / "t.jsonl", _after_a_crash(seen_later)))[0] == verdict
+    assert (
+        strict(save(tmp_path / "t.jsonl", _after_a_crash(seen_later)), check=check_by_the_rules)[0]
+        == verdict
+    )
 
 
 def test_the_guess_follows_the_later_observations(tmp_path):

@@ -8,19 +8,18 @@ import pytest
 import clusckpt
 from clusckpt.checking import trace_check
 from clusckpt.files.traces.trace_file import parse_trace
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.selection import sampled
 from tests.support.simulation.runs import VIEWS, Run
 from tests.support.simulation.stray_writes import PlainLog
-
-pytestmark = pytest.mark.usefixtures("by_the_rules")
 
 NOTE = re.compile(r"lost the write of <trace 1>:(\d+), as <trace 1>:(\d+) shows; that is allowed")
 ONLINE = "1-2 online A 0"
 
 
 def report_on(trace):
-    report = clusckpt.check(trace, strict=True, other_readings=False)
+    report = check_by_the_rules(trace, strict=True, other_readings=False)
     return report.passed, " ".join(str(report).split())
 
 
@@ -179,8 +178,17 @@ def test_a_loss_that_only_a_harmless_capture_allows_tests_no_restore():
     lines = "30 poll A Online", "50-60 move G N2 0", "99 read N2 1"
     trace = tiny_log("1 online A", "10 set N1 5", capture, *lines)
 
-    report = clusckpt.check(trace, strict=True, require=["CKPT-RESTORE-BEFORE-ONLINE"])
+    report = check_by_the_rules(trace, strict=True, require=["CKPT-RESTORE-BEFORE-ONLINE"])
 
     assert report.status == 3
     assert "too many" not in str(report)
     assert "the first" not in str(report)
+
+
+def test_the_default_verdict_has_the_note():
+    log = tiny_log("1-20 online A 0", "10 set N1 5", "50-60 move G N2 0", "99 read N2 1")
+
+    report = clusckpt.check(log)
+
+    assert report.passed
+    assert named_lines(" ".join(str(report).split())) == [(3, 5)]

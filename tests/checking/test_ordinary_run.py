@@ -6,7 +6,7 @@ from unittest.mock import Mock
 import pytest
 from msgspec.structs import replace
 
-from clusckpt import check, load_trace, replay
+from clusckpt import check, load_trace, oracle
 from clusckpt.checking import html, trace_check
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.errors import UnusableInput
@@ -16,6 +16,7 @@ from clusckpt.secondary_output import RAISE_VARIABLE
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Trace, TraceLine
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, only, trace_file
 from tests.support.commands import run
 from tests.support.oracle.simulator import simulate
@@ -42,9 +43,9 @@ def test_a_trace_outside_the_ordinary_run_is_undecided(name):
     assert (report.verdict, assumption.kind) == ("undecided", kind)
     assert assumption.text.startswith(cause)
     assert (strict.verdict, strict.violations[0].line) == ("violates", line)
-    # An assumption has the rule as it was found, and a violation that of its likeliest cause.
-    rule = assumption.text.partition(f"otherwise line {line} violates ")[2].split()[0]
-    assert rule == strict.violations[0].rule or f"({rule})" in strict.violations[0].cause
+    checked = trace_check.check_trace(read_trace(DATA / f"{name}.jsonl"), CheckOptions(strict=True))
+    found = checked.judgement.deciding_report.violation.as_found  # before it is renamed
+    assert f"otherwise line {line} violates {found.rule} " in assumption.text
     assert strict.slice.lines[-1].line == line
 
 
@@ -136,11 +137,13 @@ QUERY = {
         ([online(at=0), write(2, at=100), write(3, at=200), crash(1, at=201)], ["late capture"]),
     ],
 )
-@pytest.mark.usefixtures("by_the_rules")
 def test_strict_mode_rejects_exactly_the_conditional_passes(tmp_path, lines, kinds):
     """The rules allow each trace."""
     path = trace_file(tmp_path, *lines)
-    report, strict = only(path), only(path, strict=True)
+    report, strict = (
+        only(path, check=check_by_the_rules),
+        only(path, strict=True, check=check_by_the_rules),
+    )
 
     assert (report.verdict, report.explained) == ("conforms", len(lines))
     assert [assumption.kind for assumption in report.assumptions] == kinds
@@ -148,15 +151,14 @@ def test_strict_mode_rejects_exactly_the_conditional_passes(tmp_path, lines, kin
     assert not strict.assumptions
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("seconds", "expected"), [(5, "violates"), (600, "conforms")])
 def test_stated_capture_delay_decides(tmp_path, seconds, expected):
     """A bound in the header is a fact, so no assumption is left."""
     lines = online(at=0), write(2, at=100), crash(1, at=200)
     trace = load_trace(trace_file(tmp_path, *lines, capture_delay=seconds))
 
-    report = only(trace, reading="windows-observed")
-    replayed = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
+    report = only(trace, reading="windows-observed", check=check_by_the_rules)
+    replayed = oracle.replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
 
     assert (report.verdict, report.assumptions, replayed.kind) == (expected, (), expected)
     assert report.explained == replayed.explained == 2 + (expected == "conforms")

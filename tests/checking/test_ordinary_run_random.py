@@ -8,10 +8,11 @@ from clusckpt import check, rulebook
 from clusckpt.oracle.following.follower import Follower
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.oracle.factored.traces import random_trace
 
 
-def compare(name, seed):
+def compare(name, seed, check=check):
     """Check one random trace in both modes and with the reference follower."""
     rules = rulebook(READINGS[name])
     header, lines = random_trace(Random(seed), rules, length=8)  # noqa: S311 - seeded
@@ -28,10 +29,21 @@ def compare(name, seed):
     assert strict.verdict == ("conforms" if is_unconditional else "violates")
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.gate_cases("*-2")
 @pytest.mark.parametrize("seed", range(4))
 @pytest.mark.parametrize("name", READINGS)
 def test_strict_mode_passes_exactly_the_unconditional_passes(name, seed):
     """The verdict of the rules stays that of the reference follower."""
-    compare(name, seed)
+    compare(name, seed, check=check_by_the_rules)
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_by_default_only_an_unconditional_pass_conforms(seed):
+    header, lines = random_trace(Random(seed), rulebook(READINGS["mscs-page"]), length=8)  # noqa: S311
+    trace = Trace(header, tuple(lines))
+
+    default = check(trace, reading="mscs-page").traces[0]
+    allowed = check_by_the_rules(trace, reading="mscs-page").traces[0]
+
+    assert default.verdict in {allowed.verdict, "undecided"}
+    assert not (default.verdict == "conforms" and allowed.assumptions)

@@ -12,6 +12,7 @@ import clusckpt
 from clusckpt_model.cluster import ModelCluster
 from clusckpt_spec.formats import trace as trace_format
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, READINGS
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
 from tests.support.selection import repeated
@@ -70,7 +71,7 @@ def test_every_method_and_reading_is_covered():
     assert {*get_args(trace_format.BuiltInReading)} == READINGS.keys()
 
 
-@pytest.mark.usefixtures("by_the_rules")  # Random calls may show nothing but an allowed loss.
+# Random calls may show nothing but an allowed loss.
 @pytest.mark.parametrize("seed", [0, *map(repeated, range(1, 6))])
 @pytest.mark.parametrize("reading", READINGS)
 def test_a_random_trace_passes_in_python_and_from_a_file(reading, seed, tmp_path):
@@ -80,7 +81,7 @@ def test_a_random_trace_passes_in_python_and_from_a_file(reading, seed, tmp_path
         cluster.save_trace(path)
         sources = (path, cluster.trace) if index % 2 else (cluster.trace, path)
         for source, strict in zip(sources, (False, True), strict=True):
-            report = clusckpt.check(source, reading=named, strict=strict, other_readings=False)
+            report = check_by_the_rules(source, reading=named, strict=strict, other_readings=False)
 
             assert report.status == 0, str(report)
             assert not report.traces[0].errors

@@ -9,17 +9,16 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt_spec.formats.trace import Trace
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import tiny_log
-
-pytestmark = pytest.mark.usefixtures("by_the_rules")
 
 DATA = Path(__file__).parents[1] / "data" / "polls"
 LOGS = sorted([*DATA.glob("cases/*"), *DATA.glob("corrected/*"), *DATA.glob("keep/**/*.jsonl")])
 
 
 def checked(trace, **options):
-    report = clusckpt.check(trace, **{"strict": True, "other_readings": False} | options)
+    report = check_by_the_rules(trace, **{"strict": True, "other_readings": False} | options)
     assert not report.unreadable
     assert not report.traces[0].errors
     return report.traces[0]
@@ -70,7 +69,7 @@ def test_a_pass_names_what_it_inferred(name, wanted):
 def test_a_report_prints_a_few_inferences_and_its_json_has_all():
     log = tiny_log(*(f"{n} Started A N{n % 2 + 1}" for n in range(1, 8)))
 
-    report = clusckpt.check(log, strict=True)
+    report = check_by_the_rules(log, strict=True)
 
     first, *rest = str(report).splitlines()
     assert first == "conforms <trace 1> (7 events, windows-observed)"
@@ -155,7 +154,7 @@ def test_a_refusal_with_its_true_status_excuses_nothing(name, tmp_path):
 
 
 def test_a_list_that_was_written_as_an_object_is_refused():
-    assert clusckpt.check(DATA / "set-ups" / "list-from-powershell-5.jsonl").status == 2
+    assert check_by_the_rules(DATA / "set-ups" / "list-from-powershell-5.jsonl").status == 2
 
 
 def untimed(*lines):
@@ -252,3 +251,16 @@ def test_an_inference_names_the_start_that_shows_it_and_not_a_later_poll():
     log = tiny_log("2-2.3 Started A N1", "2.3 Started A N1", "2.3 poll G Offline")
 
     assert inferred(checked(log)) == [("failure", ("A",), 2, 3)]
+
+
+@pytest.mark.parametrize(
+    ("name", "verdict", "reason"),
+    [
+        ("cases/failover-between-polls.ok", "conforms", ""),
+        ("keep/ignored-move.bad", "undecided", "between-polls"),
+    ],
+)
+def test_the_default_verdict(name, verdict, reason):
+    (trace,) = clusckpt.check(DATA / f"{name}.jsonl", other_readings=False).traces
+
+    assert (trace.verdict, trace.reason) == (verdict, reason)

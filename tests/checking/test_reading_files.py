@@ -5,6 +5,7 @@ import pytest
 import clusckpt
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.choice_histories import HISTORIES, reading_with, timed, traces
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
@@ -17,13 +18,12 @@ CHOICES = [
 FIELDS = [name for name in HISTORIES if " " not in name]
 
 
-def checked(trace, setting, **options):
+def checked(trace, setting, check=clusckpt.check, **options):
     reading = reading_with(setting)
-    report = clusckpt.check(trace, reading=reading, other_readings=False, **options)
+    report = check(trace, reading=reading, other_readings=False, **options)
     return report.status, " ".join(str(report).split())
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.gate_cases("A4 at*", "A7*", "A9*", "A24*", "A29*", "A32*", "exclude*", "most*")
 @pytest.mark.parametrize("setting", HISTORIES)
 def test_a_history_that_tells_a_choice_from_the_default(setting):
@@ -34,11 +34,15 @@ def test_a_history_that_tells_a_choice_from_the_default(setting):
     assert cases
 
     for trace, expected in cases:
-        status, text = checked(timed(trace), setting, assume_failures=False)
+        status, text = checked(
+            timed(trace), setting, assume_failures=False, check=check_by_the_rules
+        )
         is_named = status == 3 and setting in text
         has_inferred_failure = status == 0 and "is taken to have failed" in text
 
-        assert checked(trace, setting, assume_failures=False)[0] == expected
+        assert (
+            checked(trace, setting, assume_failures=False, check=check_by_the_rules)[0] == expected
+        )
         assert status == expected or is_named or has_inferred_failure
 
 
@@ -114,7 +118,6 @@ def test_a_write_that_shows_the_stop_itself_is_not_lost_in_a_pass():
     assert checked(tiny_log(*lines), "A3 captured", strict=True)[0] == 3
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     "lines",
     [
@@ -134,7 +137,12 @@ def test_a_write_that_shows_the_stop_itself_is_not_lost_in_a_pass():
     ],
 )
 def test_a_correct_log_conforms_if_pending_changes_are_captured(lines):
-    assert checked(tiny_log(*lines.split(", ")), "A3 captured", strict=True)[0] == 0
+    assert (
+        checked(tiny_log(*lines.split(", ")), "A3 captured", strict=True, check=check_by_the_rules)[
+            0
+        ]
+        == 0
+    )
 
 
 def test_an_online_write_before_a_pending_state_is_decided():
@@ -182,7 +190,6 @@ def test_a_read_that_leaves_out_a_lost_value_violates_beside_an_excluded_key(fla
     assert checked(tiny_log("1 Started A N1", *lines), "exclude-keys")[0] == 1
 
 
-@pytest.mark.usefixtures("by_the_rules")
 def test_one_path_in_two_views_is_checked_if_copies_are_sent_at_once():
     beta = "Software\\Beta"
     other_view = control(3, "ADD", beta) | {
@@ -194,7 +201,14 @@ def test_one_path_in_two_views_is_checked_if_copies_are_sent_at_once():
         control(4, "ADD", beta) | {"returned": 183},
     )
 
-    assert checked(tiny_log("1 Started A N1", *lines, "100 Stopped A N1"), "A31 eager")[0] == 0
+    assert (
+        checked(
+            tiny_log("1 Started A N1", *lines, "100 Stopped A N1"),
+            "A31 eager",
+            check=check_by_the_rules,
+        )[0]
+        == 0
+    )
 
 
 def test_a_late_capture_of_a_restore_need_not_have_happened_yet():

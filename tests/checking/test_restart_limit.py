@@ -7,8 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import load_trace
-from clusckpt.checking.decision import decision_for
-from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.oracle.common.policy import system_header
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.whole_trace import BudgetedLines

@@ -10,6 +10,7 @@ import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_spec.formats.schemas import committed_schema
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.messages import assert_facts
 
 DATA = Path(__file__).parents[1] / "data" / "truth" / "set-ups"
@@ -41,9 +42,9 @@ def write(at, call="RegSetValueEx", **fields):
 
 @pytest.fixture
 def check(tmp_path):
-    def checked(text):
+    def checked(text, check=clusckpt.check):
         (path := tmp_path / "log.jsonl").write_text(text)
-        return clusckpt.check(path, strict=True, other_readings=False).traces[0]
+        return check(path, strict=True, other_readings=False).traces[0]
 
     return checked
 
@@ -159,7 +160,6 @@ def test_the_node_of_a_line_names_its_clock(event):
             parsed(*lines, event | {"at": 1, "node": node})
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("node", "verdict"), [("N1", "violates"), ("N2", "conforms")])
 def test_skew_does_not_apply_to_a_read_on_the_node_of_the_write(node, verdict, check):
     read = started(3, Port=1) | {"call": "Observe", "node": node}
@@ -167,4 +167,4 @@ def test_skew_does_not_apply_to_a_read_on_the_node_of_the_write(node, verdict, c
 
     lines = started(1), write(2, name="Port", value=2), read
 
-    assert check(text_of(*lines, skew=5)).verdict == verdict
+    assert check(text_of(*lines, skew=5), check_by_the_rules).verdict == verdict

@@ -172,6 +172,7 @@ def test_undecided_report_shows_the_line_where_it_stopped(strict):
     report = clusckpt.check(
         DATA / "runs" / "bad-8-threads.jsonl", strict=strict, other_readings=False, budget=0.001
     )
-    text = str(report)
+    text, reason = str(report).splitlines()
 
+    assert reason == "  reason   work-budget"
     assert re.fullmatch(r"undecided .*: the work budget ran out at line \d+; .* --budget", text)

@@ -12,6 +12,7 @@ import pytest
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_spec.register import RuleID
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.selection import repeated
 from tests.support.stateful.full_replicator import FullReplicator
 from tests.support.testkit.conformance.plain_bugs import NeverCaptures
@@ -34,7 +35,7 @@ CALLS = {
 }
 
 
-def verdict(kind, steps, *, has_root, reads_always, shows_states):
+def verdict(kind, steps, *, has_root, reads_always, shows_states, check=clusckpt.check):
     """Return "credit" if the log of a run passes and tests the capture, or else its verdict."""
     registry = {"N1": {"APP": {"V": "first"}}} if has_root else {}
     header = {"format": "clusckpt-trace/1", "cluster": CLUSTER, "registry": registry}
@@ -49,7 +50,7 @@ def verdict(kind, steps, *, has_root, reads_always, shows_states):
             seen |= {"registry": trees, "exact": True}
         lines.append({"call": call, **dict(zip(fields, arguments, strict=True)), "observed": seen})
     trace = parse_trace("\n".join(map(json.dumps, lines)), "run")
-    (result,) = clusckpt.check(trace, strict=True, other_readings=False).traces
+    (result,) = check(trace, strict=True, other_readings=False).traces
     if result.verdict == "conforms" and RuleID.CAPTURE_ONLINE in result.rests_on.rules:
         return "credit"
     return result.verdict
@@ -92,14 +93,14 @@ def test_credit_after_a_failure(later_steps, has_root, correct, faulty):
     assert verdict(NeverCaptures, steps, **options) == faulty
 
 
-@pytest.mark.usefixtures("by_the_rules")  # Random steps may show nothing but an allowed loss.
+# Random steps may show nothing but an allowed loss.
 @pytest.mark.parametrize("seeds", [range(12), repeated(range(12, 500))], ids=["few", "many"])
 def test_credit_needs_a_run_that_fails_without_captures(seeds):
     credited = 0
     for seed in seeds:
         steps, options = random_run(seed)
-        correct = verdict(FullReplicator, steps, **options)
-        faulty = verdict(NeverCaptures, steps, **options)
+        correct = verdict(FullReplicator, steps, **options, check=check_by_the_rules)
+        faulty = verdict(NeverCaptures, steps, **options, check=check_by_the_rules)
         credited += correct == "credit"
 
         assert correct in {"conforms", "credit"}, seed

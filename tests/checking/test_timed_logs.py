@@ -5,10 +5,9 @@ from pathlib import Path
 import pytest
 
 import clusckpt
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import KEY, guard_examples, tiny_log
-
-pytestmark = pytest.mark.usefixtures("by_the_rules")
 
 DATA = Path(__file__).parents[1] / "data" / "logs"
 BOX = "1\\Provider\\Box"
@@ -18,7 +17,7 @@ BOX = "1\\Provider\\Box"
 @pytest.mark.parametrize("strict", [True, False])
 @pytest.mark.parametrize("path", sorted(DATA.glob("*/*.jsonl")), ids=lambda path: path.stem)
 def test_verdict(path, strict):
-    (report,) = clusckpt.check(path, strict=strict, other_readings=False).traces
+    (report,) = check_by_the_rules(path, strict=strict, other_readings=False).traces
 
     assert report.errors == ()
     if path.stem.endswith(".ok"):
@@ -29,7 +28,7 @@ def test_verdict(path, strict):
 
 def text_of(trace):
     source = next(DATA.glob(f"*/{trace}-*.bad.jsonl")) if isinstance(trace, str) else trace
-    return " ".join(str(clusckpt.check(source, strict=True)).split())
+    return " ".join(str(check_by_the_rules(source, strict=True)).split())
 
 
 @pytest.mark.parametrize(("guard", "lines"), guard_examples().items())
@@ -65,7 +64,7 @@ def test_stop_after_its_request_has_succeeded_is_the_line_at_fault():
 def test_a_write_after_stopped_is_kept_or_lost_under_every_reading(reading, seen, status):
     log = tiny_log("1 Started A N1", "2 Stopped A N1", "3 set N1 5", f"9 Started A N2 {seen}")
 
-    assert clusckpt.check(log, reading=reading, strict=True).status == status
+    assert check_by_the_rules(log, reading=reading, strict=True).status == status
 
 
 @pytest.mark.parametrize("reading", ["mscs-page", "kb174070", "ms-cmrp", "windows-observed"])
@@ -74,7 +73,7 @@ def test_a_write_survives_only_during_a_start_under_every_reading(reading, begin
     start = {"at": begin, "done": 4, "call": "Started", "resource": "A", "node": "N1"}
     log = tiny_log("2 set N1 5", start, "5 read N1 5")
 
-    assert clusckpt.check(log, reading=reading, strict=True).status == status
+    assert check_by_the_rules(log, reading=reading, strict=True).status == status
 
 
 def with_sharer(root, *lines, **more):
@@ -122,7 +121,7 @@ def test_advice_names_the_copy_of_the_resource_that_starts():
     ],
 )
 def test_live_replication_is_decided(lines, verdict):
-    (report,) = clusckpt.check(tiny_log(*lines), reading="live-pair", strict=True).traces
+    (report,) = check_by_the_rules(tiny_log(*lines), reading="live-pair", strict=True).traces
 
     assert report.verdict == verdict
 
@@ -132,3 +131,10 @@ def test_a_request_that_only_the_guards_rule_out_names_its_status():
 
     assert_facts(text, "CKPT-MOVE-GROUP", "status")
     assert text.startswith("violates CKPT-MOVE-GROUP <trace 1>:4 ")
+
+
+@pytest.mark.parametrize(("value", "status"), [(5, 0), (1, 1)])
+def test_the_default_verdict_on_an_orderly_failover(value, status):
+    log = tiny_log("1 Started A N1 1", "2 set N1 5", "3 Stopped A N1", f"9 Started A N2 {value}")
+
+    assert clusckpt.check(log).status == status

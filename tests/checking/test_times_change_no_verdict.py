@@ -8,8 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt import check, load_trace
-from clusckpt.checking.decision import decision_for
-from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.decision import BudgetedLines
 from clusckpt.oracle.decision.histories import GuardSearch

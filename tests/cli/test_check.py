@@ -13,7 +13,7 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli.app import app
 from clusckpt.oracle.coverage import basis
 from clusckpt_spec.formats.check import CheckReport
-from tests.support.by_the_rules import without_doubts
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
 from tests.support.releases.stored import has_all
@@ -102,10 +102,8 @@ def test_violation_notes_that_ms_cmrp_would_allow_it() -> None:
 def test_a_loss_that_only_some_readings_allow() -> None:
     """That verdict is a pass, so a trace with nothing but the loss is undecided."""
     assert _run(LOST, "--reading", "all").stdout.startswith("undecided ")
-    with without_doubts():
-        assert _run(LOST, "--reading", "all").stdout.startswith(
-            "allowed only under readings {ms-cmrp} "
-        )
+    allowed = check_by_the_rules(LOST, reading="all")
+    assert str(allowed).startswith("allowed only under readings {ms-cmrp} ")
 
 
 @pytest.mark.parametrize("lines_before", [0, 60])
@@ -237,7 +235,8 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
     path = _written(tmp_path, {**ONLINE, "observed": None}, WRITE, MOVE)
     (document,) = json.loads(_run(path, "--format", "json").stdout)["traces"]
 
-    verdict, tested, unobserved, by_number = _run(path).stdout.splitlines()
+    verdict, reason, tested, unobserved, by_number = _run(path).stdout.splitlines()
+    assert reason == "  reason   nothing-read"
     assert verdict.startswith(f"undecided {path}: no line reads any data after the write of line 3")
     assert_facts(tested, "  rules tested   none", "no return value or observation")
     assert by_number == "  Microsoft's rules tested: none"

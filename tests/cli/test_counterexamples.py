@@ -6,6 +6,7 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
+from tests.support.by_the_rules import check_by_the_rules
 
 
 def _run(*arguments: str) -> tuple[int, str]:
@@ -13,7 +14,6 @@ def _run(*arguments: str) -> tuple[int, str]:
     return result.exit_code, result.output
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_each_trace_is_allowed_under_its_reading(tmp_path: Path) -> None:
     """Each trace file is named after its reading and its rule."""
@@ -26,7 +26,7 @@ def test_each_trace_is_allowed_under_its_reading(tmp_path: Path) -> None:
     assert [one.name for one in traces if one.suffix != ".jsonl"] == []
     assert len(traces) == 6
     for trace in traces:
-        assert _run("check", "--reading", "windows-observed", str(trace))[0] == 0
+        assert check_by_the_rules(trace, reading="windows-observed").passed
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")

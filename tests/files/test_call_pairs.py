@@ -15,6 +15,7 @@ from clusckpt.files.traces.trace_file import dump_trace, load_trace, parse_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.trace import TraceLine
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 from tests.support.messages import assert_facts
 from tests.support.schemas import validator_for
@@ -64,8 +65,8 @@ def calls(*logs):
     return [(line.event.value, line.at, line.done, line.returned) for line in lines]
 
 
-def verdict(*logs):
-    return clusckpt.check(saved(HEADER, *logs), strict=True, other_readings=False).traces[0].verdict
+def verdict(*logs, check=clusckpt.check):
+    return check(saved(HEADER, *logs), strict=True, other_readings=False).traces[0].verdict
 
 
 def from_standard_input(text):
@@ -255,7 +256,6 @@ def test_different_parameters_name_the_first_line():
 RUNNING = started(1, "N1", 1) + begin(1, 2, 2) + end(1, 2.1, 2)
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("rest", "allowed"),
     [
@@ -269,7 +269,10 @@ RUNNING = started(1, "N1", 1) + begin(1, 2, 2) + end(1, 2.1, 2)
     ],
 )
 def test_the_values_that_the_next_start_can_see(rest, allowed):
-    found = {value: verdict(RUNNING + rest, started(9, "N2", value)) for value in range(1, 5)}
+    found = {
+        value: verdict(RUNNING + rest, started(9, "N2", value), check=check_by_the_rules)
+        for value in range(1, 5)
+    }
 
     assert found == {value: "conforms" if value in allowed else "violates" for value in found}
 

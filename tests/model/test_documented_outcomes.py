@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision.judgement import replay
 from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from tests.support import documents
+from tests.support.by_the_rules import check_by_the_rules
 
 PAGE = documents.page("reference/events.md")
 VERDICTS = Path(__file__).parents[1] / "data" / "verdicts"
@@ -555,11 +555,12 @@ FORBIDDEN = {
 }
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize("name", ALLOWED)
 def test_an_outcome_that_the_text_allows_passes_without_an_assumption(name):
     assert is_accepted(ALLOWED[name])
-    assert clusckpt.check(trace_of(ALLOWED[name]), strict=True, other_readings=False).status == 0
+    assert (
+        check_by_the_rules(trace_of(ALLOWED[name]), strict=True, other_readings=False).status == 0
+    )
 
 
 @pytest.mark.parametrize("name", FORBIDDEN)
@@ -568,7 +569,6 @@ def test_an_outcome_that_the_text_forbids_is_rejected_at_its_line(name):
     assert not is_accepted(FORBIDDEN[name])
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [
@@ -581,6 +581,6 @@ def test_an_outcome_that_the_text_forbids_is_rejected_at_its_line(name):
     ],
 )
 def test_recorded_traces(name, verdict):
-    report = clusckpt.check(VERDICTS / f"{name}.jsonl", strict=True, other_readings=False)
+    report = check_by_the_rules(VERDICTS / f"{name}.jsonl", strict=True, other_readings=False)
 
     assert report.traces[0].verdict == verdict

@@ -5,7 +5,8 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, check
+import clusckpt
+from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.factored.pace import Unfinished
@@ -29,9 +30,8 @@ from clusckpt_spec.formats.trace import (
     Trace,
     TraceLine,
 )
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.selection import sampled
-
-pytestmark = pytest.mark.usefixtures("by_the_rules")
 
 HISTORIES = Path(__file__).parents[1] / "data" / "histories"
 RULES = WINDOWS_OBSERVED_RULES
@@ -92,7 +92,7 @@ def trace(*lines, start=None):
 
 def verdict(checked, *, strict=False):
     """Return "outright", the kinds of the assumptions, or another verdict than a pass."""
-    (report,) = check(checked, strict=strict, other_readings=False).traces
+    (report,) = check_by_the_rules(checked, strict=strict, other_readings=False).traces
     if report.verdict != "conforms":
         return report.verdict
     return ", ".join(record.kind for record in report.assumptions) or OUTRIGHT
@@ -261,3 +261,9 @@ def test_every_step_is_optional_in_an_unfinished_group(start, last, kind):
 
     assert follower.follow_all(lines).kind is kind
     assert len(follower.inspect(lambda states: states.components[1].products, last)) < 40
+
+
+def test_by_default_a_pass_that_needs_an_assumption_is_undecided():
+    (report,) = clusckpt.check(HISTORIES / "write-during-move.jsonl", other_readings=False).traces
+
+    assert (report.verdict, report.reason) == ("undecided", "unusual-run")

@@ -9,13 +9,12 @@ from unittest.mock import Mock
 import pytest
 from z3 import Implies
 
-import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import invariant, load_queries, step_property
 from clusckpt_proofs.queries.design_runs import GroupSteps
 from clusckpt_proofs.queries.design_system import ProofFacts
-from tests.support.by_the_rules import without_doubts
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.proofs.design_questions import ask, group_queries
 
 pytestmark = pytest.mark.thorough
@@ -30,8 +29,7 @@ def answer(name, design):
 
 def is_allowed(trace):
     """Judge by the rules alone, because `check` is undecided on a run that touches no data."""
-    with without_doubts():
-        return clusckpt.check(trace, other_readings=False).passed
+    return check_by_the_rules(trace, other_readings=False).passed
 
 
 @pytest.mark.repeated

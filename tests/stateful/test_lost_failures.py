@@ -104,8 +104,8 @@ ENDINGS = ABANDONMENTS | {
 }
 
 
-def once(action, example):
-    """Return a machine that calls `action(machine, data)` in just one example."""
+def once(action, example, always=lambda _: None):
+    """Return a machine that calls `action(machine, data)` in one example, and then `always`."""
     numbers = count(1)
 
     class Machine(Base):
@@ -113,6 +113,7 @@ def once(action, example):
         def begin(self, data):
             if next(numbers) == example:
                 action(self, data)
+            always(self)
 
     return Machine
 
@@ -133,19 +134,13 @@ def test_a_violation_that_shows_once_survives_the_end_of_its_example(ending, exa
 
 @pytest.mark.parametrize("ending", ABANDONMENTS)
 def test_an_abandoned_example_without_a_failure_does_not_fail(ending):
-    numbers = count(1)
+    def test_a_rule(machine):
+        """So few random steps can miss every rule, which would fail the run."""
+        machine.online("R1")
+        machine.set_value("N1", ROOT, "Port", 1)
+        machine.move("G1", "N2")
 
-    class Machine(Base):
-        @initialize(data=st.data())
-        def begin(self, data):
-            if next(numbers) == 2:
-                ABANDONMENTS[ending](data)
-            # So few random steps can miss every rule, which would fail the run.
-            self.online("R1")
-            self.set_value("N1", ROOT, "Port", 1)
-            self.move("G1", "N2")
-
-    assert outcome_of(Machine) is None
+    assert outcome_of(once(lambda _, data: ABANDONMENTS[ending](data), 2, test_a_rule)) is None
     assert f"{EXAMPLES} examples" in take_reports()[0]
 
 

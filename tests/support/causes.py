@@ -17,8 +17,7 @@ from importlib import import_module
 from typing import NamedTuple
 
 import clusckpt
-from clusckpt.checking.decision import decision_for
-from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision import BudgetedLines
 from clusckpt.reporting.causes import CanRecord, CauseText, describe_cause

@@ -192,7 +192,7 @@ def is_explained(case):
     return bool(possible)
 
 
-_NOTHING_SHOWN = ("every write is outside the checkpoints", "no read shows a write that survived")
+_NOTHING_SHOWN = ("outside-checkpoints", "only-losses")
 
 
 def result(case, hidden):
@@ -213,7 +213,8 @@ def result(case, hidden):
         except SystemFault:
             return "refused"
         judgement = oracle.judgement
-        shows_nothing = any(reason in oracle.undecided_reason for reason in _NOTHING_SHOWN)
+        reason = judgement.deciding_report.reason
+        shows_nothing = reason is not None and reason.code in _NOTHING_SHOWN
         return (judgement.undoubted if shows_nothing else judgement).kind.value
 
 

@@ -20,22 +20,21 @@ from clusckpt_proofs.recheck.records import Certificate, Manifest
 _VARIABLE_PART = re.compile(r"'[^']*'|[a-z]+/[0-9a-f]{16}\.[a-z0-9]+")
 """The claim or file name in a message, which is ignored when messages are grouped."""
 
-RELEASED = frozenset(
-    """
-    cf4b81ddb1a5 f66a84380027 524818ec71f4 14ea76a8dacc 41b551620571 35c7803bf3e9
-    5feaf408ecc2 cbfc4450d0fc eea859954d5d 8e83a9fe73de 21b1280cebbc dcae8b758b1e
-    ff1325fd9f4d 9fdd115f33b9 61be090dcd1b 67e6ff5df3c5 227e3ec1bcea 2bc4db82b2be
-    c3cc7fb7939f 43d8fe1390d2 4308378dbb06 ffebe55a6313 01db4c39e721 4113ddb48dc5
-    261e4cab4a02 51aa6a9df3d5 62400d899569 b79db4ad1304 2e19c1e696e5 a471161660f0
-    68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760
-    a1db528cc392 a47ac605035d 10b65bb77736 79c21f44d1f0 7ec097a0030c 07cef38f2fca
-    5f2d2ed08574 f51b80a4e71f 5cfc33ef9c7e 4460e376f817 5217330065a8 73f3e3fb65f9
-    81690a170d01 1985dd461fae c5efab910a7a 0ba97127d95b ccc665cb1d8b f7dc2a40d9e9
-    """.split()  # noqa: SIM905 - one line for each set of obligations
-)
+RELEASED = {
+    "0.1.0": "cf4b81ddb1a5 f66a84380027 524818ec71f4 14ea76a8dacc 41b551620571 35c7803bf3e9",
+    "0.2.0": "5feaf408ecc2 cbfc4450d0fc eea859954d5d 8e83a9fe73de 21b1280cebbc dcae8b758b1e",
+    "0.3.0": "ff1325fd9f4d 9fdd115f33b9 61be090dcd1b 67e6ff5df3c5 227e3ec1bcea 2bc4db82b2be",
+    "0.4.0": "c3cc7fb7939f 43d8fe1390d2 4308378dbb06 ffebe55a6313 01db4c39e721 4113ddb48dc5",
+    "0.5.0": "261e4cab4a02 51aa6a9df3d5 62400d899569 b79db4ad1304 2e19c1e696e5 a471161660f0",
+    "0.11.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
+    "0.12.0": "a1db528cc392 a47ac605035d 10b65bb77736 79c21f44d1f0 7ec097a0030c 07cef38f2fca",
+    "0.13.0": "5f2d2ed08574 f51b80a4e71f 5cfc33ef9c7e 4460e376f817 5217330065a8 73f3e3fb65f9",
+    "0.18.0": "81690a170d01 1985dd461fae c5efab910a7a 0ba97127d95b ccc665cb1d8b f7dc2a40d9e9",
+}
 """The `names_digest` of each released set of obligations, under each reading.
 
-Take the names from `clusckpt_proofs.obligations`, which has more than `required_obligations`.
+A set is listed under the last release that had it. Take the names from
+`clusckpt_proofs.obligations`, which has more than `required_obligations`.
 """
 
 
@@ -116,7 +115,8 @@ def completeness_faults(
     """Yield a finding unless a reading has all `required` obligations, or those of a release."""
     names = {entry.name for entry in manifest.obligations if entry.reading == reading}
     current = set(required)
-    if (missing := current - names) and names_digest(names) not in RELEASED:
+    released = " ".join(RELEASED.values()).split()
+    if (missing := current - names) and names_digest(names) not in released:
         message = (
             f"the set may be incomplete: it lacks {len(missing)} of the {len(current)} current "
             "obligations and is not the full set of a release; recheck it with the version that "

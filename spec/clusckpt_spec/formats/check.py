@@ -94,8 +94,8 @@ class ReadingReport(_Part, frozen=True):
     """The verdict under one reading.
 
     `explained` is the number of lines accepted before the first violation or the end of the trace.
-    `decisive` says why a trace is undecided, and what would decide it. Its `violations` are then
-    only possible. Only reports up to 0.17.0 have `assumed`.
+    `decisive` says why a trace is undecided, and what would decide it. `reason` is the stable code
+    for that. Its `violations` are then only possible. Only reports up to 0.17.0 have `assumed`.
     `order` has the line numbers, in the accepted order, of each stretch that was reordered.
     """
 
@@ -106,6 +106,7 @@ class ReadingReport(_Part, frozen=True):
     assumed: tuple[AssumedEvents, ...] = ()
     decisive: str = ""
     order: tuple[tuple[int, ...], ...] = ()
+    reason: str = ""
 
 
 class SilenceRecord(_Part, frozen=True):
@@ -210,6 +211,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     determine the verdict, and `consistent_with` those that explain the trace. `violations` then
     repeats those of the deciding reading, if no reading passes the trace. `silences` lists other
     choices that would explain it, and `all_choices_tried` is false if a limit ended that search.
+    An undecided trace always has the `decisive` and the `reason` of the deciding reading.
 
     `assumptions` lists what would explain an undecided trace; for another verdict, it lists the
     resource failures that it assumes. `strict` is true if only the ordinary run was checked.
@@ -231,6 +233,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     violations: tuple[ViolationRecord, ...] = ()
     assumed: tuple[AssumedEvents, ...] = ()
     decisive: str = ""
+    reason: str = ""
     order: tuple[tuple[int, ...], ...] = ()
     deciding: tuple[str, ...] = ()
     consistent_with: tuple[str, ...] | UnsetType = UNSET

@@ -20,12 +20,12 @@ from clusckpt.oracle.common.budget import (
     OutOfWork,
     default_budget,
     is_out_of_work,
-    out_of_work_message,
     share_of_budget,
     spend,
     work_budget,
 )
 from clusckpt.oracle.common.policy import Policy
+from clusckpt.oracle.common.reasons import out_of_work
 from clusckpt.oracle.decision.live import LiveCheck
 from clusckpt.oracle.evidence import evidence
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
@@ -127,7 +127,7 @@ def test_a_small_budget_changes_a_verdict_only_to_undecided(generated, follower,
     """The advice names the line and the option."""
     trace = generated(shape)
     full, reports = cut_short(partial(check, trace, follower))
-    messages = {out_of_work_message(line.number) for line in trace.lines}
+    messages = {str(out_of_work(line.number)) for line in trace.lines}
 
     assert full.kind is not VerdictKind.UNDECIDED
     assert reports[0].kind is VerdictKind.UNDECIDED

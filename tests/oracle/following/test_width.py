@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from clusckpt import WINDOWS_OBSERVED_RULES, load_trace, replay
+from clusckpt import WINDOWS_OBSERVED_RULES, load_trace, oracle, replay
 from clusckpt.cli.app import app
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.following.factored.transitions import transitions_for
@@ -22,7 +22,7 @@ def check(path, *options):
     return " ".join(CliRunner().invoke(app, ["check", str(path), *options]).stdout.split())
 
 
-def verdict(*lines):
+def verdict(*lines, replay=replay):
     """Check lines about one online resource."""
     lines = line(events.OnlineClusterResource("A"), 0), *lines
     return replay(header(), lines, WINDOWS_OBSERVED_RULES).kind.value
@@ -107,7 +107,6 @@ def test_many_nested_roots_are_decided(tmp_path, legal):
     assert output.startswith("conforms" if legal else "violates")
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(
     ("value", "expected"), [(0, "conforms"), (7, "conforms"), (9999, "violates")]
 )
@@ -117,7 +116,7 @@ def test_crash_after_a_burst_may_restore_any_written_version(value, expected):
         events.NodeCrash("N1"), states={"A": "Online"}, registry={"N2": {KEY: {"v": value}}}
     )
 
-    assert verdict(*writes(range(1, 5000)), crash) == expected
+    assert verdict(*writes(range(1, 5000)), crash, replay=oracle.replay) == expected
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")

@@ -39,8 +39,7 @@ def _slice(whole):
     expected = dataclasses.replace(found.violation.as_found, line=found.violation.line)
     for start in (found.trace.header, whole.header):
         again = violation(Trace(start, found.trace.lines), RULES)
-        # Fewer lines can change the likeliest cause, or the rule before it is renamed after that.
-        assert again == found.violation or again.as_found == expected
+        assert again.as_found == expected
     return found
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.checking.ordinary_traces import only
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
@@ -44,12 +45,14 @@ STORIES = {
 }
 
 
-@pytest.mark.usefixtures("by_the_rules")
 @pytest.mark.parametrize(("lines", "allowed", "forbidden"), STORIES.values(), ids=STORIES)
 def test_step_is_taken_as_the_hidden_step_that_it_names(lines, allowed, forbidden):
     logs = (tiny_log(*START, *lines, last, cluster=PREFERS_N2) for last in (allowed, forbidden))
 
-    assert [only(log, strict=True).verdict for log in logs] == ["conforms", "violates"]
+    assert [only(log, strict=True, check=check_by_the_rules).verdict for log in logs] == [
+        "conforms",
+        "violates",
+    ]
 
 
 @pytest.mark.parametrize(("value", "verdict"), [(5, "conforms"), (1, "violates")])

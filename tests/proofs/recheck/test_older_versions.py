@@ -1,5 +1,6 @@
 """Certificates that an earlier version wrote are checked against their own specification."""
 
+import re
 import shutil
 from collections.abc import Callable
 from hashlib import sha256
@@ -10,7 +11,6 @@ import pytest
 
 from clusckpt_proofs import PROVED_READINGS, obligations
 from clusckpt_proofs.certificates import encode_manifest
-from clusckpt_proofs.recheck import older_versions
 from clusckpt_proofs.recheck.__main__ import main
 from clusckpt_proofs.recheck.directory import load
 from clusckpt_proofs.recheck.older_versions import (
@@ -25,7 +25,7 @@ from tests.support.releases.stored import STORED
 WRITTEN = STORED / "induction-certificates"
 STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
 UNRELEASED = set[str]()
-"""The claims that were added after the last release, 0.17.0."""
+"""The claims that were added after the last release."""
 
 
 @pytest.fixture
@@ -48,7 +48,7 @@ def test_differences_from_current_specification_are_reported(
 ) -> None:
     """The differences are listed, and the complete set of a release still passes."""
     digest = names_digest(entry.name for entry in load(WRITTEN).obligations)
-    monkeypatch.setattr(older_versions, "RELEASED", RELEASED | {digest})
+    monkeypatch.setitem(RELEASED, "test", digest)
     status = main([str(WRITTEN), "--jobs", "1"])
     _, *differences, last = capsys.readouterr().out.splitlines()
 
@@ -75,20 +75,31 @@ def test_complete_sets(monkeypatch: pytest.MonkeyPatch) -> None:
     names = {entry.name for entry in manifest.obligations}
 
     assert not [*completeness_faults(manifest, "mscs-page", names)]
-    monkeypatch.setattr(older_versions, "RELEASED", RELEASED | {names_digest(names)})
+    monkeypatch.setitem(RELEASED, "test", names_digest(names))
     assert not [*completeness_faults(manifest, "mscs-page", {"new"})]
     assert [*completeness_faults(_without(manifest, "/theorem/"), "mscs-page", {"new"})]
     assert [*completeness_faults(manifest, "kb174070", {"new"})]
 
 
+def test_every_release_has_its_digests() -> None:
+    """Without them, the certificates of a release stop passing when an obligation is added."""
+    changelog = (Path(__file__).parents[3] / "CHANGELOG.md").read_text(encoding="utf-8")
+    last_release = re.search(r"## Upgrading from (\S+) to", changelog)[1]
+    versions = [tuple(map(int, release.split("."))) for release in RELEASED]
+
+    assert [*RELEASED][-1] == last_release
+    assert versions == sorted(versions)
+    assert {len(digests.split()) for digests in RELEASED.values()} == {len(PROVED_READINGS)}
+
+
 def test_digests_of_the_last_release_match_its_obligations() -> None:
     """A wrong digest would otherwise show only when a user rechecks a full set of that release."""
-    digests = set()
+    digests = []
     for reading in PROVED_READINGS:
         names = [entry.name for entry in obligations([reading])]
-        digests.add(names_digest(name for name in names if name.split("/")[3] not in UNRELEASED))
+        digests.append(names_digest(name for name in names if name.split("/")[3] not in UNRELEASED))
 
-    assert digests - RELEASED == set()
+    assert digests == [*RELEASED.values()][-1].split()
 
 
 def test_missing_step_certificate_is_detected() -> None:

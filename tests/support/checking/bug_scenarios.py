@@ -84,7 +84,7 @@ class Scenario:
 
 
 def outcome(text, rule, folder, *, strict=True):
-    """Return the verdict on a log, or "credit" if it passes and has tested a rule."""
+    """Return the rules' verdict on a log, or "credit" if it passes and has tested a rule."""
     path = Path(folder, "scenario.jsonl")
     path.write_text(text, encoding="utf-8")
     options = CheckOptions(
@@ -94,7 +94,7 @@ def outcome(text, rule, folder, *, strict=True):
     assert not checked.errors
     if checked.basis and rule in checked.basis.rules:
         return "credit"
-    return checked.judgement.kind.value
+    return checked.judgement.by_the_rules.kind.value
 
 
 def outcomes(seeds, folder, *, strict=True):

@@ -7,7 +7,7 @@ from clusckpt import check
 KEY = "Software\\App"
 
 
-def only(trace, **options):
+def only(trace, check=check, **options):
     """Return the report on one trace."""
     return check(trace, other_readings=False, **options).traces[0]
 

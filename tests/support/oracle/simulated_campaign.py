@@ -11,8 +11,7 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
-import clusckpt
-from tests.support.by_the_rules import without_doubts
+from tests.support.by_the_rules import check_by_the_rules
 from tests.support.oracle.simulator import FAILED, OFFLINE, ONLINE, STYLES, Run, simulate
 from tests.support.simulation.__main__ import verdict as default_verdict
 
@@ -25,15 +24,14 @@ def check(run, folder, **options):
     """Return the oracle's report on whether the rules allow a run."""
     path = Path(folder) / f"{run.seed}.jsonl"
     path.write_text(run.text(), encoding="utf-8")
-    with without_doubts():
-        return clusckpt.check(path, other_readings=False, **options).traces[0]
+    return check_by_the_rules(path, other_readings=False, **options).traces[0]
 
 
 def classify(report):
     """Return "unconditional" or "conditional" for a pass, "violates" or "undecided"."""
     if report.verdict == "conforms":
         return "conditional" if report.assumptions else "unconditional"
-    if "needs an event that the log omits" in report.decisive:
+    if report.reason == "missing-events":
         return "conditional"
     return "violates" if report.verdict == "violates" else "undecided"
 

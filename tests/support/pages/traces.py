@@ -14,6 +14,7 @@ from clusckpt.oracle import (
     VerdictKind,
     judge,
 )
+from clusckpt.oracle.common import Reason, ReasonCode
 from clusckpt.oracle.minimization.minimize import minimize_trace
 from clusckpt.reporting.diagram import Diagram, DiagramStep
 from clusckpt.reporting.diagram_builder import build_diagram
@@ -97,7 +98,12 @@ def not_judged(kind: JudgementKind) -> Judgement:
     if kind is JudgementKind.UNSPECIFIED:
         open_choice = OpenChoice("mscs-page", AmbiguityID.A1, "optional")
         return replace(judged(unrestored()).judgement, open_choices=(open_choice,))
-    report = Report("mscs-page", VerdictKind.UNDECIDED, 1, decisive="look at line 2")
+    report = Report(
+        "mscs-page",
+        VerdictKind.UNDECIDED,
+        1,
+        reason=Reason(ReasonCode.NOT_COVERED, "look at line 2"),
+    )
     return Judgement({"mscs-page": report}, ("mscs-page",))
 
 

@@ -204,7 +204,7 @@ def test_a_choice_must_hold_for_the_whole_run(choice, order):
     report = verdict(session, *PROGRAMS[name])
 
     assert report.kind == "violates"
-    assert f"The choice {name} " in report.decisive
+    assert f"The choice {name} " in report.note
 
 
 @pytest.mark.parametrize("choice", ["A30 at-move", "A31 eager"])

@@ -1,9 +1,9 @@
 """The verdict on traces, its `clusckpt-check/1` document, and the formats of that document.
 
-`check_trace` is the one function that decides a verdict, under the policy in `CheckOptions`.
-`document_of` converts its results to a `CheckReport`, from which `text`, `junit` and `html` render
-every output. `diagnosis` adds a lost setting afterwards, for the outputs that show it. `api` has
-the public `clusckpt.check`. Start with `verdict`.
+Start with `attempts`, which gets the verdict under the policy in `CheckOptions`. `check_trace` in
+`trace_check` calls it, and adds the advice and the slice. `document_of` converts its results to a
+`CheckReport`, from which `text`, `junit` and `html` render every output. `diagnosis` adds a lost
+setting afterwards, for the outputs that show it. `api` has the public `clusckpt.check`.
 """
 
 from clusckpt.checking.document import document_of

@@ -1,12 +1,13 @@
 """The public function `clusckpt.check`."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from clusckpt.checking.diagnosis import with_diagnoses
 from clusckpt.checking.document import document_of
 from clusckpt.checking.inputs import read_trace
 from clusckpt.checking.options import ALL, CheckOptions, checked_budget
+from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.trace_check import check_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.logs import Log, grouped
@@ -104,6 +105,14 @@ def check(
         budget=checked_budget("check", budget),
         required=frozenset(named_rule("check", name) for name in require),
     )
+    checked, unreadable = check_sources(sources, options)
+    return document_of(with_diagnoses(checked), unreadable)
+
+
+def check_sources(
+    sources: Sequence[Source], options: CheckOptions
+) -> tuple[list[CheckedTrace], list[UnusableInput]]:
+    """Return the results for the traces among some sources, and the errors of the other files."""
     checked = []
     unreadable = []
     logs = {n: Log(Path(path)) for n, path in enumerate(sources, 1) if not isinstance(path, Trace)}
@@ -118,4 +127,4 @@ def check(
                 checked.append(check_trace(read_trace(group), options))
             except UnusableInput as error:
                 unreadable.append(error)
-    return document_of(with_diagnoses(checked), unreadable)
+    return checked, unreadable

@@ -15,9 +15,8 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.checking.decision import decision_for
 from clusckpt.checking.log_defects import is_before, node_of
-from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.locations import FileLine
 from clusckpt.files.traces.call_aliases import event_of_cmdlet
@@ -25,7 +24,8 @@ from clusckpt.files.traces.line_notations import seconds_of
 from clusckpt.files.traces.trace_checks import ClusterNames
 from clusckpt.files.traces.trace_file import CutLine, TraceFile
 from clusckpt.files.traces.trace_line import LINE_CALLS, line_of
-from clusckpt.oracle import JudgementKind, VerdictKind, Violation
+from clusckpt.oracle import JudgementKind, Violation
+from clusckpt.oracle.common import Reason, ReasonCode
 from clusckpt.oracle.decision import BudgetedLines, Decision
 from clusckpt.oracle.preparation import without_refused_writes
 from clusckpt_model.names import fold, is_under
@@ -48,8 +48,10 @@ class _MayExplain(Exception):
     """The cut line with this number explains the violations, or is not known not to."""
 
 
-def decide_with_cuts(trace: TraceFile, options: CheckOptions) -> tuple[TraceFile, Decision]:
-    """Return the trace with what its cut lines were read as, and its verdict."""
+def decide_with_cuts(
+    trace: TraceFile, options: CheckOptions
+) -> tuple[TraceFile, Decision, Reason | None]:
+    """Return the completed trace, the rules' verdict, and a cut line that may explain that."""
     search = _Completions(trace, options)
     added = list[TraceLine]()
     unknown = []
@@ -63,11 +65,12 @@ def decide_with_cuts(trace: TraceFile, options: CheckOptions) -> tuple[TraceFile
             unknown.append(cut)
             warnings[cut.number] = "it was not checked"
     done = search.decision(added, options)
+    reason = None
     if done.judgement.kind is JudgementKind.VIOLATES:
         try:
             best = search.furthest(added, unknown, done)[1]
         except _MayExplain as found:
-            done = _undecided(done, found.args[0])
+            reason = _reason(found.args[0], done.judgement.deciding_report.violations[0])
         else:
             for line in best[len(added) :]:
                 warnings[line.number] = "it was read as a write that explains an earlier violation"
@@ -77,7 +80,7 @@ def decide_with_cuts(trace: TraceFile, options: CheckOptions) -> tuple[TraceFile
         for number, text in warnings.items()
     )
     trace = replace(trace, lines=search.merged(added), warnings=(*notes, *trace.warnings))
-    return trace, _with_complete_events(done, trace)
+    return trace, _with_complete_events(done, trace), reason
 
 
 def _with_complete_events(done: Decision, trace: TraceFile) -> Decision:
@@ -90,18 +93,12 @@ def _with_complete_events(done: Decision, trace: TraceFile) -> Decision:
     return replace(done, judgement=replace(done.judgement, reports=reports))
 
 
-def _undecided(done: Decision, number: int) -> Decision:
-    reports = dict(done.judgement.reports)
-    for name, report in reports.items():
-        if found := report.violation:
-            text = (
-                f"line {number} is cut short and may explain line {found.line}, which otherwise "
-                f"violates {found.rule} ({found.comparison})"
-            )
-            reports[name] = replace(
-                report, kind=VerdictKind.UNDECIDED, violations=(), decisive=text
-            )
-    return replace(done, judgement=replace(done.judgement, reports=reports))
+def _reason(number: int, wrong: Violation) -> Reason:
+    problem = (
+        f"line {number} is cut short and may explain line {wrong.line}, which otherwise "
+        f"violates {wrong.rule} ({wrong.comparison})"
+    )
+    return Reason(ReasonCode.CUT_LINE, problem)
 
 
 class _Completions:

@@ -53,6 +53,7 @@ def reading_reports(trace: TraceReport) -> tuple[ReadingReport, ...]:
             trace.assumed,
             trace.decisive,
             trace.order,
+            trace.reason,
         ),
     )
 

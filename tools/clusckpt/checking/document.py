@@ -96,15 +96,15 @@ def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
         warnings=checked.warnings,
         inferred=checked.inferred,
     )
+    deciding = _reading_report(judgement.deciding_report, checked.files)
     if len(judgement.reports) == 1:
-        fields = msgspec.structs.asdict(_reading_report(judgement.deciding_report, checked.files))
+        fields = msgspec.structs.asdict(deciding)
         return msgspec.structs.replace(report, **fields | {"verdict": report.verdict})
     return msgspec.structs.replace(
         report,
-        violations=_reading_report(judgement.deciding_report, checked.files).violations
-        if judgement.by_the_rules.kind in SLICEABLE
-        else (),
-        decisive=judgement.deciding_report.decisive if judgement.undoubted else "",
+        violations=deciding.violations if judgement.by_the_rules.kind in SLICEABLE else (),
+        decisive=deciding.decisive if judgement.kind is JudgementKind.UNDECIDED else "",
+        reason=deciding.reason if judgement.kind is JudgementKind.UNDECIDED else "",
         deciding=judgement.deciding,
         consistent_with=judgement.consistent,
         silences=silences,
@@ -120,6 +120,7 @@ def _reading_report(report: Report, files: Sequence[doc.LogFile]) -> doc.Reading
         tuple(_violation(violation, files) for violation in report.violations),
         decisive=report.decisive,
         order=report.order,
+        reason=report.reason.code.value if report.reason else "",
     )
 
 

@@ -70,6 +70,8 @@ def _warnings(trace: TraceReport) -> list[str]:
 
 
 def _details(trace: TraceReport) -> Iterator[str]:
+    if trace.reason:
+        yield f"reason: {trace.reason}"
     yield from _warnings(trace)
     for violation in deciding_report(trace).violations:
         where = f"{locate(trace.trace, trace.files, violation.line)} {violation.event}"

@@ -8,6 +8,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.messages import invalid_argument, shell_command
 from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt.oracle.common import Policy, is_from_system
+from clusckpt.oracle.decision import BudgetedLines, Decision, decide
 from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
@@ -115,3 +116,8 @@ class CheckOptions:
         return shell_command(
             ("clusckpt", "check", *strict, *chosen, *flags[failures], *budget, *paths)
         )
+
+
+def decision_for(header: Header, lines: BudgetedLines, options: CheckOptions) -> Decision:
+    """Return the rules' own verdict under the options of `check`, with its assumptions."""
+    return decide(header, lines, options.policy(header)).with_assumptions()

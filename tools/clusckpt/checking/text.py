@@ -155,6 +155,8 @@ def show_verdict(console: Console, trace: TraceReport) -> None:
             _print_violations(console, trace)
         case "undecided":
             console.print(f"[yellow]undecided[/yellow] {name}: {_literal(deciding.decisive)}")
+            if deciding.reason:  # A report of 0.18.0 or earlier has none.
+                console.print(f"  reason   {_literal(deciding.reason)}")
             if deciding.violations:
                 _print_violations(console, trace)
         case "violates":

@@ -1,51 +1,40 @@
 """Check one trace, and collect what the report says about it besides the verdict."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from msgspec import structs
-
 from clusckpt.checking import additions
-from clusckpt.checking.decision import (
-    basis_of,
-    decision_for,
-    with_missed_choices,
-)
-from clusckpt.checking.header_reading import other_reading, rejection_note, suggestion
+from clusckpt.checking.attempts import Attempt, verdict_on
 from clusckpt.checking.lagging_copies import lag_advice
 from clusckpt.checking.log_advice import state_advice, undecided_advice
 from clusckpt.checking.log_defects import has_failure, log_defects
 from clusckpt.checking.lost_writes import loss_advice
-from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.checking.overwrites import overwrite_advice
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.time_outs import time_out_advice
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import VerdictKind
-from clusckpt.oracle.common import OutOfWork, Progress, is_from_system, tolerance_notes
+from clusckpt.oracle.common import OutOfWork, Progress, ReasonCode, is_from_system, tolerance_notes
 from clusckpt.oracle.conclusion import (
-    TrackedLines,
     Writes,
-    doubt_about,
     unseen_event_advice,
-    with_certain_violations,
 )
+from clusckpt.oracle.coverage import basis_of
 from clusckpt.oracle.decision import (
-    BudgetedLines,
-    Decision,
     causes,
     crash_after_stop,
     longer_time,
 )
 from clusckpt.oracle.explanation import header_hint, writes_in_transitions
-from clusckpt.oracle.preparation import Alternatives, is_failure, without_refused_writes
+from clusckpt.oracle.preparation import is_failure
 from clusckpt.reporting.descriptions import RECREATED_KEY_ADVICE
 from clusckpt.secondary_output import failed_outputs, secondary_output
-from clusckpt_spec.readings import MS_CMRP, READINGS
+from clusckpt_spec.readings import READINGS
 
 ADDITION_SHARE: Final = 0.25
 """The budget of each part of the report other than the verdict, relative to the full search."""
@@ -77,60 +66,33 @@ def check_trace(
     Raises:
         UnusableInput: A line of the trace is invalid.
     """
-    named = other_reading(trace.header, options)
-    # A slice must not name that reading, which might pass it.
-    alternatives = Alternatives(structs.replace(trace.header, reading=None))
-    trace = replace(trace, header=alternatives.header, lines=alternatives.lines(trace.lines))
-    notes = []
     with failed_outputs() as errors:
-        check = _Check(trace, options, searching, alternatives)
-        if named is MS_CMRP and not check.has_passed:
-            notes.append(suggestion(named))
-        elif named and not check.has_passed:
-            second = _Check(trace, replace(options, default=named), searching, alternatives)
-            if second.has_passed or (second.done.has_passed and not check.done.has_passed):
-                notes.append(rejection_note(named, check.judgement))
-                check = second
-        checked = check.added(progress)
-        advice = (*notes, *checked.advice, *check.refused_writes())
-    judgement = checked.judgement.doubted(check.doubt.reason)
+        attempt, notes = verdict_on(trace, options, searching)
+        parts = _Parts(attempt)
+        checked = parts.added(progress)
+        advice = (*notes, *checked.advice, *parts.refused_writes())
+    # The parts are about the rules' own verdict, and may have added reports to it.
+    judgement = checked.judgement
+    if (reason := attempt.conclusion.reason) and attempt.conclusion.judgement.undoubted:
+        judgement = judgement.doubted(reason)
     return replace(checked, judgement=judgement, advice=advice, errors=tuple(errors))
 
 
-class _Check:
-    """Decides a trace, and on request adds the parts of a report that follow the verdict."""
+class _Parts:
+    """Adds the parts of a report that follow the verdict."""
 
-    def __init__(
-        self,
-        trace: TraceFile,
-        options: CheckOptions,
-        searching: Progress | None,
-        alternatives: Alternatives,
-    ) -> None:
-        done = None
-        if trace.cuts:
-            from clusckpt.checking.cut_lines import decide_with_cuts  # noqa: PLC0415 - rarely needed
-
-            trace, done = decide_with_cuts(trace, options)
-        logged = trace.lines
-        if not isinstance(logged, Sequence) and trace.header.skew is None:
-            logged = TrackedLines(trace.header, logged)
-        effective = without_refused_writes(trace.header, logged)
-        lines = BudgetedLines(effective, options.budget, searching)
-        done = done or decision_for(trace.header, lines, options)
-        if (header := with_missed_choices(trace.header, lines, done, options)) != trace.header:
-            trace, done = replace(trace, header=header), decision_for(header, lines, options)
-        done = replace(done, judgement=with_certain_violations(done.judgement, alternatives.idle))
-        self.done: Decision = done
-        self.doubt = doubt_about(done, logged, options.policy(trace.header), alternatives.idle)
-        self.judgement = done.judgement.doubted(self.doubt.reason)
-        self.has_passed = done.has_passed and not self.doubt.reason
-        self._trace = trace
-        self._lines = lines
-        self._options = options
+    def __init__(self, attempt: Attempt) -> None:
+        conclusion = attempt.conclusion
+        self._trace = attempt.trace
+        self._lines = attempt.lines
+        self._options = attempt.options
+        self._reason = conclusion.reason
+        self._done = replace(conclusion.case.decision, judgement=conclusion.judgement.by_the_rules)
+        is_idle = self._reason and self._reason.code is ReasonCode.IDLE_ALTERNATIVE
+        self._writes = None if is_idle else conclusion.case.writes
 
     def refused_writes(self) -> list[str]:
-        first, count = self.doubt.writes.refused if self.doubt.writes else (0, 0)
+        first, count = self._writes.refused if self._writes else (0, 0)
         more = f" and {count - 1} more" if count > 1 else ""
         return (
             [f"the write of line {first}{more} failed, and so tested no capture"] if count else []
@@ -152,7 +114,7 @@ class _Check:
 
     def added(self, progress: Callable[[int, int], None] | None) -> CheckedTrace:
         trace = self._trace
-        done = self.done
+        done = self._done
         options = self._options
         checked = CheckedTrace(
             trace.path,
@@ -193,16 +155,16 @@ class _Check:
         trace = self._trace
         report = checked.judgement.deciding_report
         advice = []
-        if report.violation and not self.doubt.reason:
+        if report.violation and not self._reason:
             with self._part("say what the log cannot show"):
-                advice += unseen_event_advice(self.done.deciding.trace, report.violations)
+                advice += unseen_event_advice(self._done.deciding.trace, report.violations)
         with self._part("try a resource failure"):
             if line := self._rejected_failure():
                 advice.append(
                     f"line {line} is allowed if the resource failed for a reason of its own; log "
                     "FailClusterResource, or use --assume-failures"
                 )
-        if writes := self.doubt.writes:
+        if writes := self._writes:
             advice += self._allowed_losses(checked, writes)
         advice += tolerance_notes(trace.header, report.reading)
         with self._part("look for a recreated key"):
@@ -220,12 +182,12 @@ class _Check:
             advice += time_out_advice(trace, report.violation)
             advice += state_advice(trace, report.violation)
             with self._part("try a crash after the last stop"):
-                advice += crash_after_stop(self.done.deciding.search, report)
+                advice += crash_after_stop(self._done.deciding.search, report)
             with self._part("try a longer time-out"):
-                advice += longer_time(self.done.deciding)
+                advice += longer_time(self._done.deciding)
             with self._part("look for a value that the header lacks"):
                 advice += filter(None, [header_hint(trace.header, trace.lines, report.violation)])
-        if (found := self.done.deciding).is_strict and found.ordinary.violation:
+        if (found := self._done.deciding).is_strict and found.ordinary.violation:
             with self._part("look for a cause"):
                 advice += filter(None, [causes.suggestion(found)])
         return advice
@@ -233,7 +195,7 @@ class _Check:
     def _allowed_losses(self, checked: CheckedTrace, writes: Writes) -> list[str]:
         """Describe what a passing trace shows, and a reader may expect to be a violation."""
         trace = self._trace
-        found = self.done.deciding
+        found = self._done.deciding
         advice = []
         with self._part("look for overwritten instances"):
             advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
@@ -258,7 +220,7 @@ class _Check:
     def _rejected_failure(self) -> int | None:
         """Return the violating line, if an assumed resource failure would explain it."""
         header = self._trace.header
-        judgement = self.done.judgement
+        judgement = self._done.judgement
         violation = judgement.deciding_report.violation
         if judgement.kind not in additions.SLICEABLE or violation is None:
             return None
@@ -267,4 +229,4 @@ class _Check:
             return None
         options = replace(self._options, assume_failures=True, other_readings=False, evidence=False)
         lenient = decision_for(header, self._lines, options)
-        return violation.line if lenient.progress > self.done.progress else None
+        return violation.line if lenient.progress > self._done.progress else None

@@ -6,6 +6,7 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.explain.facts import Facts, Then
+from clusckpt_model.logs.cluster import CAPTURE_SECONDS
 from clusckpt_spec.register import RuleID
 
 
@@ -126,7 +127,7 @@ HYPOTHESES: Final = {
         RuleID.CAPTURE_ONLINE,
         "The node crashed before the cluster had captured the change.",
         "Captures lag by a few seconds, so the other node got the previous value.",
-        "After a change, wait a minute before you test a crash.",
+        f"After a change, wait {CAPTURE_SECONDS} seconds before you test a crash.",
     ),
     Cause.MACHINE_BOUND: Hypothesis(
         Facts(listed=True, alternates=True),

@@ -7,9 +7,11 @@ The packages are the stages, and each imports only earlier ones:
 2. `ordering` searches the guards of `clusckpt_model.logs` for a run, if the times matter.
 3. `following` applies each line to every possible state, and rejects a line that leaves none.
 4. `blame` chooses the rule that a rejected line violates.
-5. `decision` runs those stages one after the other, and gives the verdict.
-6. `explanation` shortens a violating trace, and finds what a pass has tested.
-7. `doubts` makes a verdict undecided if the lines do not show enough to support it.
+5. `decision` runs those stages one after the other, and says whether the rules allow the trace.
+6. `coverage` finds what a pass has tested.
+7. `conclusion` gives the verdict: that of the rules, or undecided if the lines show too little.
+8. `explanation` finds what a report adds, such as the lost writes.
+9. `minimization` shortens a violating trace.
 
 `common` and `verdict` have the types that they share. `evidence` compares the choices of an
 ambiguity with a trace, and `api` has the wrappers that `clusckpt` exports.
@@ -33,7 +35,7 @@ they take an application's log at its word: the model could also restore twice d
 start, or restart or terminate a resource that the log shows as uninterrupted.
 
 There are three ways to a verdict. The first two take a `Policy`, which holds every setting in which
-the entry points differ.
+the entry points differ. Except in the machine and `conform`, they end in `conclusion.conclude`.
 
 - `check` calls `decision.whole_trace.decide`. It follows the ordinary run, and makes the full
   search if that fails. If both reject the trace, it tries the open choices.

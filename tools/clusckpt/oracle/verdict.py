@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final, NamedTuple
 
+from clusckpt.oracle.common.reasons import Reason
 from clusckpt.oracle.common.steps import Step, reordered_stretches
 from clusckpt_model.names import Folded
 from clusckpt_model.registry import RegistryKey
@@ -200,7 +201,8 @@ class Report:
 
     `explained` counts the lines accepted before the first violation or the end. `violations` are in
     trace order; after each, the oracle accepts the observation as a fact and continues. For an
-    undecided verdict, `decisive` describes the further observation that would decide it.
+    undecided verdict, `reason` has the `code`, the problem and the remedy. A violation in a test
+    of a product may have a `note`.
     `order` has the line numbers, in the accepted order, of each stretch in which that is not the
     file order. For a history,
     `run` has the steps in that order, of which the first `accepted` precede any violation, and
@@ -211,11 +213,21 @@ class Report:
     kind: VerdictKind
     explained: int
     violations: tuple[Violation, ...] = ()
-    decisive: str = ""
+    reason: Reason | None = None
     order: tuple[tuple[int, ...], ...] = ()
     run: Sequence[TraceLine] | None = field(default=None, compare=False, repr=False)
     accepted: int = field(default=0, compare=False, repr=False)
     inferred: tuple[InferenceRecord, ...] = field(default=(), compare=False, repr=False)
+    note: str = field(default="", compare=False, repr=False)
+
+    @property
+    def decisive(self) -> str:
+        """The reason as a sentence, or "" if the trace is decided."""
+        return str(self.reason) if self.reason else ""
+
+    def undecided(self, reason: Reason) -> Report:
+        """Return this report as undecided, without its violations."""
+        return replace(self, kind=VerdictKind.UNDECIDED, violations=(), reason=reason)
 
     @property
     def passed(self) -> bool:

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from clusckpt.messages import quoted
-from clusckpt.oracle.conclusion import CHECKPOINT_THE_KEY, WRITE_THAT_SURVIVES, Writes
+from clusckpt.oracle.conclusion import Writes
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.readings import Reading
@@ -17,21 +17,6 @@ NO_OPERATION: Final = (
     "nothing was tested because the test called no operation of the watched object; "
     "call one, such as online(), set_value() or move()"
 )
-_ADVICE: Final = "; to get a verdict, "
-_SHORTER_TEST: Final = (
-    "split the test into shorter ones, or save checkpoint_oracle.text() in a file and run "
-    "clusckpt check --budget 10 on it"
-)
-_FOR_SAW: Final = {
-    "--strict": "--clusckpt-strict",
-    '"whole_tree": true': "whole_tree=True",
-    '"exact": false': "exact=False",
-    CHECKPOINT_THE_KEY: "name your key with the checkpoint_cluster marker",
-}
-_FOR_WATCH: Final = {
-    WRITE_THAT_SURVIVES: "call wait() between the write and a crash() or fail(), or call move()",
-}
-"""The advice for a log, with what replaces it in a test."""
 
 _TIME_FIELDS: Final = ("skew", "capture_delay", "pending_timeout")
 
@@ -41,18 +26,6 @@ class FallbackCluster(NamedTuple):
 
     cluster: SmallCluster
     note: str
-
-
-def advice_for_a_test(why: str, *, is_watched: bool) -> str:
-    """Return why a trace is undecided, without advice that only the author of a log can follow."""
-    problem, _, advice = why.partition(_ADVICE)
-    if not advice:
-        for old, new in (_FOR_SAW | _FOR_WATCH if is_watched else _FOR_SAW).items():
-            why = why.replace(old, new)
-        return why
-    # pytest has no option for the budget, and `watch` chooses what to record.
-    is_for_logs = is_watched or "--budget" in advice
-    return f"{problem}{_ADVICE}{_SHORTER_TEST}" if is_for_logs else why
 
 
 def trace_notes(traces: Sequence[Trace]) -> Iterator[str]:

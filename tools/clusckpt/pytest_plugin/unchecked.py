@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from enum import Flag, auto
-from typing import NamedTuple
+
+from clusckpt.oracle.common import Reason, ReasonCode
 
 
 class Doubted(Flag):
@@ -14,13 +15,6 @@ class Doubted(Flag):
     PASS = auto()
     """A call may have been wrong, although the trace conforms."""
     BOTH = MISMATCH | PASS
-
-
-class Doubt(NamedTuple):
-    """Why a trace is undecided, and whether that fails the test with `UnusableInput`."""
-
-    reason: str = ""
-    is_error: bool = False
 
 
 class Unchecked:
@@ -55,7 +49,7 @@ class Unchecked:
         if is_new:
             del self._reasons[Doubted.MISMATCH]
 
-    def doubt(self, *, is_rejected: bool = False) -> Doubt:
-        """Return what replaces the oracle's result. Without a reason, the result counts."""
-        reason = self._reasons.get(Doubted.MISMATCH if is_rejected else Doubted.PASS, "")
-        return Doubt(reason, is_error=bool(reason) and (is_rejected or self.is_unusable))
+    def reason(self, *, is_rejected: bool = False) -> Reason | None:
+        """Return why the oracle's result does not count, if it does not."""
+        problem = self._reasons.get(Doubted.MISMATCH if is_rejected else Doubted.PASS)
+        return Reason(ReasonCode.MISSED_CALL, problem) if problem else None

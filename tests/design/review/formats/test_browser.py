@@ -217,9 +217,28 @@ def test_script_in_a_name_is_not_executed(opened: Open) -> None:
     label = (
         'return document.querySelector(".drawing")._cyreg.cy.nodes(".resource")[0].data("label")'
     )
-    start, _ = driver.execute_script(label).splitlines()[0].split("…")
+    start, end = driver.execute_script(label).splitlines()[0].split("…")
     assert start.startswith("R1\"'><script")
     assert f"R1{shown}".startswith(start)
+    assert end == ""  # The start tells the two names apart.
+
+
+def test_a_cut_label_keeps_the_end_that_tells_it_from_another(opened: Open) -> None:
+    """That also holds for a name that looks like a script."""
+    names = [f"{HOSTILE}{number}" for number in (1, 2)]
+    pair = (
+        resource(name, node, "Software\\X") for name, node in zip(names, ("N1", "N2"), strict=True)
+    )
+    driver = opened(reviewed(*pair))
+    label = (
+        'return document.querySelector(".drawing")._cyreg.cy.nodes(".resource")[0].data("label")'
+    )
+
+    start, end = driver.execute_script(label).splitlines()[0].split("…")
+
+    assert HOSTILE.startswith(start)
+    assert end
+    assert names[0].endswith(end)
 
 
 @pytest.fixture(params=[1366, 390])

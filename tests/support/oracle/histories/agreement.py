@@ -7,8 +7,7 @@
 import sys
 from collections import Counter
 
-from clusckpt.checking.decision import decision_for
-from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision.whole_trace import BudgetedLines
 from clusckpt_model.logs.definition import Definition, find_run

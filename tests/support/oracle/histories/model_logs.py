@@ -14,8 +14,7 @@ from random import Random
 
 import msgspec
 
-from clusckpt.checking.decision import decision_for
-from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision.whole_trace import BudgetedLines
 from clusckpt_model.initial import initial_state

@@ -1,7 +1,5 @@
 """Render the steps of a plan as commands for 64-bit Windows PowerShell 5.1."""
 
-from typing import Final
-
 from clusckpt.design.plans.plan import (
     CopyKey,
     ExportKey,
@@ -13,13 +11,11 @@ from clusckpt.design.plans.plan import (
 )
 from clusckpt.messages import escaped
 from clusckpt.reporting.powershell import Placeholder, cluster_command, cmdlet, literal
+from clusckpt_model.logs.cluster import CAPTURE_SECONDS
 from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.values import WrittenValue
-
-CAPTURE_WAIT_SECONDS: Final = 60
-"""Far longer than the three seconds between the captures in the log of KB897666."""
 
 
 def render(step: PlanStep) -> str:
@@ -53,7 +49,7 @@ def _cluster_command(action: PlanAction) -> str:
         owners = ",".join(map(literal, action.nodes))
         return f"{cmdlet('Set-ClusterOwnerNode', 'Resource', action.resource)} -Owners {owners}"
     if isinstance(action, events.CaptureDelayPasses):
-        return f"Start-Sleep -Seconds {CAPTURE_WAIT_SECONDS}"
+        return f"Start-Sleep -Seconds {CAPTURE_SECONDS}"
     return cluster_command(action)
 
 

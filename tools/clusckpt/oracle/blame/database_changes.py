@@ -196,7 +196,7 @@ class DatabaseChanges:
                 del self._since_listed[history]
 
     def _accept_copies(self, line: TraceLine, seen: Observation) -> None:
-        """Record the data that a line shows to be in a stored copy, for `_SuspectChange.is_cleared`.
+        """Record the data that a line shows to be in a stored copy, for `is_cleared`.
 
         After `a = 1, backup, restore the backup`, the copy is in doubt. A line adds a = 1 to what
         is `shown` if it reads the copy, or if a start has just replaced another value with it.

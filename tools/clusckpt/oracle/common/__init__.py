@@ -2,6 +2,7 @@
 
 `policy` has the options of an entry point, and `budget` the limit on work. `steps` are trace lines
 with time intervals. `candidates` are states of the model, each with the rules that produced it.
+`reasons` has the type that says why a trace is undecided.
 """
 
 from clusckpt.oracle.common.budget import (
@@ -23,6 +24,7 @@ from clusckpt.oracle.common.policy import (
     tolerant_rulebook,
     with_choice,
 )
+from clusckpt.oracle.common.reasons import Reason, ReasonCode
 from clusckpt.oracle.common.steps import Step, is_planned, precedes, source_of
 
 __all__ = [
@@ -31,6 +33,8 @@ __all__ = [
     "OutOfWork",
     "Policy",
     "Progress",
+    "Reason",
+    "ReasonCode",
     "Step",
     "TooManyCandidates",
     "default_budget",

@@ -121,8 +121,3 @@ def is_out_of_work() -> bool:
 def default_budget(lines: int, factor: float = 1) -> int:
     """Return the budget for a trace with some number of lines, multiplied by a factor."""
     return int(factor * (BASE_UNITS + UNITS_PER_LINE * max(0, lines - BASE_LINES)))
-
-
-def out_of_work_message(line: int) -> str:
-    """Return the advice for a trace that is undecided because the budget ran out."""
-    return f"the work budget ran out at line {line}; to get a verdict, raise it with --budget"

@@ -7,6 +7,8 @@ from collections.abc import Iterator, Sequence
 
 from clusckpt.messages import escaped
 from clusckpt.oracle.common import is_from_system
+from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
+from clusckpt.oracle.conclusion.case import Case
 from clusckpt.oracle.coverage import has_existed
 from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt.oracle.verdict import Violation
@@ -27,17 +29,26 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 
-def poll_doubt(trace: PreparedTrace, violations: Sequence[Violation]) -> str:
-    """Return why a log is undecided if polls are all that it has for each of its violations."""
-    groups = [*_polled_groups(trace, violations)]
+def between_polls(case: Case) -> Reason | None:
+    """Apply if polls are all that a log has for each of its violations."""
+    if case.policy.strict or not case.may_be_timed:
+        return None
+    violations = case.judgement.deciding_report.violations
+    groups = [*_polled_groups(case.decision.deciding.trace, violations)]
     if not (groups and all(groups)):
-        return ""
+        return None
     first = violations[0]
-    return (
+    problem = (
         f"line {first.line} shows {first.got}, which violates {first.rule} unless a failure, a "
-        f"request or a delay fell between two polls; to decide, log Started and Stopped for group "
-        f"{groups[0]}, or use --strict if nothing happened unseen"
+        "request or a delay fell between two polls"
     )
+    remedy = Remedy.spelled(
+        lambda spelling: (
+            f"to decide, log Started and Stopped for group {groups[0]}, or use "
+            f"{spelling.strict} if nothing happened unseen"
+        )
+    )
+    return Reason(ReasonCode.BETWEEN_POLLS, problem, remedy)
 
 
 def unseen_event_advice(trace: PreparedTrace, violations: Sequence[Violation]) -> list[str]:

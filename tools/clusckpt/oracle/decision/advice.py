@@ -17,6 +17,7 @@ from clusckpt.files.traces.trace_line import has_status
 from clusckpt.messages import quoted
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.partial_order import ONLINE
+from clusckpt.oracle.common.reasons import IN_A_LOG, Spelling
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.passes import Findings, ordinary_report
 from clusckpt.oracle.following.explicit.line import is_pending_move
@@ -140,9 +141,13 @@ class Gaps:
 
     def __str__(self) -> str:
         """Return the advice, to follow the word "record"."""
-        return "; and ".join(self._parts()) or NOTHING
+        return self.to_record(IN_A_LOG) or NOTHING
 
-    def _parts(self) -> Iterator[str]:
+    def to_record(self, spelling: Spelling) -> str:
+        """Return what the trace should also record, or "" if no observation would help."""
+        return "; and ".join(self._parts(spelling))
+
+    def _parts(self, spelling: Spelling) -> Iterator[str]:
         """Yield one phrase for each kind of fact that the trace should also record."""
         header = self._trace.header
         if header.missing:
@@ -173,7 +178,7 @@ class Gaps:
         if self._has_hindrance:
             yield (
                 f'event {" or ".join(map(str, RESTORE_FAILED))} ("logged") for any failed restore '
-                "that lacks it (a log may be filtered, so if none failed, use --strict)"
+                f"that lacks it (a log may be filtered, so if none failed, use {spelling.strict})"
             )
 
 

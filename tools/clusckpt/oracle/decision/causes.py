@@ -15,6 +15,7 @@ from typing import Final
 from msgspec import structs
 
 from clusckpt.oracle.common.budget import BASE_UNITS, OutOfWork, spend, work_budget
+from clusckpt.oracle.common.reasons import IN_A_LOG, Spelling
 from clusckpt.oracle.decision.advice import NOTHING, Gaps
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.passes import Findings, ordinary_report
@@ -32,7 +33,9 @@ MAX_LINES: Final = 2_000
 
 MAX_CAUSES: Final = 3
 _RECENT_TIMES: Final = 8
-_OTHERWISE: Final = "; otherwise "
+
+_Excuse = tuple[AssumptionRecord, Report]
+"""An assumption, and the report on the ordinary run without it."""
 
 
 def finding(report: Report) -> str:
@@ -49,13 +52,13 @@ def assumptions(trace: PreparedTrace, ordinary: Report) -> list[AssumptionRecord
     if not named:
         return [unnamed(trace, ordinary)]
     advice = str(Gaps(trace))
-    return [structs.replace(record, decisive=advice) for record in named]
+    return [structs.replace(_otherwise(*found), decisive=advice) for found in named]
 
 
 def unnamed(trace: PreparedTrace, ordinary: Report) -> AssumptionRecord:
     """Return the assumption for a cause that was not found."""
     violation = ordinary.violation
-    advice = str(Gaps(trace))
+    advice = to_record(Gaps(trace), ordinary, IN_A_LOG) or NOTHING
     if violation is None:
         text = f"the cluster may have been slow or acted unseen; {finding(ordinary)}"
         numbers = (
@@ -63,10 +66,15 @@ def unnamed(trace: PreparedTrace, ordinary: Report) -> AssumptionRecord:
         )
         *_, number = islice(numbers, ordinary.explained + 1)
         return AssumptionRecord("unusual run", number, text, advice)
-    if is_failure(violation):
-        advice = f"FailClusterResource before line {violation.line}, if the resource failed itself"
     text = "the cluster was slow, or did something that the trace does not show"
     return _otherwise(AssumptionRecord("unusual run", violation.line, text, advice), ordinary)
+
+
+def to_record(gaps: Gaps, ordinary: Report, spelling: Spelling) -> str:
+    """Return what would rule out every other run, or "" if no observation can."""
+    if (violation := ordinary.violation) and is_failure(violation):
+        return f"FailClusterResource before line {violation.line}, if the resource failed itself"
+    return gaps.to_record(spelling)
 
 
 def suggestion(found: Findings) -> str:
@@ -82,14 +90,12 @@ def suggestion(found: Findings) -> str:
     named = _causes_within_budget(trace, ordinary)
     if not named:
         return ""
-    causes = ", and ".join(record.text.partition(_OTHERWISE)[0] for record in named)
-    gaps = str(Gaps(trace))
-    return f"the trace is allowed if {causes}" + (
-        f"; to decide, record {gaps}" if gaps != NOTHING else ""
-    )
+    causes = ", and ".join(record.text for record, _ in named)
+    gaps = Gaps(trace).to_record(IN_A_LOG)
+    return f"the trace is allowed if {causes}" + (f"; to decide, record {gaps}" if gaps else "")
 
 
-def _causes_within_budget(trace: PreparedTrace, ordinary: Report) -> list[AssumptionRecord] | None:
+def _causes_within_budget(trace: PreparedTrace, ordinary: Report) -> list[_Excuse] | None:
     first = list(islice(trace.lines, MAX_LINES + 1))
     if len(first) <= MAX_LINES:
         with suppress(OutOfWork), work_budget(BASE_UNITS // 4):
@@ -98,7 +104,7 @@ def _causes_within_budget(trace: PreparedTrace, ordinary: Report) -> list[Assump
 
 
 def _otherwise(record: AssumptionRecord, ordinary: Report) -> AssumptionRecord:
-    return structs.replace(record, text=f"{record.text}{_OTHERWISE}{finding(ordinary)}")
+    return structs.replace(record, text=f"{record.text}; otherwise {finding(ordinary)}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,18 +115,18 @@ class _Cause:
     record: AssumptionRecord
 
 
-def _assumed_causes(trace: PreparedTrace, report: Report) -> list[AssumptionRecord] | None:
+def _assumed_causes(trace: PreparedTrace, report: Report) -> list[_Excuse] | None:
     """Assume one cause for each violation in turn, and return the records of those causes.
 
     For example, a late capture may explain line 5, and then a slow start line 9. The result is None
     unless the trace conforms with all of them. `report` is the ordinary run's.
     """
-    records = list[AssumptionRecord]()
+    records = list[_Excuse]()
     while report.violation is not None and len(records) < MAX_CAUSES:
         cause = next(_CauseFinder(trace, report.violation).causes(), None)
         if cause is None:
             return None
-        records.append(_otherwise(cause.record, report))
+        records.append((cause.record, report))
         trace = cause.trace
         report = _report(trace)
     if report.kind is not VerdictKind.CONFORMS:

@@ -14,7 +14,8 @@ from typing import Any, Final
 from msgspec import structs
 
 from clusckpt.oracle.blame.violations import report_of
-from clusckpt.oracle.common.budget import is_out_of_work, out_of_work_message
+from clusckpt.oracle.common.budget import is_out_of_work
+from clusckpt.oracle.common.reasons import Reason, ReasonCode, out_of_work
 from clusckpt.oracle.common.steps import Step, without_call
 from clusckpt.oracle.decision.engines import Engine, engine_for, history_of
 from clusckpt.oracle.decision.likely_order import Attempt, NewFollower
@@ -88,14 +89,17 @@ class GuardSearch:
         choices = " or ".join(self._uncovered or loose_choices(self._problem.log))
         return choices and f"the choice {choices}"
 
-    def _with_choices(self, why: str) -> str:
+    def _with_choices(self, why: Reason | None) -> Reason | None:
         choices = self._named_choices()
-        return f"{why}; the guards do not enforce {choices}" if choices else why
+        return why.with_detail(f"the guards do not enforce {choices}") if why and choices else why
 
-    def _why_undecided(self, wrong: Violation | Rejection | None = None) -> str:
+    def _why_undecided(self, wrong: Violation | Rejection | None = None) -> Reason:
         """Say what the guards do not cover, and what is wrong in the order that was tried."""
-        why = _NOT_COVERED.format(self._named_choices() or "an event of this trace or its reading")
-        return f"{why}; in one order, line {wrong.line} {wrong.comparison}" if wrong else why
+        uncovered = self._named_choices() or "an event of this trace or its reading"
+        why = Reason(ReasonCode.NOT_COVERED, _NOT_COVERED.format(uncovered))
+        if wrong:
+            return why.with_detail(f"in one order, line {wrong.line} {wrong.comparison}")
+        return why
 
     @property
     def has_run(self) -> bool:
@@ -210,8 +214,7 @@ class GuardSearch:
             return own
         if not attempt.disproves(report):
             return report
-        why = self._why_undecided(attempt.eager.violation)
-        return replace(attempt.eager, kind=VerdictKind.UNDECIDED, violations=(), decisive=why)
+        return attempt.eager.undecided(self._why_undecided(attempt.eager.violation))
 
     def _in_some_order(self, create: NewFollower) -> FollowerResult:
         """Let the model check the data, in an order that the other guards allow.
@@ -231,7 +234,7 @@ class GuardSearch:
         name = self._trace.rules.reading.name
         if not found.is_decided:
             steps = self._steps(is_planned=False)
-            why = self._with_choices(out_of_work_message(self._moment(found.stuck).line.number))
+            why = self._with_choices(out_of_work(self._moment(found.stuck).line.number))
             explained = max(len(steps) - 1, 0)
             return FollowerResult(name, VerdictKind.UNDECIDED, explained, (), why, run=steps)
         if found.stuck:

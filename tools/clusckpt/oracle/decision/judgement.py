@@ -8,6 +8,7 @@ from typing import Final
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.policy import rulebook_for
+from clusckpt.oracle.common.reasons import Reason
 from clusckpt.oracle.decision.passes import full_report
 from clusckpt.oracle.following.factory import follower_for, follower_for_any_rules
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, prepare
@@ -64,19 +65,24 @@ class Judgement:
     all_tried: bool = True
     undoubted: "Judgement | None" = field(default=None, compare=False, repr=False)
 
-    def doubted(self, reason: str) -> "Judgement":
-        """Return this judgement as undecided, unless the reason is empty. Violations are kept."""
-        if not reason:
-            return self
-        has_passed = any(self.reports[name].passed for name in self.deciding)
-        kind = VerdictKind.CONFORMS if has_passed else self.deciding_report.kind
+    def doubted(self, reason: Reason) -> "Judgement":
+        """Return this judgement as undecided. Its violations are kept, as possible ones."""
+        kind = VerdictKind.CONFORMS if self.has_passed else self.deciding_report.kind
         reports = {
-            name: replace(report, kind=VerdictKind.UNDECIDED, decisive=reason)
+            name: replace(report, kind=VerdictKind.UNDECIDED, reason=reason)
             if report.kind is kind
             else report
             for name, report in self.reports.items()
         }
         return replace(self, reports=reports, open_choices=(), undoubted=self)
+
+    def withheld(self, reason: Reason) -> "Judgement":
+        """Return this judgement as undecided, with nothing left of what the rules have found."""
+        reports = {
+            name: report.undecided(reason) if report.reason is reason else report
+            for name, report in self.doubted(reason).reports.items()
+        }
+        return Judgement(reports, self.deciding)
 
     @property
     def by_the_rules(self) -> "Judgement":
@@ -106,6 +112,11 @@ class Judgement:
         if VerdictKind.UNDECIDED in kinds:
             return JudgementKind.UNDECIDED
         return JudgementKind.UNSPECIFIED if self.open_choices else JudgementKind.VIOLATES
+
+    @property
+    def has_passed(self) -> bool:
+        """Whether some deciding reading explains the trace."""
+        return any(self.reports[name].passed for name in self.deciding)
 
     @property
     def deciding_report(self) -> Report:

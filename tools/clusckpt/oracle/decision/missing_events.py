@@ -8,10 +8,11 @@ from typing import Final
 
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.calls import call_failed
+from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
 from clusckpt.oracle.following.factory import follower_for_any_rules
 from clusckpt.oracle.following.impossible import TraceFacts
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
-from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats.events import Observe
 from clusckpt_spec.formats.trace import Missing, TraceLine
 
@@ -31,11 +32,9 @@ def with_missing_events(trace: PreparedTrace, complete: Report) -> Report:
     if (certain := _impossible_observation(trace)) is not None:
         return certain
     kinds = "; ".join(_DESCRIPTIONS[kind] for kind in dict.fromkeys(trace.header.missing))
-    reason = (
-        f"line {wrong.line} needs an event that the log omits, or else it shows a fault; to "
-        f'decide, log the missing events ({kinds}) and remove "missing" from the header'
-    )
-    return replace(complete, kind=VerdictKind.UNDECIDED, violations=(), decisive=reason)
+    problem = f"line {wrong.line} needs an event that the log omits, or else it shows a fault"
+    advice = f'to decide, log the missing events ({kinds}) and remove "missing" from the header'
+    return complete.undecided(Reason(ReasonCode.MISSING_EVENTS, problem, Remedy.everywhere(advice)))
 
 
 def _impossible_observation(trace: PreparedTrace) -> Report | None:

@@ -15,6 +15,7 @@ from typing import Final
 
 from clusckpt.oracle.common.budget import is_out_of_work
 from clusckpt.oracle.common.policy import rulebook_for, system_header, varied, with_choice
+from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind, OpenChoice
 from clusckpt.oracle.decision.passes import ordinary_report, take_passes
@@ -148,11 +149,12 @@ def try_open_choices(
 def undecided_by_choices(report: Report) -> Report:
     """Restate a violation for which not every open choice could be tried."""
     wrong = report.violations[0]
-    decisive = (
+    problem = (
         f"line {wrong.line} violates {wrong.rule} ({wrong.comparison}), unless a choice that no "
-        "source forbids explains it. The search for one reached a limit; name a reading to skip it"
+        "source forbids explains it. The search for one reached a limit"
     )
-    return replace(report, kind=VerdictKind.UNDECIDED, violations=(), decisive=decisive)
+    remedy = Remedy.everywhere("name a reading to skip it")
+    return report.undecided(Reason(ReasonCode.TOO_MANY_CHOICES, problem, remedy))
 
 
 @dataclass(frozen=True, slots=True)

@@ -77,7 +77,7 @@ class OwnChoices:
     ) -> Rulebook | Report:
         """Return choices that explain a rejected trace and all earlier ones, or else its verdict.
 
-        If only an earlier trace stands in the way, the report's `decisive` says so. With
+        If only an earlier trace stands in the way, the report's `note` says so. With
         `is_brief`, the verdict is undecided after `BRIEF_UNITS`. `progress` is called often.
         """
         self._progress = progress
@@ -122,7 +122,7 @@ class OwnChoices:
             return undecided_by_choices(report)
         for choices in contradicted:
             note = f"The choice {choices} would allow this, but an earlier program contradicts it."
-            return replace(report, decisive=note)
+            return replace(report, note=note)
         return report
 
     def _trial(

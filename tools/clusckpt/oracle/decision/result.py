@@ -1,10 +1,10 @@
 """`Decision`: the verdict on one trace under all its readings, and what it rests on."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from clusckpt.oracle.decision import causes
-from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
+from clusckpt.oracle.decision.judgement import Judgement
 from clusckpt.oracle.decision.passes import (
     Findings,
 )
@@ -22,7 +22,7 @@ class Decision:
         judgement: the report under each reading.
         findings: what the passes found under each deciding reading.
         assumptions: what a pass needs beyond the ordinary run. `decide` lists assumed failures,
-            and `doubts` describes the rest.
+            and `with_assumptions` adds the rest.
         errors: the requests that are taken as refused, or as carried out despite their error.
     """
 
@@ -35,7 +35,7 @@ class Decision:
     @property
     def has_passed(self) -> bool:
         """Whether some deciding reading explains the trace."""
-        return self.judgement.kind in {JudgementKind.CONFORMS, JudgementKind.ALLOWED_ONLY_UNDER}
+        return self.judgement.has_passed
 
     @property
     def has_passed_outright(self) -> bool:
@@ -62,6 +62,15 @@ class Decision:
     def deciding(self) -> Findings:
         """The findings under the reading of the deciding report."""
         return self.findings[self.judgement.deciding_report.reading]
+
+    def with_assumptions(self) -> "Decision":
+        """Add what a pass needs if the ordinary run does not explain it under any reading."""
+        if not self.has_passed:
+            return self
+        found = self.passing
+        needed = [] if found.ordinary.passed else causes.assumptions(found.trace, found.ordinary)
+        records = sorted((*self.assumptions, *needed), key=lambda record: record.line)
+        return replace(self, assumptions=tuple(records))
 
     def needed(self) -> tuple[AssumptionRecord, ...]:
         """Return the assumptions; if only another search passes the trace, the general one."""

@@ -33,7 +33,7 @@ from clusckpt.oracle.preparation.resource_failures import (
     WithImpliedFailures,
     assumed_failures,
 )
-from clusckpt.oracle.verdict import Report, VerdictKind
+from clusckpt.oracle.verdict import Report
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -114,12 +114,11 @@ def decide_rejected(trace: PreparedTrace, policy: Policy, rejection: Judgement) 
 def _verdict(found: Findings) -> Report:
     """Return the report. If it is undecided, it also gives the ordinary run's violation."""
     report = found.report
-    if report.kind is not VerdictKind.UNDECIDED or not found.ordinary.violation:
+    if report.reason is None or not found.ordinary.violation:
         return report
     wrong = found.ordinary.violation
     finding = f"line {wrong.line} violates {wrong.rule} ({wrong.comparison})"
-    decisive = f"{report.decisive}; in the ordinary run, {finding}"
-    return replace(report, decisive=decisive)
+    return replace(report, reason=report.reason.with_detail(f"in the ordinary run, {finding}"))
 
 
 @dataclass(frozen=True, slots=True)

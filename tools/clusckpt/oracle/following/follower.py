@@ -13,7 +13,7 @@ from typing import Final, Generic
 from msgspec.structs import replace
 
 from clusckpt.oracle.common import steps
-from clusckpt.oracle.common.budget import OutOfWork, is_out_of_work, out_of_work_message
+from clusckpt.oracle.common.budget import OutOfWork, is_out_of_work
 from clusckpt.oracle.common.candidates import (
     MAX_CANDIDATES,
     NO_PROVENANCE,
@@ -23,6 +23,7 @@ from clusckpt.oracle.common.candidates import (
 )
 from clusckpt.oracle.common.partial_order import ONLINE
 from clusckpt.oracle.common.policy import is_settled
+from clusckpt.oracle.common.reasons import Reason, out_of_work, too_many_states
 from clusckpt.oracle.following.explicit.state_set import ExplicitStates, States
 from clusckpt.oracle.following.rejection import FollowerResult, Rejection, broken_guard
 from clusckpt.oracle.verdict import VerdictKind
@@ -50,7 +51,7 @@ class Progress(Generic[States]):
     states: States
     explained: int = 0
     rejections: tuple[Rejection, ...] = ()
-    why_undecided: str = ""
+    why_undecided: Reason | None = None
     last_observation: Observation | None = None
     calls: Mapping[int, Folded] = field(default_factory=dict)
 
@@ -157,14 +158,12 @@ class BaseFollower(ABC, Generic[States]):
     def _give_up(self, reason: Exception, line: TraceLine) -> None:
         """Leave the verdict undecided. A search that ran out of work may give another reason."""
         self._now.why_undecided = (
-            out_of_work_message(line.number)
-            if is_out_of_work()
-            else self._would_decide(reason, line)
+            out_of_work(line.number) if is_out_of_work() else self._would_decide(reason, line)
         )
 
     @abstractmethod
-    def _would_decide(self, reason: Exception, line: TraceLine, /) -> str:
-        """Return advice on how to get a verdict for a trace that is undecided at a line."""
+    def _would_decide(self, reason: Exception, line: TraceLine, /) -> Reason:
+        """Return why a trace is undecided at a line, and how to get a verdict."""
 
     def result(self) -> FollowerResult:
         """Return the verdict on the lines so far."""
@@ -174,7 +173,7 @@ class BaseFollower(ABC, Generic[States]):
             VerdictKind.VIOLATES if self._now.rejections else kind,
             self._now.explained,
             self._now.rejections,
-            "" if self._now.rejections else self._now.why_undecided,
+            None if self._now.rejections else self._now.why_undecided,
         )
 
 
@@ -193,8 +192,8 @@ class Follower(BaseFollower[ExplicitStates]):
         """The states that remain possible."""
         return self._now.states.candidates
 
-    def _would_decide(self, _reason: Exception, line: TraceLine, /) -> str:
-        """Return advice on how to get a verdict for a trace that is undecided at a line."""
+    def _would_decide(self, _reason: Exception, line: TraceLine, /) -> Reason:
+        """Return why a trace is undecided at a line, and how to get a verdict."""
         seen = line.observed or Observation()
         unseen = [
             resource.name
@@ -205,32 +204,32 @@ class Follower(BaseFollower[ExplicitStates]):
         try:
             self.rejection_if_next(replace(line, observed=replace(seen, states=states)))
         except UNDECIDED_ERRORS:
-            return too_many_states_message(line)
-        return too_many_states_message(line, unseen)
+            return over_state_limit(line)
+        return over_state_limit(line, unseen)
 
 
 UNDECIDED_ERRORS: Final = (TooManyCandidates, TooManyOrders, NoLikelyState, OutOfWork)
 """The exceptions that stop a follower and leave the verdict undecided."""
 
 
-def too_many_states_message(line: TraceLine, unseen: Sequence[str] = ()) -> str:
-    """Return the message for exceeding the state limit, with advice on how to get a verdict.
+def over_state_limit(line: TraceLine, unseen: Sequence[str] = ()) -> Reason:
+    """Return the reason for exceeding the state limit, with advice on how to get a verdict.
 
     Args:
         line: the first line that could not be checked.
         unseen: the resources whose states it would be enough to observe after that line.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
-    >>> too_many_states_message(TraceLine(7, NodeCrash("N1")), ["A", "B"]).partition("; ")[2]
+    >>> over_state_limit(TraceLine(7, NodeCrash("N1")), ["A", "B"]).remedy.check
     'to get a verdict, record the states of A, B at that line'
     """
     problem = f"more than {MAX_CANDIDATES} states remain possible at line {line.number}"
     if not unseen:
-        return f"{problem}; to get a verdict, trace fewer resources or observe them more often"
+        return too_many_states(problem, "trace fewer resources or observe them more often")
     more = (
         f" and {len(unseen) - MAX_NAMED_RESOURCES} more"
         if len(unseen) > MAX_NAMED_RESOURCES
         else ""
     )
     names = ", ".join(unseen[:MAX_NAMED_RESOURCES])
-    return f"{problem}; to get a verdict, record the states of {names}{more} at that line"
+    return too_many_states(problem, f"record the states of {names}{more} at that line")

@@ -7,6 +7,7 @@ from typing import Final
 
 from clusckpt.files.traces.trace_line import status_number
 from clusckpt.oracle.common.candidates import Candidate, changes_at
+from clusckpt.oracle.common.reasons import Reason
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.key_differences import comparable
 from clusckpt.oracle.verdict import (
@@ -78,7 +79,7 @@ class FollowerResult:
     kind: VerdictKind
     explained: int
     rejections: tuple[Rejection, ...] = ()
-    why_undecided: str = ""
+    why_undecided: Reason | None = None
     run: Sequence[TraceLine] | None = field(default=None, compare=False, repr=False)
 
     @property

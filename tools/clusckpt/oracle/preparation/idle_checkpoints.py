@@ -15,6 +15,7 @@ from typing import Final
 
 from clusckpt.messages import quoted
 from clusckpt.oracle.common.calls import input_text
+from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
@@ -152,19 +153,22 @@ class IdleCheckpoints:
             found for found in report.violations if not (roots and _is_about(found, roots))
         )
 
-    def doubt(self, report: Report) -> str:
+    def doubt(self, report: Report) -> Reason | None:
         """Return why a verdict is undecided, if it may rest on an idle alternative."""
         first = next(self._doubtful(is_rejected=bool(report.violations)), None)
         if not first or report.kind is VerdictKind.UNDECIDED or self._certain_violations(report):
-            return ""
+            return None
         checkpoint = first[0]
         name = quoted(self._names[checkpoint[0]])
-        return (
+        problem = (
             f"the model restores {quoted(self._listed[checkpoint])} of the alternative {name} even "
-            "where that may stay offline, and the key is in use there or shared; to decide, poll "
-            f"{name} together with the owner on each node, or, if it does stay offline on some, "
-            "check the log of each site with a header for that site alone"
+            "where that may stay offline, and the key is in use there or shared"
         )
+        advice = (
+            f"to decide, poll {name} together with the owner on each node, or, if it does stay "
+            "offline on some, check the log of each site with a header for that site alone"
+        )
+        return Reason(ReasonCode.IDLE_ALTERNATIVE, problem, Remedy.everywhere(advice))
 
 
 def _container(given: str) -> FoldedPath:

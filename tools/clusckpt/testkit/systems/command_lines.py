@@ -16,6 +16,7 @@ from clusckpt.reporting.powershell import (
     quoted_for_powershell,
 )
 from clusckpt_model.containers import InvalidContainer, parse_container
+from clusckpt_model.logs.cluster import CAPTURE_SECONDS
 from clusckpt_model.registry import value_of
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.formats import events
@@ -65,7 +66,7 @@ _INSTRUCTIONS: Final[dict[type[events.Event], str]] = {
         "delete the file of the checkpoint {checkpoint} from the folder of {resource} on the quorum"
     ),
     events.RecreateCheckpoints: "recreate the checkpoints of {resource} with the recovery tool",
-    events.CaptureDelayPasses: "wait one minute without changing anything",
+    events.CaptureDelayPasses: f"wait {CAPTURE_SECONDS} seconds without changing anything",
 }
 """The instruction template for each event that `cluster_command` does not write."""
 

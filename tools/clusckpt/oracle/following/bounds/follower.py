@@ -20,11 +20,11 @@ from msgspec import structs
 
 from clusckpt.oracle.common.budget import (
     is_out_of_work,
-    out_of_work_message,
     share_of_budget,
     spend,
 )
 from clusckpt.oracle.common.candidates import NoLikelyState
+from clusckpt.oracle.common.reasons import also_out_of_work
 from clusckpt.oracle.following.bounds.upper_bound import UpperBound
 from clusckpt.oracle.following.factored.component import MAX_PRODUCTS, Inexact
 from clusckpt.oracle.following.factored.follower import FactoredProgress, ProductFollower
@@ -139,11 +139,10 @@ class FactoredFollower(ProductFollower):
             self._now.lines.append(line)
         if self._now.rejections and self._now.why_undecided:
             self._become_thorough()  # to list the later violations
-        if self._now.undecided and self._now.why_undecided and is_out_of_work():
-            advice = (
-                f"{self._now.undecided.why_undecided}; also, {out_of_work_message(line.number)}"
-            )
-            self._now.undecided = replace(self._now.undecided, why_undecided=advice)
+        first = self._now.undecided
+        if first and first.why_undecided and self._now.why_undecided and is_out_of_work():
+            why = also_out_of_work(first.why_undecided, line.number)
+            self._now.undecided = replace(first, why_undecided=why)
         if self._now.undecided or self._now.rejections:
             return
         if self._now.why_undecided and not self._become_thorough():
@@ -188,7 +187,7 @@ class FactoredFollower(ProductFollower):
         self._now.undecided = super().result()
         with suppress(*UNDECIDED_ERRORS):
             self._now.states = self._nearest(line)[0]
-            self._now.why_undecided = ""
+            self._now.why_undecided = None
             self._now.last_observation = line.observed
             self._now.explained += 1
 

@@ -8,10 +8,10 @@
 - Restores succeed unless their failure is logged.
 - Lines happen in an order that their times allow, or else in file order. A request can be in
   progress until it returns.
-- Captures may lag as the reading allows, by at most the header's `capture_delay`, or a minute.
+- Captures may lag as the reading allows, by at most `capture_seconds` of the header.
 
 The rules allow much more, such as a resource that takes a day to start. A trace that only such a
-run explains conforms under an assumption. In strict mode it violates a rule.
+run explains is undecided. In strict mode it violates a rule.
 
 `follower` follows a trace under this definition, with the steps of `factored.pace` and what
 `unfinished` finds in later lines. It has no clock, so it leaves the last two conditions to

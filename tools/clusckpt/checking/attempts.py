@@ -1,0 +1,99 @@
+"""The whole way from a trace file to the verdict of `check`.
+
+1. `_attempt` completes any cut lines, and asks the oracle whether the rules allow the trace. It
+   asks again if the header of an old saved trace lacks a choice.
+2. `conclude` applies the table of reasons, which can only make that verdict undecided.
+3. If the trace has not passed, `verdict_on` repeats both under the reading that its header names.
+
+Nothing after these steps changes the verdict.
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import NamedTuple, cast, get_args
+
+from msgspec import structs
+
+from clusckpt.checking.header_reading import other_reading, rejection_note, suggestion
+from clusckpt.checking.options import CheckOptions, decision_for
+from clusckpt.files.traces.trace_file import TraceFile
+from clusckpt.oracle import with_open_choices
+from clusckpt.oracle.common import Progress, incomplete_settings
+from clusckpt.oracle.conclusion import Case, Conclusion, TrackedLines, conclude
+from clusckpt.oracle.decision import BudgetedLines, Decision
+from clusckpt.oracle.preparation import Alternatives, without_refused_writes
+from clusckpt_spec.formats.trace import Header, OwnChoice
+from clusckpt_spec.readings import MS_CMRP
+
+
+class Attempt(NamedTuple):
+    """A trace as it was decided, with the verdict under some options."""
+
+    trace: TraceFile
+    lines: BudgetedLines
+    options: CheckOptions
+    conclusion: Conclusion
+
+    @property
+    def rank(self) -> tuple[bool, bool]:
+        """A pass is best. A trace that the rules only allow is better than a rejected one."""
+        judgement = self.conclusion.judgement
+        return judgement.has_passed, judgement.by_the_rules.has_passed
+
+
+def verdict_on(
+    trace: TraceFile, options: CheckOptions, searching: Progress | None = None
+) -> tuple[Attempt, list[str]]:
+    """Return the attempt that gives the verdict, and the notes on the header's reading."""
+    named = other_reading(trace.header, options)
+    # A slice must not name that reading, which might pass it.
+    alternatives = Alternatives(structs.replace(trace.header, reading=None))
+    trace = replace(trace, header=alternatives.header, lines=alternatives.lines(trace.lines))
+    first = _attempt(trace, options, searching, alternatives)
+    if named is None or first.conclusion.judgement.has_passed:
+        return first, []
+    if named is MS_CMRP:
+        return first, [suggestion(named)]
+    second = _attempt(trace, replace(options, default=named), searching, alternatives)
+    if second.rank > first.rank:
+        return second, [rejection_note(named, first.conclusion.judgement)]
+    return first, []
+
+
+def _attempt(
+    trace: TraceFile, options: CheckOptions, searching: Progress | None, alternatives: Alternatives
+) -> Attempt:
+    done = None
+    cut_line = None
+    if trace.cuts:
+        from clusckpt.checking.cut_lines import decide_with_cuts  # noqa: PLC0415 - rarely needed
+
+        trace, done, cut_line = decide_with_cuts(trace, options)
+    logged = trace.lines
+    if not isinstance(logged, Sequence) and trace.header.skew is None:
+        logged = TrackedLines(trace.header, logged)
+    lines = BudgetedLines(without_refused_writes(trace.header, logged), options.budget, searching)
+    done = done or decision_for(trace.header, lines, options)
+    if (header := _with_missed_choices(trace.header, lines, done, options)) != trace.header:
+        trace = replace(trace, header=header)
+        done = decision_for(header, lines, options)
+    case = Case.of_decision(done, logged, options.policy(header), alternatives.idle, cut_line)
+    return Attempt(trace, lines, options, conclude(case))
+
+
+def _with_missed_choices(
+    header: Header, lines: BudgetedLines, done: Decision, options: CheckOptions
+) -> Header:
+    """Add the choices that explain a trace to an incomplete list in its header."""
+    saved = incomplete_settings(header)
+    if done.has_passed or options.reading or not saved:
+        return header
+    readings = [reading for reading in options.deciding if reading.name in saved.own_choices]
+    with lines.budget():
+        found = with_open_choices(done.judgement, header, lines, readings).open_choices
+    choices = {name: [*listed] for name, listed in saved.own_choices.items()}
+    for entry in found:
+        if (choice := f"{entry.ambiguity} {entry.choice}") in get_args(OwnChoice):
+            choices[entry.reading].append(cast("OwnChoice", choice))
+    completed = {name: tuple(listed) for name, listed in choices.items()}
+    return structs.replace(header, conform=structs.replace(saved, own_choices=completed))

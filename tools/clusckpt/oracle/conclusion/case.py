@@ -1,0 +1,132 @@
+"""`Case`: a trace with the verdict of the rules. Costly facts about it are computed on demand."""
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, replace
+from enum import Flag, auto
+from functools import cached_property
+from typing import Self
+
+from clusckpt.oracle.common.policy import Policy, is_from_system
+from clusckpt.oracle.common.reasons import Reason
+from clusckpt.oracle.common.steps import Step
+from clusckpt.oracle.conclusion.writes import TrackedLines, Writes
+from clusckpt.oracle.decision import Decision, LiveCheck
+from clusckpt.oracle.decision.judgement import Judgement
+from clusckpt.oracle.preparation.idle_checkpoints import IdleCheckpoints
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+
+class Source(Flag):
+    """Who chose the lines of a trace."""
+
+    LOG = auto()
+    """A logger, or a test that calls `saw`."""
+    WATCH = auto()
+    """`watch`, which is recording them now."""
+    SAVED = auto()
+    """A test of a class or an adapter that has ended, and has judged its own evidence."""
+
+
+@dataclass(frozen=True)
+class Case:
+    """What the rows of the table look at.
+
+    Attributes:
+        found: the judgement of the search.
+        decide: checks the whole trace. `replay` must not do that after a violation in file order,
+            because it has stopped reading there.
+        lines: the lines as they were logged. `idle` has noted them all.
+        may_be_timed: whether a later line can belong before an earlier one.
+        unseen: a cut line or a missed call, if the route knows that the lines lack one.
+    """
+
+    found: Judgement
+    decide: Callable[[], Decision]
+    lines: Iterable[TraceLine]
+    policy: Policy
+    idle: IdleCheckpoints
+    source: Source
+    may_be_timed: bool = True
+    unseen: Reason | None = None
+
+    @classmethod
+    def of_decision(
+        cls,
+        done: Decision,
+        lines: Iterable[TraceLine],
+        policy: Policy,
+        idle: IdleCheckpoints,
+        unseen: Reason | None = None,
+    ) -> Self:
+        """Return the case of a whole trace."""
+        source = _source(done.deciding.trace.header)
+        return cls(done.judgement, lambda: done, lines, policy, idle, source, unseen=unseen)
+
+    @classmethod
+    def of_live(
+        cls,
+        live: LiveCheck,
+        idle: IdleCheckpoints,
+        unseen: Reason | None = None,
+        *,
+        is_watched: bool = False,
+    ) -> Self:
+        """Return the case of the lines so far."""
+        return cls(
+            live.judgement,
+            lambda: live.decision,
+            live.lines,
+            live.policy,
+            idle,
+            Source.WATCH if is_watched else _source(live.header),
+            live.is_history,
+            unseen,
+        )
+
+    @cached_property
+    def judgement(self) -> Judgement:
+        """The rules' own verdict. A certain violation hides those that `idle` may explain."""
+        reports = self.found.reports.items()
+        certain = {name: self.idle.without_doubtful_violations(report) for name, report in reports}
+        return replace(self.found, reports=certain)
+
+    @cached_property
+    def decision(self) -> Decision:
+        """The result of checking the whole trace."""
+        return self.decide()
+
+    @cached_property
+    def writes(self) -> Writes | None:
+        """What became of each write, if the rules allow the trace."""
+        if self.source is Source.SAVED or not self.decision.has_passed:
+            return None
+        return writes_of(self.decision, self.lines)
+
+
+def _source(header: Header) -> Source:
+    return Source.SAVED if is_from_system(header) else Source.LOG
+
+
+def writes_of(done: Decision, lines: Iterable[TraceLine]) -> Writes:
+    """Follow the lines in the order that the oracle has accepted."""
+    trace = done.passing.trace
+    if not trace.history:
+        known = lines.writes if isinstance(lines, TrackedLines) else None
+        return known or Writes(trace.header).follow_all(lines)
+    run = [*(done.passing.report.run or trace.lines)]
+    places = {step.number: place for place, step in enumerate(run)}
+    # A line can have several steps. Its place is that of its call, and not that of its end.
+    for place, step in reversed([*enumerate(run)]):
+        if isinstance(step, Step) and step.source and step.event is step.source.event:
+            places[step.number] = place
+    by_number = {line.number: line for line in lines}
+    by_place = {places[number]: line for number, line in by_number.items() if number in places}
+    writes = Writes(trace.header, is_timed=trace.history.is_timed)
+    for place, step in enumerate(run):
+        source = by_number.get(step.number)
+        if place in by_place:
+            writes.follow(by_place[place])
+        elif source and source.event.traits.origin != "request":
+            # A read can show a failover before the poll or the `Started` line that implies it.
+            writes.infer(step.event, source)
+    return writes.follow_all(line for line in by_number.values() if line.number not in places)

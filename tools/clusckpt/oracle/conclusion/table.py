@@ -1,0 +1,116 @@
+"""`conclude`: the verdict on a trace for `check`, `replay`, `saw` and `watch`.
+
+`TABLE` has a row for each reason for which a trace is undecided. The first row that applies gives
+the reason. A row returns only a `Reason`, so it cannot make a pass or a violation.
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from typing import Final, NamedTuple
+
+from clusckpt.oracle.common.reasons import Reason
+from clusckpt.oracle.common.reasons import ReasonCode as Code
+from clusckpt.oracle.conclusion.case import Case, Source
+from clusckpt.oracle.conclusion.omitted_values import omitted_value
+from clusckpt.oracle.conclusion.polls import between_polls
+from clusckpt.oracle.conclusion.untested import nothing_read, only_losses, outside_checkpoints
+from clusckpt.oracle.conclusion.unusual_runs import improbable_loss, unusual_run
+from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
+
+
+class Row(NamedTuple):
+    """A reason, the rules' verdicts and the sources that it applies to, and what finds it."""
+
+    code: Code
+    verdicts: frozenset[JudgementKind]
+    sources: Source
+    find: Callable[[Case], Reason | None]
+
+
+def _unseen(code: Code, case: Case) -> Reason | None:
+    """Apply if the route knows that the lines lack an event."""
+    return case.unseen if case.unseen and case.unseen.code is code else None
+
+
+def _search_gave_up(code: Code, case: Case) -> Reason | None:
+    """Apply if the rules' own verdict is undecided for this reason."""
+    reason = case.judgement.deciding_report.reason
+    return reason if reason and reason.code is code else None
+
+
+def _idle_alternative(case: Case) -> Reason | None:
+    """Apply if the verdict may rest on the restore of an alternative where it stays offline."""
+    judgement = case.judgement
+    reports = (judgement.reports[name] for name in judgement.deciding)
+    passed = (report for report in reports if report.passed)
+    return case.idle.doubt(next(passed, judgement.deciding_report))
+
+
+_PASS: Final = frozenset({JudgementKind.CONFORMS, JudgementKind.ALLOWED_ONLY_UNDER})
+_VIOLATION: Final = frozenset({JudgementKind.VIOLATES})
+_UNDECIDED: Final = frozenset({JudgementKind.UNDECIDED})
+_ANY: Final = frozenset(JudgementKind)
+
+_LOG_OR_WATCH: Final = Source.LOG | Source.WATCH
+_ALL: Final = _LOG_OR_WATCH | Source.SAVED
+
+
+def _limit(code: Code) -> Row:
+    return Row(code, _UNDECIDED, _ALL, partial(_search_gave_up, code))
+
+
+TABLE: Final = (
+    # The lines are not what happened.
+    Row(Code.MISSED_CALL, _ANY, Source.WATCH, partial(_unseen, Code.MISSED_CALL)),
+    Row(Code.CUT_LINE, _VIOLATION, _ALL, partial(_unseen, Code.CUT_LINE)),
+    # The search has no answer.
+    _limit(Code.MISSING_EVENTS),
+    _limit(Code.WORK_BUDGET),
+    _limit(Code.TOO_MANY_STATES),
+    _limit(Code.TOO_MANY_CHOICES),
+    _limit(Code.NOT_COVERED),
+    # The answer depends on something that no line shows.
+    Row(Code.IDLE_ALTERNATIVE, _ANY, _LOG_OR_WATCH, _idle_alternative),
+    Row(Code.BETWEEN_POLLS, _VIOLATION, Source.LOG, between_polls),
+    Row(Code.UNUSUAL_RUN, _PASS, Source.LOG, unusual_run),
+    Row(Code.IMPROBABLE_LOSS, _PASS, Source.LOG, improbable_loss),
+    Row(Code.OMITTED_VALUE, _PASS, Source.LOG, omitted_value),
+    # The trace shows nothing.
+    Row(Code.OUTSIDE_CHECKPOINTS, _PASS, _LOG_OR_WATCH, outside_checkpoints),
+    Row(Code.ONLY_LOSSES, _PASS, _LOG_OR_WATCH, only_losses),
+    Row(Code.NOTHING_READ, _PASS, _LOG_OR_WATCH, nothing_read),
+)
+
+_SHOWS_NOTHING: Final = frozenset({Code.OUTSIDE_CHECKPOINTS, Code.ONLY_LOSSES, Code.NOTHING_READ})
+
+
+@dataclass(frozen=True, slots=True)
+class Conclusion:
+    """The verdict on a case, and its `reason` if that is undecided.
+
+    `judgement.by_the_rules` is the verdict before the table.
+    """
+
+    case: Case
+    judgement: Judgement
+    reason: Reason | None = None
+
+    @property
+    def shows_nothing(self) -> bool:
+        """Whether the only reason is one that another trace of the same test can make up for."""
+        return self.reason is not None and self.reason.code in _SHOWS_NOTHING
+
+
+def conclude(case: Case) -> Conclusion:
+    """Return the verdict on a trace."""
+    allowed = case.judgement
+    rows = (row for row in TABLE if allowed.kind in row.verdicts and case.source in row.sources)
+    reason = next(filter(None, (row.find(case) for row in rows)), None)
+    if reason is None:
+        return Conclusion(case, allowed)
+    if reason is case.unseen:  # What the rules say of these lines is of no use to a report.
+        return Conclusion(case, allowed.withheld(reason), reason)
+    if allowed.kind is JudgementKind.UNDECIDED:
+        return Conclusion(case, allowed, reason)
+    return Conclusion(case, allowed.doubted(reason), reason)

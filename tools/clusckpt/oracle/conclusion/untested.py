@@ -1,0 +1,93 @@
+"""The rows for a trace that would also have passed on a cluster that keeps no data."""
+
+from contextlib import suppress
+from typing import Final
+
+from clusckpt.messages import listed
+from clusckpt.oracle.common.budget import OutOfWork
+from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
+from clusckpt.oracle.conclusion.case import Case
+from clusckpt.oracle.conclusion.writes import Loss, Writes
+from clusckpt.oracle.coverage import REFUTABLE_BY, STATUS, verdict_basis
+from clusckpt.oracle.decision import BudgetedLines
+from clusckpt_spec.register import RuleID
+
+_DATA: Final = frozenset({"registry", "containers", "stored"})
+_ABOUT_CHECKPOINTS: Final = frozenset(
+    {rule for rule, results in REFUTABLE_BY.items() if _DATA.intersection(results)}
+    | {RuleID.NOT_PASSED_TO_DLL}
+)
+_ABOUT_DATA: Final = frozenset(
+    rule for rule in _ABOUT_CHECKPOINTS if {STATUS, "states"}.isdisjoint(REFUTABLE_BY[rule])
+)
+"""The rules that only a read can test. A status says nothing about a write."""
+
+
+def outside_checkpoints(case: Case) -> Reason | None:
+    """Apply if no checkpoint covers any written key."""
+    if not (case.writes and (keys := case.writes.keys_if_all_outside)):
+        return None
+    resources = case.decision.deciding.trace.header.cluster.resources
+    roots = [root.key for resource in resources for root in resource.registry_checkpoints]
+    problem = (
+        f"every write is outside the checkpoints: the written keys are {listed(keys)}, and the "
+        f"initial checkpoints are {listed(dict.fromkeys(roots))}"
+    )
+    in_a_test = "to decide, name your key with the checkpoint_cluster marker"
+    remedy = Remedy("to decide, give the resource a checkpoint for your key", in_a_test, in_a_test)
+    return Reason(ReasonCode.OUTSIDE_CHECKPOINTS, problem, remedy)
+
+
+def only_losses(case: Case) -> Reason | None:
+    """Apply if a read shows a lost write, and none shows a write that survived."""
+    if not case.writes or case.writes.has_survivor:
+        return None
+    loss = case.writes.first_loss or _loss_by_the_times(case)
+    if loss is None:
+        return None
+    problem = (
+        f"line {loss.read.number} shows that the write of line {loss.change.line.number} was lost, "
+        "which the rules allow there, and no read shows a write that survived a start"
+    )
+    recorded = (
+        "to decide, write while the resource is known to be online, record CaptureDelayPasses or "
+        "an orderly stop, and read the key after the next start"
+    )
+    watched = "to decide, call wait() between the write and a crash() or fail(), or call move()"
+    return Reason(ReasonCode.ONLY_LOSSES, problem, Remedy(recorded, recorded, watched))
+
+
+def _loss_by_the_times(case: Case) -> Loss | None:
+    """Return a loss that the accepted run hides, because `skew` let a write follow the stop."""
+    header = case.decision.deciding.trace.header
+    if not header.skew:
+        return None
+    return Writes(header).follow_all(sorted(case.lines, key=lambda line: line.at or 0)).first_loss
+
+
+def nothing_read(case: Case) -> Reason | None:
+    """Apply if the trace reads no data after its first write, and tests no rule either."""
+    if not case.writes or case.writes.has_read:
+        return None
+    write = case.writes.first_write
+    if _has_tested(case, _ABOUT_DATA if write else _ABOUT_CHECKPOINTS):
+        return None
+
+    def remedy(spelling: Spelling) -> str:
+        read = f"a read of the key with {spelling.whole_tree}"
+        steps = f"{read} after the next start" if write else f"a write, a move, and then {read}"
+        return f"to decide, record {steps}"
+
+    problem = "no line writes or reads any data"
+    if write:
+        problem = f"no line reads any data after the write of line {write.number}"
+    return Reason(ReasonCode.NOTHING_READ, problem, Remedy.spelled(remedy))
+
+
+def _has_tested(case: Case, rules: frozenset[RuleID]) -> bool:
+    found = case.decision.passing
+    trace = found.trace
+    with suppress(OutOfWork), BudgetedLines(case.lines, case.policy.budget).budget():
+        basis = verdict_basis(trace.header, found.lines, trace.rules, found.follower)
+        return bool(basis and rules.intersection(basis.rules))
+    return False
