@@ -63,7 +63,7 @@ stopped:
 
 stop:
     A stop begins at `Stopped`, or after a request. A log may end between a request to stop and its
-    `Stopped`.
+    `Stopped`. After a request that was accepted, a lifetime may also stop without that line.
     Example: `1 online A`, `2 poll A Online`, `3 poll A Offline`
 
 death:

@@ -16,7 +16,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | pinned | | a move without a request; for a group without a log, the header and each start | a line of the group, or a failure | unlogged move |
 | new owner not yet logged | | a move that stops members without a log, in a group with a log | `Started`, or a poll of the owner | unlogged move |
 | unseen move | set, or a stored copy was taken since | a move without a request or a crash, in a group with a log | `Started`, `Stopped`, a poll of the owner, or another move | unlogged move |
-| unpolled change | orderly or abrupt | an inferred failover | the poll that shows it | death, settled, unlogged move |
+| unpolled change | orderly or abrupt | an inferred failover | the poll that shows it | death, late death, settled, unlogged move |
 | is steady | | a poll after which none shows a failover | a poll after which one does | unlogged move |
 | stays | | a poll after which the next one shows no move | any other poll | unlogged move |
 | busy with | the last line that gave it work | a request, a failure, a crash, `Started` or `Stopped` | | settled |
@@ -31,13 +31,13 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | start not yet logged | | a hidden start that nobody has requested | a line that shows the start, or the end of its run | abandon, early read, early write, either order, settled, sign of life, two lifetimes |
 | started by | the time by which `Started` is due | a line that shows it online before its `Started` | `Started`, a stop, or the end of its run | sign of life, started |
 | started on | a node | `Started` | a line that shows the end of that lifetime | request, two lifetimes |
-| may stop | | a request after which it logs nothing, or a line that shows it online early | `Started`, or the end of its run | stop |
-| may die | | `Started`, if a later line needs an end that none logs | the end of its run, or the last such line | death |
+| may stop | | a request after which no line logs its end, or a line that shows it online early | `Started`, or the end of its run | stop |
+| may die | set, or on request | `Started`, if a later line needs an end that none logs | the end of its run, or the last such line | death, requested stop |
 | leave by | the time by which a request has stopped it | a request after which it logs nothing | a line that shows the end of its lifetime | request |
-| unlogged death node | a node | an inferred death | a line that shows the end of that lifetime | death, poll, restore, sign of life, unlogged move |
+| unlogged death node | a node | an inferred death | a line that shows the end of that lifetime | death, late death, poll, restore, sign of life, unlogged move |
 | died on | for each node: set, or shown only for its group | an inferred death there | a start there, a crash, a logged death, or a poll of it as down there | death, early write, sign of life, two lifetimes |
 | gave up on | a node | a polled start that it abandons | a poll of its state, a start, or an online request | start |
-| unpolled change | a failure, a failed start or retry, or a stop | an inferred failure or stop | the poll that shows it | death, poll, settled, stop, unlogged move |
+| unpolled change | a failure, a failed start or retry, or a stop | an inferred failure or stop | the poll that shows it | death, late death, poll, settled, stop, unlogged move |
 | is steady | | a poll after which none shows a failure or a stop | a poll after which one does | death |
 | polled | the last polled state of this run | a poll | the end of its run | abandon, poll |
 | state before end | its state before its last end, which a poll may still show | a logged end, the end of a stop, or a poll of Failed | a start, a move, or a poll of Offline | poll |
@@ -48,7 +48,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | has copy | | the header, adding it, or a capture | removing or losing the copy | data |
 | restored | set, or may be restored again | its restore | the end of that run | capture, early read, early write, either order, restore, sign of life, two lifetimes |
 | severed | | the deletion of its root while online | the end of that run | capture |
-| missed | the deadline of a change that was not captured | an inferred death | | sign of life |
+| missed | the deadline of a change that was not captured | an inferred death or failure | an inferred failover | late death, sign of life |
 
 The table `DEADLINES` has the time by which each change must be captured, and each stop must end.
 The guard "deadline" rejects a line that begins after one of them. The other variables hold the data

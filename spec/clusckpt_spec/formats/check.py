@@ -221,6 +221,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     and `recovery` has the steps that recover it. `evidence` is set with `--evidence`.
     `inferred` lists the failures, failovers and refusals that a pass takes from polls and errors.
     `warnings` lists defects of the log. `files` is set if the trace was read from several files.
+    `untested` is the code of the reason that `--allow-untested` has accepted in a pass.
     """
 
     trace: str
@@ -250,6 +251,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     errors: tuple[str, ...] = ()
     files: tuple[LogFile, ...] = ()
     inferred: tuple[InferenceRecord, ...] = ()
+    untested: str = ""
 
 
 class AgainstReading(_Part, frozen=True):

@@ -111,6 +111,9 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     crash can take, unless lines show a longer one.
     `reading` is the reading that the source follows. `clusckpt check` tries it if the default
     reading does not pass the trace, except for `ms-cmrp`, which allows data loss.
+    `from_test` is set in the trace of a test with `checkpoint_oracle`, so that `clusckpt check`
+    judges it as a test and not as a log. `allow_untested` is set if that test passes even if this
+    trace shows nothing.
     """
 
     format: Literal["clusckpt-trace/1"]
@@ -127,6 +130,8 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     capture_delay: Seconds | None = None
     pending_timeout: Annotated[float, msgspec.Meta(gt=0)] | None = None
     reading: BuiltInReading | None = None
+    from_test: bool = False
+    allow_untested: bool = False
 
 
 class LoggedEvent(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -2,9 +2,12 @@
 
 python -m tests.support.simulation correct FIRST_SEED COUNT
 python -m tests.support.simulation faulty FIRST_SEED COUNT
+python -m tests.support.simulation losing FIRST_SEED COUNT
 python -m tests.support.simulation correct 17 --show polls     # print one trace
 python -m tests.support.simulation faulty 0 70 --kind maintenance     # edits, backups and restores
 
+A `faulty` run has a fault that its lines show. A `losing` run has really lost a write that was due.
+A correct run is counted apart if it has moved no write to another node.
 In an operator's view, a correct run is counted apart if it has an accident that no line shows.
 """
 # ruff: noqa: T201
@@ -16,11 +19,18 @@ from collections import Counter
 from clusckpt.checking import CheckOptions, check_trace
 from clusckpt.files.traces.trace_file import TraceFile, parse_trace
 from tests.support.simulation.cluster import FAULTS
-from tests.support.simulation.runs import APPLICATION_VIEWS, OPERATOR_VIEWS, VIEWS, Run, faulty_run
+from tests.support.simulation.runs import (
+    APPLICATION_VIEWS,
+    OPERATOR_VIEWS,
+    VIEWS,
+    Run,
+    faulty_run,
+    losing_run,
+)
 from tests.support.simulation.timestamps import with_one_time, with_slow_restores
-from tests.support.simulation.truth import hidden_accidents
+from tests.support.simulation.truth import hidden_accidents, moved_a_write
 
-EXPECTED = {"correct": "conforms", "faulty": "violates"}
+EXPECTED = {"correct": "conforms", "faulty": "violates", "losing": "violates"}
 
 
 def verdict(text, *, strict=False):
@@ -38,8 +48,10 @@ def views_of(seed, turn):
 
 
 def drawn(health, seed, view, kind="eventful"):
-    """Return a correct run, or one whose fault the view shows."""
+    """Return a correct run, a losing one, or one whose fault the view shows."""
     kind = "vendor" if view == "vendor" else kind
+    if health == "losing":
+        return losing_run(seed, kind)
     return Run(seed, kind=kind) if health == "correct" else faulty_run(seed, kind, view)
 
 
@@ -75,7 +87,8 @@ def main():
             run = drawn(options.health, seed, view, options.kind)
             found = verdict(text_of(run, view, options), strict=options.strict)
             is_apart = view in OPERATOR_VIEWS and bool(hidden_accidents(run.cluster, VIEWS[view]))
-            counts[view, is_apart, found] += 1
+            is_idle = options.health == "correct" and not moved_a_write(run.cluster)
+            counts[f"{view}{', with no moved write' * is_idle}", is_apart, found] += 1
             if (
                 found != expected
                 and not is_apart

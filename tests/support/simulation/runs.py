@@ -11,7 +11,7 @@ from tests.support.simulation.cluster import BOX, EVENTFUL_FAULTS, FAULTS, Clust
 from tests.support.simulation.maintenance import MAINTENANCE_FAULTS, Maintainer
 from tests.support.simulation.operations import IDLE, Operator
 from tests.support.simulation.stray_writes import write_around_transitions
-from tests.support.simulation.truth import shows_fault, shows_fault_to_operator
+from tests.support.simulation.truth import lost_due_write, shows_fault, shows_fault_to_operator
 
 KEY, SUBKEY, OTHER = "Software\\Acme", "Software\\Acme\\Sub", "Software\\Other"
 
@@ -233,3 +233,20 @@ def faulty_run(seed, kind="plain", view="application"):
         faults = [fault for fault in FAULTS if fault not in {"two nodes", "late restore"}]
     runs = (Run(f"{seed}/{attempt}", faults[seed % len(faults)], kind) for attempt in count())
     return next(run for run in runs if run.shows_fault_in(view))
+
+
+LOSING_FAULTS = (
+    "no restore",
+    "late restore",
+    "stale copy",
+    "no save",
+    "no capture",
+    "slow capture",
+)
+
+
+def losing_run(seed, kind="plain"):
+    """Return a run that has lost a write that was due, whether or not its lines show that."""
+    fault = LOSING_FAULTS[seed % len(LOSING_FAULTS)]
+    runs = (Run(f"{seed}/{attempt}", fault, kind) for attempt in count())
+    return next(run for run in runs if lost_due_write(run.cluster))

@@ -12,14 +12,48 @@ from tests.support.simulation.cluster import BOX, Write
 
 def shows_fault(cluster, operator):
     """Return whether a start has wrong data, or an application runs on two nodes."""
-    for resource in cluster.resources.values():
-        processes = [p for p in cluster.processes if p.resource is resource and p.started]
-        for old, new in pairwise(processes):
-            edits = [edit.writes[0] for edit in operator.edits if edit.resource is resource]
-            if _is_undisturbed(cluster, old, new) and _is_wrong_start(cluster, old, new, edits):
-                return True
+    for old, new in _successions(cluster):
+        edits = [edit.writes[0] for edit in operator.edits if edit.resource is old.resource]
+        if _is_wrong_start(cluster, old, new, edits):
+            return True
     is_split = any(_runs_twice(cluster, survivor) for survivor in operator.survivors)
     return is_split or bool(operator.second_instances) or any(_wrong_after_maintenance(cluster))
+
+
+def _successions(cluster):
+    """Yield each two consecutive processes of a resource whose keys nothing else has changed."""
+    for resource in cluster.resources.values():
+        processes = [p for p in cluster.processes if p.resource is resource and p.started]
+        yield from (pair for pair in pairwise(processes) if _is_undisturbed(cluster, *pair))
+
+
+def lost_due_write(cluster):
+    """Return whether a start lacks a write that was really due, whatever the log shows."""
+    for old, new in _successions(cluster):
+        # A failure ends the captures up to a second before its application stops.
+        captured = (old.stopped or old.ended) - 1 - cluster.settings.capture_delay
+        for root, tree in new.versions[0].items():
+            due = old.stopped if old.is_saved else captured if root != BOX else 0
+            for key, name in ((key, name) for key in tree for name in "XYZ"):
+                writes = [write for write in old.writes if (write.key, write.name) == (key, name)]
+                is_due = any((write.end or inf) < due for write in writes)
+                shown = tree[key].get(name)
+                earlier = [old.versions[0][root][key].get(name), *(w.value for w in writes)]
+                if is_due and shown in earlier and shown not in _possible_values(writes, due):
+                    return True
+    return False
+
+
+def moved_a_write(cluster):
+    """Return whether a start on another node has a value that the previous process has changed."""
+    return any(
+        old.node != new.node
+        and write.value == new.versions[0][root].get(write.key, {}).get(write.name) is not None
+        and write.value != old.versions[0][root][write.key].get(write.name)
+        for old, new in _successions(cluster)
+        for write in old.writes
+        for root in new.versions[0]
+    )
 
 
 def _wrong_after_maintenance(cluster):

@@ -14,6 +14,7 @@ from clusckpt.files.traces.logs import Log, grouped
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.messages import invalid_argument
 from clusckpt.oracle.api import checked_trace, named_reading, named_rule, require_iterable
+from clusckpt.oracle.coverage import NUMBERED
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
@@ -21,7 +22,7 @@ from clusckpt_spec.readings import Reading
 Source = Trace | str | Path
 
 
-def check(
+def check(  # noqa: PLR0913 - each parameter is an option
     trace: Source | Iterable[Source],
     *more: Source,
     reading: str | Path | Reading | None = None,
@@ -30,7 +31,8 @@ def check(
     other_readings: bool = True,
     strict: bool = False,
     budget: float = 1,
-    require: Iterable[str] = (),
+    require: Iterable[str | int] = (),
+    allow_untested: bool = False,
 ) -> CheckReport:
     r"""Decide whether the checkpoint rules allow some recorded traces, as `clusckpt check` does.
 
@@ -46,7 +48,9 @@ def check(
             violations, which is several times faster.
         strict: whether a trace violates if only a slow cluster or an unseen event can excuse it.
         budget: a factor for the amount of work after which a trace is undecided.
-        require: the IDs of rules that some trace must test. Otherwise the status is 3.
+        require: the rules that some trace must test, by ID or by a number from 1 to 7. Otherwise
+            the status is 3.
+        allow_untested: whether a trace passes although it shows nothing, as a smoke test does.
 
     Returns:
         A report with `passed`, the command's exit `status`, and a verdict for each of its `traces`.
@@ -85,7 +89,7 @@ def check(
         raise UnusableInput(
             place, None, invalid_argument(wrong), allowed, 'use check("trace.jsonl")'
         )
-    flags: tuple[object, ...] = (assume_failures, evidence, other_readings, strict)
+    flags: tuple[object, ...] = (assume_failures, evidence, other_readings, strict, allow_untested)
     for flag in flags:
         if not isinstance(flag, bool | None):
             place = "check"
@@ -103,7 +107,10 @@ def check(
         evidence=evidence,
         strict=bool(strict),
         budget=checked_budget("check", budget),
-        required=frozenset(named_rule("check", name) for name in require),
+        required=frozenset(
+            named_rule("check", NUMBERED.get(str(name), str(name))) for name in require
+        ),
+        allow_untested=bool(allow_untested),
     )
     checked, unreadable = check_sources(sources, options)
     return document_of(with_diagnoses(checked), unreadable)

@@ -3,27 +3,32 @@
 1. `_attempt` completes any cut lines, and asks the oracle whether the rules allow the trace. It
    asks again if the header of an old saved trace lacks a choice.
 2. `conclude` applies the table of reasons, which can only make that verdict undecided.
-3. If the trace has not passed, `verdict_on` repeats both under the reading that its header names.
+3. If a log has times but no `done`, and has not passed, both are repeated with it as a timed log.
+4. If the trace has not passed, `verdict_on` repeats all that under the reading of its header.
 
 Nothing after these steps changes the verdict.
 """
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import NamedTuple, cast, get_args
+from typing import Final, NamedTuple, cast, get_args
 
 from msgspec import structs
 
 from clusckpt.checking.header_reading import other_reading, rejection_note, suggestion
 from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.traces.trace_file import TraceFile
-from clusckpt.oracle import with_open_choices
+from clusckpt.oracle import JudgementKind, with_open_choices
 from clusckpt.oracle.common import Progress, incomplete_settings
 from clusckpt.oracle.conclusion import Case, Conclusion, TrackedLines, conclude
 from clusckpt.oracle.decision import BudgetedLines, Decision
 from clusckpt.oracle.preparation import Alternatives, without_refused_writes
-from clusckpt_spec.formats.trace import Header, OwnChoice
+from clusckpt_model.logs.moments import orders_by_time
+from clusckpt_spec.formats.events import Observe
+from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, OwnChoice, TraceLine
 from clusckpt_spec.readings import MS_CMRP
+
+_ONE_CLOCK: Final = "log"
 
 
 class Attempt(NamedTuple):
@@ -49,15 +54,64 @@ def verdict_on(
     # A slice must not name that reading, which might pass it.
     alternatives = Alternatives(structs.replace(trace.header, reading=None))
     trace = replace(trace, header=alternatives.header, lines=alternatives.lines(trace.lines))
-    first = _attempt(trace, options, searching, alternatives)
+    first = _with_usual_ends(trace, options, searching, alternatives)
     if named is None or first.conclusion.judgement.has_passed:
         return first, []
     if named is MS_CMRP:
         return first, [suggestion(named)]
-    second = _attempt(trace, replace(options, default=named), searching, alternatives)
+    second = _with_usual_ends(trace, replace(options, default=named), searching, alternatives)
     if second.rank > first.rank:
         return second, [rejection_note(named, first.conclusion.judgement)]
     return first, []
+
+
+def _with_usual_ends(
+    trace: TraceFile, options: CheckOptions, searching: Progress | None, alternatives: Alternatives
+) -> Attempt:
+    """Check a trace as it is. If that fails, let each call without `done` end at once.
+
+    Only in a timed log can a poll show a failure, or the end of a request that returned 997.
+    """
+    first = _attempt(trace, options, searching, alternatives)
+    found = first.conclusion
+    allowed = found.judgement.by_the_rules
+    if found.judgement.has_passed or found.shows_nothing or options.strict:
+        return first
+    timed = _as_timed_log(trace) if found.case.policy.allows_outside_causes else None
+    if timed is None:
+        return first
+    second = _attempt(timed, options, searching, alternatives)
+    verdict = second.conclusion.judgement
+    if verdict.has_passed or second.conclusion.shows_nothing:
+        return second
+    if allowed.kind is not JudgementKind.VIOLATES:
+        return first
+    if found.judgement.kind is not JudgementKind.VIOLATES:
+        return second
+    # Without a poll, nothing can have happened between two polls.
+    may_be_excused = verdict.by_the_rules.has_passed or any(map(_is_poll, timed.lines))
+    return second if may_be_excused and verdict.kind is not JudgementKind.VIOLATES else first
+
+
+def _as_timed_log(trace: TraceFile) -> TraceFile | None:
+    """Return a log with `done` in every line that has `at`, or None if that changes no verdict."""
+    if all(line.at is None for line in trace.lines):
+        return None
+    lines = [*trace.lines]
+    if any(map(orders_by_time, lines)):
+        return None
+    if trace.header.skew is None:  # Lines with equal times keep their order only on one clock.
+        lines = [structs.replace(line, clock=_ONE_CLOCK) for line in lines]
+    # A call with an unknown outcome stays open.
+    ended = (
+        line if line.returned == UNKNOWN else structs.replace(line, done=line.at) for line in lines
+    )
+    return replace(trace, lines=tuple(ended))
+
+
+def _is_poll(line: TraceLine) -> bool:
+    seen = line.observed or Observation()
+    return isinstance(line.event, Observe) and bool(seen.states or seen.groups or seen.owners)
 
 
 def _attempt(

@@ -92,7 +92,9 @@ def other_readings_note(trace: TraceReport) -> str:
 def qualification(trace: TraceReport) -> str:
     """Return what limits a passing verdict, to follow it on the first line."""
     limits = []
-    if trace.verdict == "conforms" and tested_nothing(trace.rests_on):
+    if trace.untested:
+        limits.append(f"only because it may be untested ({trace.untested})")
+    elif trace.verdict == "conforms" and tested_nothing(trace.rests_on):
         limits.append("no rule was tested")
     if trace.errors:
         limits.append("an internal error left the report incomplete")

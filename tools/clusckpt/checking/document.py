@@ -95,6 +95,7 @@ def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
         files=checked.files,
         warnings=checked.warnings,
         inferred=checked.inferred,
+        untested=checked.untested.code.value if checked.untested else "",
     )
     deciding = _reading_report(judgement.deciding_report, checked.files)
     if len(judgement.reports) == 1:

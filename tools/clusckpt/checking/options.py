@@ -56,6 +56,7 @@ class CheckOptions:
         required: the rules that some trace must test.
         status_only: whether to leave out the advice, the slice and the other readings, on which
             the exit status does not depend.
+        allow_untested: whether a trace may pass although it shows nothing.
         default: the reading that decides if the user selected none.
     """
 
@@ -71,6 +72,7 @@ class CheckOptions:
     required: frozenset[RuleID] = frozenset()
     status_only: bool = False
     default: Reading = WINDOWS_OBSERVED
+    allow_untested: bool = False
 
     @property
     def deciding(self) -> tuple[Reading, ...]:
@@ -95,6 +97,7 @@ class CheckOptions:
             strict=self.strict,
             assume_failures=self.assume_failures,
             budget=self.budget,
+            allow_untested=self.allow_untested,
         )
         is_allowed = self.assume_failures is not False and not is_from_system(header)
         return replace(policy, allows_outside_causes=is_allowed)
@@ -112,9 +115,10 @@ class CheckOptions:
         failures = bool(self.assume_failures) if is_flipped else self.assume_failures
         chosen = ("--reading", reading) if reading else ()
         strict = ("--strict",) if self.strict else ()
+        untested = ("--allow-untested",) if self.allow_untested else ()
         budget = () if self.budget == 1 else ("--budget", f"{self.budget:g}")
         return shell_command(
-            ("clusckpt", "check", *strict, *chosen, *flags[failures], *budget, *paths)
+            ("clusckpt", "check", *strict, *untested, *chosen, *flags[failures], *budget, *paths)
         )
 
 

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from clusckpt.checking.options import CheckOptions
 from clusckpt.oracle import Evidence, Judgement
-from clusckpt.oracle.common import rulebook_for
+from clusckpt.oracle.common import Reason, rulebook_for
 from clusckpt.oracle.coverage import VerdictBasis
 from clusckpt.oracle.decision import Findings
 from clusckpt.oracle.following import FollowerFactory, OrdinaryFollower, follower_for
@@ -52,6 +52,7 @@ class CheckedTrace:
         files: the files of the trace, if there are several.
         warnings: the defects of the log.
         inferred: the failures, failovers and refusals of a pass that no line states.
+        untested: why a pass shows nothing, if the user has allowed that.
     """
 
     path: str
@@ -71,6 +72,7 @@ class CheckedTrace:
     files: tuple[LogFile, ...] = ()
     warnings: tuple[LogWarning, ...] = ()
     inferred: tuple[InferenceRecord, ...] = ()
+    untested: Reason | None = None
 
     @property
     def again(self) -> str:

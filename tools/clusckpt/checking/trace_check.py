@@ -75,7 +75,13 @@ def check_trace(
     judgement = checked.judgement
     if (reason := attempt.conclusion.reason) and attempt.conclusion.judgement.undoubted:
         judgement = judgement.doubted(reason)
-    return replace(checked, judgement=judgement, advice=advice, errors=tuple(errors))
+    return replace(
+        checked,
+        judgement=judgement,
+        advice=advice,
+        errors=tuple(errors),
+        untested=attempt.conclusion.untested,
+    )
 
 
 class _Parts:

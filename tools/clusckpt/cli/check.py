@@ -27,6 +27,7 @@ from clusckpt.cli.output import open_report, stderr_console, write_json, write_r
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.logs import Log, grouped
 from clusckpt.files.traces.trace_file import TraceFile
+from clusckpt.oracle.coverage import NUMBERED
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import rule
@@ -111,7 +112,16 @@ Require = Annotated[
     typer.Option(
         "--require",
         metavar="RULE",
-        help="Exit with status 3 if no trace tested this rule. Repeatable.",
+        help="Exit with status 3 if no trace tested this rule, given by its ID or by a number "
+        "from 1 to 7. Repeatable.",
+    ),
+]
+AllowUntested = Annotated[
+    bool,
+    typer.Option(
+        "--allow-untested",
+        help="Pass a trace that the rules allow even if it shows nothing, as a smoke test does. "
+        "Every other undecided trace stays undecided.",
     ),
 ]
 BudgetFactor = Annotated[
@@ -145,6 +155,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
     strict: Strict = False,
     reading: ReadingOption = None,
     require: Require = None,
+    allow_untested: AllowUntested = False,
     diagnose: Diagnose = False,
     form: FormatOption = CheckFormat.TEXT,
     output: OutputOption = None,
@@ -188,7 +199,8 @@ def check(  # noqa: PLR0913 - each parameter is an option
         writes_slice=slices is not None,
         strict=strict,
         budget=checked_budget("--budget", budget),
-        required=frozenset(rule(name).id for name in require or ()),
+        required=frozenset(rule(NUMBERED.get(name, name)).id for name in require or ()),
+        allow_untested=allow_untested,
     )
     groups = grouped([*map(Log, traces)])
     pseudonyms = open_pseudonyms(stand_ins)

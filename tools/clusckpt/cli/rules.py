@@ -16,13 +16,14 @@ from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.review.evidence import EVIDENCE_ADVICE
 from clusckpt.design.review.report.text_layout import indented, plain
 from clusckpt.messages import quoted
+from clusckpt.oracle.coverage import NUMBERED
 from clusckpt.testkit.rule_table import Cell, Column, link_errors, links, table
 from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity, AmbiguityID
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.prose import clauses_text
 from clusckpt_spec.prose.clauses import clause_text, clauses_for
 from clusckpt_spec.readings import READINGS
-from clusckpt_spec.register import RULES, Origin, Rule, RuleID, rule
+from clusckpt_spec.register import RULES, Rule, RuleID, rule
 from clusckpt_spec.register.record import PENDING, LinkKind
 from clusckpt_spec.sources import AddressStatus, Source, cited, sources_with_ids
 from clusckpt_spec.system.departures import COUNTEREXAMPLES, departure
@@ -157,12 +158,6 @@ def _count(cell: Cell, column: Column, letters: dict[str, str]) -> str:
     return letters.get(cell.reasons.get(column, ""), UNEXPLAINED)
 
 
-_NUMBERED: Final[dict[str, str]] = {
-    str(number): entry.id
-    for number, entry in enumerate((r for r in RULES.values() if r.origin is Origin.PAGE), 1)
-}
-"""Microsoft's seven rules, by the numbers that the specification gives them."""
-
 Identifier = Annotated[
     str | None,
     typer.Argument(
@@ -221,9 +216,7 @@ def rules(
         return
     orphans = list(link_errors())
     chosen = (
-        list(RULES.values())
-        if identifier is None
-        else [rule(_NUMBERED.get(identifier, identifier))]
+        list(RULES.values()) if identifier is None else [rule(NUMBERED.get(identifier, identifier))]
     )
     with open_output(output) as console:
         if as_table:
@@ -245,7 +238,7 @@ def rules(
 
 def print_list(console: Console, chosen: list[Rule]) -> None:
     """Print one line per rule, then the number of pending links for each reason."""
-    numbers = {identifier: f"{number}. " for number, identifier in _NUMBERED.items()}
+    numbers = {identifier: f"{number}. " for number, identifier in NUMBERED.items()}
     for entry in chosen:
         title = numbers.get(entry.id, "") + entry.title
         console.print(f"[bold]{entry.id.value:29}[/bold] {entry.grade.value:17} {title}")
@@ -265,7 +258,7 @@ def print_rule(console: Console, entry: Rule, *, full: bool = False) -> None:
     if full:
         _print_links(console, entry)
         return
-    if entry.id in _NUMBERED.values():
+    if entry.id in NUMBERED.values():
         _print_formula(console, entry.id)
     else:
         console.print("Linked to this rule:")

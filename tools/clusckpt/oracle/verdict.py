@@ -201,8 +201,8 @@ class Report:
 
     `explained` counts the lines accepted before the first violation or the end. `violations` are in
     trace order; after each, the oracle accepts the observation as a fact and continues. For an
-    undecided verdict, `reason` has the `code`, the problem and the remedy. A violation in a test
-    of a product may have a `note`.
+    undecided verdict, `reason` has the `code`, the problem and the remedy. A `note` says why a
+    pass shows nothing, if that was allowed, or which choice would excuse a product's violation.
     `order` has the line numbers, in the accepted order, of each stretch in which that is not the
     file order. For a history,
     `run` has the steps in that order, of which the first `accepted` precede any violation, and

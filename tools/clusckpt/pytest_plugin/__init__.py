@@ -57,6 +57,10 @@ _MARKER = (
     "checkpoint_cluster(nodes=..., resources=..., groups=..., owners=..., registry=..., "
     "containers=...): override fields of the checkpoint_cluster fixture for this test"
 )
+_UNTESTED: Final = (
+    "checkpoint_untested: let this test pass although it shows checkpoint_oracle nothing, as a "
+    "smoke test does"
+)
 _MARKER_ON_A_MACHINE: Final = (
     "the checkpoint_cluster marker does not apply to a CheckpointMachine; set its `cluster`"
 )
@@ -100,12 +104,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marker, and reject an unknown reading before any test runs.
+    """Register the markers, and reject an unknown reading before any test runs.
 
     Raises:
         pytest.UsageError: if no built-in reading has a selected name.
     """
     config.addinivalue_line("markers", _MARKER)
+    config.addinivalue_line("markers", _UNTESTED)
     config.pluginmanager.register(import_module(".pasting", __name__))
     if _selected_names(config):
         _selected_readings(config)
@@ -130,6 +135,7 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
         _selected_readings(request.config) or DEFAULT_READINGS,
         assume_failures=_is_on(request.config, "clusckpt_assume_failures"),
         strict=_is_on(request.config, "clusckpt_strict"),
+        allow_untested=request.node.get_closest_marker("checkpoint_untested") is not None,
         # If a request has failed, pytest 7 gives the next one our fixture instead of the project's.
         default_cluster=cache(partial(configured_cluster, request)),
     )

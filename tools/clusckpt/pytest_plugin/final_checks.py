@@ -103,7 +103,7 @@ class CheckedTest:
         self._remove_properties(summary.SURVIVAL_PROPERTY)
         for note in oracle.notes:
             summary.add_general_note(item, note)
-        for note in oracle.configuration_notes:
+        for note in filter(None, (*oracle.configuration_notes, oracle.untested_note)):
             summary.add_note(item, note)
         # A note must never fail a test, even if working it out does.
         with secondary_output("find the writes that had to survive") as attempt:

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from clusckpt.messages import quoted
+from clusckpt.oracle.common import IN_A_TEST
 from clusckpt.oracle.conclusion import Writes
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.trace import Header, Trace
@@ -17,6 +18,8 @@ NO_OPERATION: Final = (
     "nothing was tested because the test called no operation of the watched object; "
     "call one, such as online(), set_value() or move()"
 )
+
+IF_INTENDED: Final = f"if that is intended, use {IN_A_TEST.untested}"
 
 _TIME_FIELDS: Final = ("skew", "capture_delay", "pending_timeout")
 

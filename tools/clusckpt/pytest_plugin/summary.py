@@ -30,6 +30,7 @@ _KINDS: Final = {
     "extra subkeys were not checked": "extra subkeys were not checked",
     "counts as a helper": "an undeclared method was not checked",
     "key containers do not apply": "key containers were not checked",
+    "only with checkpoint_untested": "passed only with checkpoint_untested",
     "does not apply": "a setting does not apply",
     "marker ignores": "a setting does not apply",
 }

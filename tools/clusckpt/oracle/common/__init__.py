@@ -24,11 +24,12 @@ from clusckpt.oracle.common.policy import (
     tolerant_rulebook,
     with_choice,
 )
-from clusckpt.oracle.common.reasons import Reason, ReasonCode
+from clusckpt.oracle.common.reasons import IN_A_TEST, Reason, ReasonCode
 from clusckpt.oracle.common.steps import Step, is_planned, precedes, source_of
 
 __all__ = [
     "BASE_UNITS",
+    "IN_A_TEST",
     "Candidate",
     "OutOfWork",
     "Policy",

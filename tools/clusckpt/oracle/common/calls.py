@@ -1,12 +1,18 @@
 """Facts about one event or line that several stages need."""
 
+from typing import Final
+
 from clusckpt.files.traces.trace_line import status_number
 from clusckpt_model.buffers import read_string
 from clusckpt_model.names import Folded, fold
+from clusckpt_model.rules.capture import SAVE_FAILED
+from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import Event
-from clusckpt_spec.formats.trace import UNKNOWN, TraceLine
+from clusckpt_spec.formats.trace import UNKNOWN, LoggedEvent, Observation, TraceLine
+
+_ABOUT_CHECKPOINTS: Final = frozenset({REGISTRY_RESTORE_FAILED, SAVE_FAILED, CRYPTO_RESTORE_FAILED})
 
 
 def resource_of(event: Event) -> Folded:
@@ -45,3 +51,9 @@ def may_be_pending(line: TraceLine) -> bool:
     if not returned:
         return False
     return returned == UNKNOWN or status_number(returned) == Status.ERROR_IO_PENDING
+
+
+def checkpoint_events(seen: Observation | None) -> list[LoggedEvent]:
+    """Return the entries of the event log that concern a checkpoint. All others are ignored."""
+    entries = (seen and seen.logged) or ()
+    return [entry for entry in entries if entry.id in _ABOUT_CHECKPOINTS]

@@ -31,6 +31,7 @@ class Policy:
         assumes_failures: whether a resource may have failed for a reason of its own.
         allows_outside_causes: whether a request may be refused for a reason outside the model, and
             whether a timed log may show a failure that it does not log. Only `check` allows that.
+        allows_untested: whether a trace may pass although it shows nothing.
         budget: the factor for the work budget, or None for no limit.
     """
 
@@ -43,6 +44,7 @@ class Policy:
     allows_outside_causes: bool = False
     budget: float | None = None
     is_class: bool = False
+    allows_untested: bool = False
 
     @classmethod
     def for_trace(
@@ -55,6 +57,7 @@ class Policy:
         strict: bool = False,
         assume_failures: bool | None = False,
         budget: float | None = 1,
+        allow_untested: bool = False,
     ) -> Self:
         """Combine the user's options with what a header records.
 
@@ -74,6 +77,7 @@ class Policy:
             assumes_failures=assume_failures,
             budget=budget,
             is_class=is_from_class(header),
+            allows_untested=allow_untested or header.allow_untested,
         )
 
     def header(self, header: Header) -> Header:

@@ -18,12 +18,17 @@ class ReasonCode(StrEnum):
     NOT_COVERED = "not-covered"
     IDLE_ALTERNATIVE = "idle-alternative"
     BETWEEN_POLLS = "between-polls"
+    UNEXPECTED_LINE = "unexpected-line"
     UNUSUAL_RUN = "unusual-run"
-    IMPROBABLE_LOSS = "improbable-loss"
+    STOP_OR_DEATH = "stop-or-death"
+    SLOW_STOP = "slow-stop"
+    UNDATED_DEATH = "undated-death"
+    LOST_BEFORE_STOP = "lost-before-stop"
     OMITTED_VALUE = "omitted-value"
     OUTSIDE_CHECKPOINTS = "outside-checkpoints"
     ONLY_LOSSES = "only-losses"
     NOTHING_READ = "nothing-read"
+    NOTHING_TESTED = "nothing-tested"
 
 
 class Spelling(NamedTuple):
@@ -32,10 +37,13 @@ class Spelling(NamedTuple):
     strict: str
     whole_tree: str
     partial_read: str
+    untested: str
 
 
-IN_A_LOG: Final = Spelling("--strict", '"whole_tree": true', '"exact": false')
-IN_A_TEST: Final = Spelling("--clusckpt-strict", "whole_tree=True", "exact=False")
+IN_A_LOG: Final = Spelling("--strict", '"whole_tree": true', '"exact": false', "--allow-untested")
+IN_A_TEST: Final = Spelling(
+    "--clusckpt-strict", "whole_tree=True", "exact=False", "the marker checkpoint_untested"
+)
 
 
 class Remedy(NamedTuple):
@@ -72,6 +80,11 @@ class Reason:
     def with_detail(self, detail: str) -> Self:
         """Return this reason with a further detail."""
         return replace(self, details=(*self.details, detail))
+
+    def or_else(self, other: Remedy) -> Self:
+        """Return this reason with a second remedy."""
+        both = map("; ".join, zip(self.remedy, other, strict=True))
+        return replace(self, remedy=Remedy(*both))
 
     def in_a_test(self, *, is_watched: bool) -> str:
         """Return the sentence that pytest prints."""

@@ -22,7 +22,12 @@ class BrokenGuard(NamedTuple):
     got: str
     allowed: str
     rule: RuleID
-    is_about_data: bool = False
+    guard: str
+
+    @property
+    def is_about_data(self) -> bool:
+        """Whether a read or a deletion does not find what is there."""
+        return self.guard == "data"
 
 
 _NOWHERE: Final = 0, 0, 0

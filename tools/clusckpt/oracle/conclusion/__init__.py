@@ -2,16 +2,25 @@
 
 The earlier stages find out whether the rules *allow* a trace. But they also allow an empty log, and
 a lost write if the cluster was slow enough. Start with `table`, which lists what a verdict needs
-besides. Its rows look at a `case`, and are in `polls`, `unusual_runs`, `omitted_values` and
-`untested`. `writes` follows each written value to the reads that show it, with the help of `runs`.
+besides. Its rows look at a `case`, and are in `polls`, `gaps`, `lost_writes`, `omitted_values` and
+`untested`. `writes` follows each written value to the reads that show it, with the help of `runs`
+and `transfers`.
 
 `check`, `replay` and the pytest oracle take this stage. `conform`, slices, vectors and predictions
 do not, because they choose their own calls and reads.
 """
 
-from clusckpt.oracle.conclusion.case import Case
+from clusckpt.oracle.conclusion.case import Case, Source
 from clusckpt.oracle.conclusion.polls import unseen_event_advice
 from clusckpt.oracle.conclusion.table import Conclusion, conclude
 from clusckpt.oracle.conclusion.writes import TrackedLines, Writes
 
-__all__ = ["Case", "Conclusion", "TrackedLines", "Writes", "conclude", "unseen_event_advice"]
+__all__ = [
+    "Case",
+    "Conclusion",
+    "Source",
+    "TrackedLines",
+    "Writes",
+    "conclude",
+    "unseen_event_advice",
+]

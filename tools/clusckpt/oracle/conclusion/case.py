@@ -1,30 +1,42 @@
 """`Case`: a trace with the verdict of the rules. Costly facts about it are computed on demand."""
 
 from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, replace
 from enum import Flag, auto
 from functools import cached_property
 from typing import Self
 
+from clusckpt.oracle.common.budget import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.common.policy import Policy, is_from_system
 from clusckpt.oracle.common.reasons import Reason
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.conclusion.writes import TrackedLines, Writes
+from clusckpt.oracle.coverage import basis_of
 from clusckpt.oracle.decision import Decision, LiveCheck
 from clusckpt.oracle.decision.judgement import Judgement
 from clusckpt.oracle.preparation.idle_checkpoints import IdleCheckpoints
+from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.register import RuleID
 
 
 class Source(Flag):
     """Who chose the lines of a trace."""
 
     LOG = auto()
-    """A logger, or a test that calls `saw`."""
+    SAW = auto()
+    """A test that calls `saw`."""
     WATCH = auto()
-    """`watch`, which is recording them now."""
     SAVED = auto()
-    """A test of a class or an adapter that has ended, and has judged its own evidence."""
+    """`conform` or the machine, which has judged its own evidence, or a test before 0.19.0."""
+
+    @classmethod
+    def of(cls, header: Header) -> "Source":
+        """Return the source that a header states."""
+        if is_from_system(header):
+            return cls.WATCH if header.from_test else cls.SAVED
+        return cls.SAW if header.from_test else cls.LOG
 
 
 @dataclass(frozen=True)
@@ -59,7 +71,7 @@ class Case:
         unseen: Reason | None = None,
     ) -> Self:
         """Return the case of a whole trace."""
-        source = _source(done.deciding.trace.header)
+        source = Source.of(done.deciding.trace.header)
         return cls(done.judgement, lambda: done, lines, policy, idle, source, unseen=unseen)
 
     @classmethod
@@ -67,9 +79,8 @@ class Case:
         cls,
         live: LiveCheck,
         idle: IdleCheckpoints,
+        source: Source,
         unseen: Reason | None = None,
-        *,
-        is_watched: bool = False,
     ) -> Self:
         """Return the case of the lines so far."""
         return cls(
@@ -78,7 +89,7 @@ class Case:
             live.lines,
             live.policy,
             idle,
-            Source.WATCH if is_watched else _source(live.header),
+            source,
             live.is_history,
             unseen,
         )
@@ -102,9 +113,19 @@ class Case:
             return None
         return writes_of(self.decision, self.lines)
 
+    @cached_property
+    def tested(self) -> frozenset[RuleID]:
+        """The rules that a pass has tested, up to the first of Microsoft's seven at least."""
+        with suppress(OutOfWork):
+            if basis := basis_of(self.decision.passing, self.budget, frozenset()):
+                return frozenset(basis.rules)
+        return frozenset()
 
-def _source(header: Header) -> Source:
-    return Source.SAVED if is_from_system(header) else Source.LOG
+    def budget(self) -> AbstractContextManager[object]:
+        """Return a context that limits a further search as the full search was limited."""
+        factor = self.policy.budget
+        count = self.judgement.deciding_report.explained
+        return work_budget(default_budget(count, factor)) if factor else nullcontext()
 
 
 def writes_of(done: Decision, lines: Iterable[TraceLine]) -> Writes:
@@ -117,7 +138,7 @@ def writes_of(done: Decision, lines: Iterable[TraceLine]) -> Writes:
     places = {step.number: place for place, step in enumerate(run)}
     # A line can have several steps. Its place is that of its call, and not that of its end.
     for place, step in reversed([*enumerate(run)]):
-        if isinstance(step, Step) and step.source and step.event is step.source.event:
+        if isinstance(step, Step) and step.source and _is_call_of(step.source, step):
             places[step.number] = place
     by_number = {line.number: line for line in lines}
     by_place = {places[number]: line for number, line in by_number.items() if number in places}
@@ -130,3 +151,10 @@ def writes_of(done: Decision, lines: Iterable[TraceLine]) -> Writes:
             # A read can show a failover before the poll or the `Started` line that implies it.
             writes.infer(step.event, source)
     return writes.follow_all(line for line in by_number.values() if line.number not in places)
+
+
+def _is_call_of(line: TraceLine, step: Step) -> bool:
+    """A step of a later start can have the number of a `Started` line, but observes nothing."""
+    if isinstance(line.event, events.Started):
+        return step.observed is not None
+    return step.event is line.event

@@ -9,8 +9,7 @@ from msgspec import structs
 
 from clusckpt.messages import counted, quoted
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
-from clusckpt.oracle.conclusion.case import Case, writes_of
-from clusckpt.oracle.conclusion.unusual_runs import improbable_losses
+from clusckpt.oracle.conclusion.case import Case
 from clusckpt.oracle.conclusion.writes import Omission
 from clusckpt.oracle.decision import BudgetedLines, decide
 from clusckpt.oracle.preparation import without_refused_writes
@@ -36,18 +35,19 @@ def omitted_value(case: Case) -> Reason | None:
         lost = _with_losses(header, case.lines, omissions, has_keys=has_keys)
         checked = BudgetedLines(without_refused_writes(header, lost), policy.budget)
         other = decide(header, checked, policy)
-        if other.passing.ordinary.passed and not any(
-            improbable_losses(other, writes_of(other, lost))
-        ):
+        if other.passing.ordinary.passed and not other.passing.unusual:
             return None
-    wrong = other.deciding.ordinary.violation
-    decisive = (found for found in omissions if wrong and found.read.number == wrong.line)
+    found = other.deciding
+    wrong = (found.unusual.report if found.unusual else found.ordinary).violation
+    decisive = (left for left in omissions if wrong and left.read.number == wrong.line)
     first = next(decisive, omissions[0])
     name = getattr(first.write.event, "name", "")
     key = getattr(first.write.event, "key", "")
+    is_key = isinstance(first.write.event, events.RegCreateKeyEx)
+    what = f"the key {key}" if is_key else f"{quoted(name)} in {key}"
     more = f", and {counted(len(omissions) - 1, 'other value')}" if omissions[1:] else ""
     problem = (
-        f"line {first.read.number} leaves out {quoted(name)} in {key}, which line "
+        f"line {first.read.number} leaves out {what}, which line "
         f"{first.write.number} wrote before a start{more}"
     )
     return Reason(ReasonCode.OMITTED_VALUE, problem, Remedy.spelled(partial(_remedy, first.read)))
@@ -82,12 +82,14 @@ def _read_as_lost(
     for write, _, node, old in omissions:
         event = write.event
         tree = next((tree for name, tree in registry.items() if fold(name) == node), None)
-        if tree is None or not isinstance(event, events.RegSetValueEx):
+        if tree is None or not isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx):
             continue
         names = canonical(parse_path(event.key), event.view, platform=header.cluster.platform)
         key = SEPARATOR.join(names)
         spelling = next((name for name in tree if key_path(name) == key_path(key)), None)
-        if not has_keys and tree.get(spelling or key) is None:
+        if isinstance(event, events.RegCreateKeyEx):
+            tree.setdefault(spelling or key, None)
+        elif not has_keys and tree.get(spelling or key) is None:
             tree[spelling or key] = None
         else:
             tree[spelling or key] = {**(tree.get(spelling or key) or {}), event.name: old}

@@ -9,14 +9,21 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final, NamedTuple
 
-from clusckpt.oracle.common.reasons import Reason
+from clusckpt.oracle.common.reasons import Reason, Remedy
 from clusckpt.oracle.common.reasons import ReasonCode as Code
 from clusckpt.oracle.conclusion.case import Case, Source
+from clusckpt.oracle.conclusion.gaps import unexpected_line, unusual_filling, unusual_run
+from clusckpt.oracle.conclusion.lost_writes import lost_before_stop
 from clusckpt.oracle.conclusion.omitted_values import omitted_value
 from clusckpt.oracle.conclusion.polls import between_polls
-from clusckpt.oracle.conclusion.untested import nothing_read, only_losses, outside_checkpoints
-from clusckpt.oracle.conclusion.unusual_runs import improbable_loss, unusual_run
+from clusckpt.oracle.conclusion.untested import (
+    nothing_read,
+    nothing_tested,
+    only_losses,
+    outside_checkpoints,
+)
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
+from clusckpt_model.logs.cluster import Gap
 
 
 class Row(NamedTuple):
@@ -52,8 +59,10 @@ _VIOLATION: Final = frozenset({JudgementKind.VIOLATES})
 _UNDECIDED: Final = frozenset({JudgementKind.UNDECIDED})
 _ANY: Final = frozenset(JudgementKind)
 
-_LOG_OR_WATCH: Final = Source.LOG | Source.WATCH
-_ALL: Final = _LOG_OR_WATCH | Source.SAVED
+_RECORDED: Final = Source.LOG | Source.SAW
+_TEST: Final = Source.SAW | Source.WATCH
+_JUDGED: Final = _RECORDED | Source.WATCH
+_ALL: Final = _JUDGED | Source.SAVED
 
 
 def _limit(code: Code) -> Row:
@@ -71,30 +80,42 @@ TABLE: Final = (
     _limit(Code.TOO_MANY_CHOICES),
     _limit(Code.NOT_COVERED),
     # The answer depends on something that no line shows.
-    Row(Code.IDLE_ALTERNATIVE, _ANY, _LOG_OR_WATCH, _idle_alternative),
-    Row(Code.BETWEEN_POLLS, _VIOLATION, Source.LOG, between_polls),
-    Row(Code.UNUSUAL_RUN, _PASS, Source.LOG, unusual_run),
-    Row(Code.IMPROBABLE_LOSS, _PASS, Source.LOG, improbable_loss),
-    Row(Code.OMITTED_VALUE, _PASS, Source.LOG, omitted_value),
-    # The trace shows nothing.
-    Row(Code.OUTSIDE_CHECKPOINTS, _PASS, _LOG_OR_WATCH, outside_checkpoints),
-    Row(Code.ONLY_LOSSES, _PASS, _LOG_OR_WATCH, only_losses),
-    Row(Code.NOTHING_READ, _PASS, _LOG_OR_WATCH, nothing_read),
+    Row(Code.IDLE_ALTERNATIVE, _ANY, _JUDGED, _idle_alternative),
+    Row(Code.BETWEEN_POLLS, _VIOLATION, _RECORDED, between_polls),
+    Row(Code.UNEXPECTED_LINE, _VIOLATION, Source.LOG, unexpected_line),
+    Row(Code.UNUSUAL_RUN, _PASS, _RECORDED, unusual_run),
+    Row(Code.STOP_OR_DEATH, _PASS, _RECORDED, partial(unusual_filling, Gap.STOP_OR_DEATH)),
+    Row(Code.SLOW_STOP, _PASS, _RECORDED, partial(unusual_filling, Gap.LENGTH_OF_STOP)),
+    Row(Code.UNDATED_DEATH, _PASS, _RECORDED, partial(unusual_filling, Gap.TIME_OF_DEATH)),
+    Row(Code.LOST_BEFORE_STOP, _PASS, _RECORDED, lost_before_stop),
+    Row(Code.OMITTED_VALUE, _PASS, _RECORDED, omitted_value),
+    # The trace shows nothing. These come last, because `--allow-untested` accepts no other reason.
+    Row(Code.OUTSIDE_CHECKPOINTS, _PASS, _JUDGED, outside_checkpoints),
+    Row(Code.ONLY_LOSSES, _PASS, _JUDGED, only_losses),
+    Row(Code.NOTHING_READ, _PASS, _TEST, nothing_read),
+    Row(Code.NOTHING_TESTED, _PASS, Source.LOG, nothing_tested),
 )
 
-_SHOWS_NOTHING: Final = frozenset({Code.OUTSIDE_CHECKPOINTS, Code.ONLY_LOSSES, Code.NOTHING_READ})
+_SHOWS_NOTHING: Final = frozenset(
+    {Code.OUTSIDE_CHECKPOINTS, Code.ONLY_LOSSES, Code.NOTHING_READ, Code.NOTHING_TESTED}
+)
+_IF_INTENDED: Final = Remedy.spelled(
+    lambda spelling: f"if that is intended, use {spelling.untested}"
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Conclusion:
     """The verdict on a case, and its `reason` if that is undecided.
 
-    `judgement.by_the_rules` is the verdict before the table.
+    `judgement.by_the_rules` is the verdict before the table. `untested` is the reason that a pass
+    would have had, if the user had not allowed a trace that shows nothing.
     """
 
     case: Case
     judgement: Judgement
     reason: Reason | None = None
+    untested: Reason | None = None
 
     @property
     def shows_nothing(self) -> bool:
@@ -109,6 +130,10 @@ def conclude(case: Case) -> Conclusion:
     reason = next(filter(None, (row.find(case) for row in rows)), None)
     if reason is None:
         return Conclusion(case, allowed)
+    if reason.code in _SHOWS_NOTHING:
+        if case.policy.allows_untested:
+            return Conclusion(case, allowed, untested=reason)
+        reason = reason.or_else(_IF_INTENDED)
     if reason is case.unseen:  # What the rules say of these lines is of no use to a report.
         return Conclusion(case, allowed.withheld(reason), reason)
     if allowed.kind is JudgementKind.UNDECIDED:

@@ -1,15 +1,18 @@
-"""The rows for a trace that would also have passed on a cluster that keeps no data."""
+"""The rows for a trace that would also have passed on a cluster that keeps no data.
 
-from contextlib import suppress
+A test has its own assertions, and may be about something else than a restore. So it needs less
+than a log does; see `_is_meant_otherwise`.
+"""
+
+from collections.abc import Iterable
 from typing import Final
 
 from clusckpt.messages import listed
-from clusckpt.oracle.common.budget import OutOfWork
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
-from clusckpt.oracle.conclusion.case import Case
+from clusckpt.oracle.conclusion.case import Case, Source
 from clusckpt.oracle.conclusion.writes import Loss, Writes
-from clusckpt.oracle.coverage import REFUTABLE_BY, STATUS, verdict_basis
-from clusckpt.oracle.decision import BudgetedLines
+from clusckpt.oracle.coverage import REFUTABLE_BY, STATUS
+from clusckpt.oracle.coverage.refutable import SEVEN_RULES
 from clusckpt_spec.register import RuleID
 
 _DATA: Final = frozenset({"registry", "containers", "stored"})
@@ -22,10 +25,26 @@ _ABOUT_DATA: Final = frozenset(
 )
 """The rules that only a read can test. A status says nothing about a write."""
 
+_OTHER_THAN_RESTORE: Final = SEVEN_RULES - {RuleID.RESTORE_BEFORE_ONLINE}
+"""Every move of a key with a value tests rule 3, whatever the test is about."""
+
+
+def _is_meant_otherwise(case: Case) -> bool:
+    """Return whether a test writes nothing, writes to a removed checkpoint, or tests a rule."""
+    writes = case.writes
+    if case.source is Source.LOG or writes is None:
+        return False
+    only_operates = writes.has_operation and writes.first_write is None
+    if writes.has_result and (only_operates or writes.has_write_after_removal):
+        return True
+    return _has_tested(case, _OTHER_THAN_RESTORE)
+
 
 def outside_checkpoints(case: Case) -> Reason | None:
     """Apply if no checkpoint covers any written key."""
     if not (case.writes and (keys := case.writes.keys_if_all_outside)):
+        return None
+    if _is_meant_otherwise(case) or _has_tested(case, {RuleID.DELETED_WITH_RESOURCE}):
         return None
     resources = case.decision.deciding.trace.header.cluster.resources
     roots = [root.key for resource in resources for root in resource.registry_checkpoints]
@@ -43,7 +62,7 @@ def only_losses(case: Case) -> Reason | None:
     if not case.writes or case.writes.has_survivor:
         return None
     loss = case.writes.first_loss or _loss_by_the_times(case)
-    if loss is None:
+    if loss is None or _is_meant_otherwise(case):
         return None
     problem = (
         f"line {loss.read.number} shows that the write of line {loss.change.line.number} was lost, "
@@ -66,11 +85,11 @@ def _loss_by_the_times(case: Case) -> Loss | None:
 
 
 def nothing_read(case: Case) -> Reason | None:
-    """Apply if the trace reads no data after its first write, and tests no rule either."""
+    """Apply if a test reads no data after its first write, and tests no rule either."""
     if not case.writes or case.writes.has_read:
         return None
     write = case.writes.first_write
-    if _has_tested(case, _ABOUT_DATA if write else _ABOUT_CHECKPOINTS):
+    if _is_meant_otherwise(case) or _has_tested(case, _ABOUT_DATA if write else _ABOUT_CHECKPOINTS):
         return None
 
     def remedy(spelling: Spelling) -> str:
@@ -84,10 +103,22 @@ def nothing_read(case: Case) -> Reason | None:
     return Reason(ReasonCode.NOTHING_READ, problem, Remedy.spelled(remedy))
 
 
-def _has_tested(case: Case, rules: frozenset[RuleID]) -> bool:
-    found = case.decision.passing
-    trace = found.trace
-    with suppress(OutOfWork), BudgetedLines(case.lines, case.policy.budget).budget():
-        basis = verdict_basis(trace.header, found.lines, trace.rules, found.follower)
-        return bool(basis and rules.intersection(basis.rules))
-    return False
+def nothing_tested(case: Case) -> Reason | None:
+    """Apply if a log tests none of the seven rules, and shows no written value in another place."""
+    if not case.writes or case.writes.transfers.is_shown or _has_tested(case, SEVEN_RULES):
+        return None
+    problem = (
+        "no read shows a written value on another node or in a stored copy, and none of "
+        "Microsoft's seven rules is tested"
+    )
+    remedy = Remedy.spelled(
+        lambda spelling: (
+            "to decide, record a write, a move, and then a read of the key with "
+            f"{spelling.whole_tree}, and pass the logs of all nodes"
+        )
+    )
+    return Reason(ReasonCode.NOTHING_TESTED, problem, remedy)
+
+
+def _has_tested(case: Case, rules: Iterable[RuleID]) -> bool:
+    return not case.tested.isdisjoint(rules)

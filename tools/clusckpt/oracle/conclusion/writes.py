@@ -11,25 +11,25 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from clusckpt.files.traces.trace_line import is_refused_write
-from clusckpt.oracle.common.calls import call_failed, input_text, may_be_pending, resource_of
+from clusckpt.oracle.common.calls import (
+    call_failed,
+    checkpoint_events,
+    input_text,
+    may_be_pending,
+    resource_of,
+)
 from clusckpt.oracle.conclusion.runs import Resource, Run, Runs
+from clusckpt.oracle.conclusion.transfers import Data, Keys, Transfers, is_same
 from clusckpt.oracle.coverage.named_roots import added_root, named_root
 from clusckpt_model.logs.cluster import PENDING, Write, container_path
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
-from clusckpt_model.registry import key_path, value_of
+from clusckpt_model.registry import key_path
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, TraceLine
-from clusckpt_spec.formats.values import WrittenValue
-
-Data = WrittenValue | None
-"""A value as a line has it, or None if it does not exist."""
 
 _KEY: Final = Folded("\0")
 """The name under which the existence of a key is followed. Its data is 1."""
-
-_Values = Mapping[str, Data] | None
-_Keys = dict[FoldedPath, _Values]
 
 
 class Change(NamedTuple):
@@ -117,6 +117,9 @@ class Writes:
         refused: the numbers of the first line whose write failed, and how many did.
         has_read: whether a line reads data since `first_write`, or at all if there is none.
         has_survivor: whether a read shows a change that has survived a start.
+        transfers: whether a read shows a written value on another node or in a stored copy.
+        has_operation, has_result: whether a line has a call, and a status or an observation.
+        has_write_after_removal: whether a key was written after its checkpoint was removed.
         first_loss: the first loss that a read shows.
         losses: in a timed log, each loss that a finished start has made final.
         omissions: by the line of a write, the first read that left it out, unless a later one
@@ -139,6 +142,7 @@ class Writes:
         self._data = defaultdict[Folded, _Data](_Data)
         self._outside: dict[FoldedPath, str] = {}
         self._has_write_inside = False
+        self._removed: set[FoldedPath] = set()
         self._uncovered: dict[tuple[Folded, FoldedPath, Folded], tuple[TraceLine, Data]] = {}
         self._endings_in_backup: set[str] = set()
         self._covering: dict[FoldedPath, list[Resource]] = {}
@@ -156,6 +160,10 @@ class Writes:
         self.refused = 0, 0
         self.has_read = False
         self.has_survivor = False
+        self.transfers = Transfers(self._initial)
+        self.has_operation = False
+        self.has_result = False
+        self.has_write_after_removal = False
         self.first_loss: Loss | None = None
         self.losses: list[Loss] = []
         self.omissions: dict[int, Omission] = {}
@@ -182,6 +190,8 @@ class Writes:
     def follow(self, line: TraceLine) -> None:
         """Take the call of a line, and then what it observes."""
         event = line.event
+        self.has_operation = self.has_operation or not isinstance(event, events.Observe)
+        self.has_result = self.has_result or line.returned is not None or line.observed is not None
         if isinstance(event, Write):
             self._write(line, event)
             if line.observed is None:
@@ -258,6 +268,7 @@ class Writes:
         for root in data.roots.intersection(roots):
             self._discard(data, root)
             data.roots.remove(root)
+            self._removed.add(root)
         self._covering.clear()
 
     def _discard(self, data: _Data, root: FoldedPath) -> None:
@@ -291,9 +302,11 @@ class Writes:
             is_creation = isinstance(event, events.RegCreateKeyEx)
             name = _KEY if is_creation else fold(getattr(event, "name", ""))
             new = 1 if is_creation else getattr(event, "value", None)
+        self.transfers.write(node, path, name, new)
         covering = self._resources_covering(path)
         self._has_write_inside |= bool(covering)
         if not covering:
+            self._note_unlisted_write(path)
             self._uncovered[node, path, name] = line, new
         runs = [own.run for own in covering if own.run and node in self._runs.owners(own)]
         awaits_other_instance = len(runs) > 1 and any(run.is_pending for run in runs)
@@ -301,6 +314,9 @@ class Writes:
             value = self._value(resource, path, name)
             self._change(line, node, resource, value, new)
             value.is_disturbed |= awaits_other_instance
+
+    def _note_unlisted_write(self, path: FoldedPath) -> None:
+        self.has_write_after_removal |= any(lies_under(root, path) for root in self._removed)
 
     def _resources_covering(self, path: FoldedPath) -> list[Resource]:
         if path not in self._covering:
@@ -342,10 +358,11 @@ class Writes:
         data.recent[value] = None
         data.due.pop(value, None)
         self.has_counted_write = True
-        self.has_change = self.has_change or not _is_same(new, value.old)
+        self.has_change = self.has_change or not is_same(new, value.old)
         data.unsaved.setdefault(run, False)
 
     def _delete_tree(self, line: TraceLine, node: Folded, top: FoldedPath) -> None:
+        self._note_unlisted_write(top)
         for name, resource in self._runs.resources.items():
             for root in [root for root in self._data[name].roots if lies_under(top, root)]:
                 self._has_write_inside = True
@@ -386,27 +403,32 @@ class Writes:
         has_keys = any(seen.registry.values()) or (seen.registry and seen.whole_tree)
         self.has_read |= bool(has_keys or seen.containers or seen.stored)
         self.has_stored_copies |= bool(seen.stored)
-        self.has_faults |= bool(seen.logged)
+        self.has_faults |= bool(checkpoint_events(seen))
         for state in (*seen.states.values(), *seen.groups.values()):
             self.has_pending_work |= state.endswith(PENDING)
+        for name, copies in seen.stored.items():
+            for tree in filter(None, copies.values()):
+                stored: Keys = {key_path(key): values for key, values in tree.items()}
+                self.transfers.read_copy(self._first_owners.get(fold(name)), stored)
         for node, tree in seen.registry.items():
-            keys: _Keys = {key_path(key): values for key, values in tree.items()}
+            keys: Keys = {key_path(key): values for key, values in tree.items()}
             self._read(line, fold(node), keys, seen)
         for node, containers in seen.containers.items():
             keys = {container_path(name): {"": own} for name, own in containers.items()}
             if keys:
                 self._read(line, fold(node), keys, Observation(exact=False))
 
-    def _read(self, line: TraceLine, node: Folded, keys: _Keys, seen: Observation) -> None:
+    def _read(self, line: TraceLine, node: Folded, keys: Keys, seen: Observation) -> None:
+        self.transfers.read(node, keys)
         for name, data in self._data.items():
             resource = self._runs.resources.get(name)
             if data.values and resource and resource.latest and node in self._runs.owners(resource):
-                unlisted = self._read_values(line, resource.latest, data, keys, seen)
+                unlisted = self._read_values(line, node, resource.latest, data, keys, seen)
                 for value in unlisted:
                     self._leave_out(line, node, value, keys, seen)
 
     def _read_values(
-        self, line: TraceLine, run: Run, data: _Data, keys: _Keys, seen: Observation
+        self, line: TraceLine, node: Folded, run: Run, data: _Data, keys: Keys, seen: Observation
     ) -> list[_Value]:
         """Compare what a read shows, and return the due values of which it says nothing."""
         for path in keys.keys() & data.values.keys():
@@ -416,7 +438,7 @@ class Writes:
             listed[_KEY] = None if found is None else 1
             is_complete = found is None or seen.exact or seen.whole_tree
             for name in values.keys() if is_complete else listed.keys() & values.keys():
-                self._compare(line, run, values[name], listed.get(name))
+                self._compare(line, node, run, values[name], listed.get(name))
                 data.due.pop(values[name], None)
         read_roots = [
             root for root in data.roots if not keys or any(_shows(key, root, seen) for key in keys)
@@ -425,7 +447,7 @@ class Writes:
         unlisted = []
         for value in due:
             if _is_absent(value.path, keys, seen) and value.name != _KEY:
-                self._compare(line, run, value, None)
+                self._compare(line, node, run, value, None)
             elif keys and seen.whole_tree:
                 continue  # The read is complete, but of other subkeys.
             else:
@@ -434,27 +456,31 @@ class Writes:
         return unlisted
 
     def _leave_out(
-        self, line: TraceLine, node: Folded, value: _Value, keys: _Keys, seen: Observation
+        self, line: TraceLine, node: Folded, value: _Value, keys: Keys, seen: Observation
     ) -> None:
         is_partial = seen.exact is False or (seen.whole_tree is False and value.path not in keys)
         for write in [change.line for change in value.changes[-1:]]:
-            if isinstance(write.event, events.RegSetValueEx) and not is_partial:
+            is_new_key = isinstance(write.event, events.RegCreateKeyEx) and value.old is None
+            is_left_out = is_new_key and not any(lies_under(value.path, key) for key in keys)
+            if (is_left_out or isinstance(write.event, events.RegSetValueEx)) and not is_partial:
                 self.omissions.setdefault(write.number, Omission(write, line, node, value.old))
 
-    def _compare(self, line: TraceLine, run: Run, value: _Value, shown: Data) -> None:
+    def _compare(self, line: TraceLine, node: Folded, run: Run, value: _Value, shown: Data) -> None:
         changes = value.changes
         if not changes:
             value.old = value.old if value.is_disturbed else shown
             return
         self.omissions.pop(changes[-1].line.number, None)
         kept = len(changes)
-        while kept and not _is_same(changes[kept - 1].data, shown):
+        while kept and not is_same(changes[kept - 1].data, shown):
             kept -= 1
         is_latest = kept == len(changes)
         # Of a trace without times, only the first and the last changes are known.
         is_written = is_latest or not value.is_disturbed
-        if is_written and changes[max(kept - 1, 0)].run is not run:
-            self.has_survivor |= not _is_same(shown, value.old)
+        survivor = changes[max(kept - 1, 0)]
+        if is_written and survivor.run is not run and not is_same(shown, value.old):
+            self.has_survivor = True
+            self.transfers.is_shown |= fold(getattr(survivor.line.event, "node", "")) != node
         # A write's own line can show a concurrent write that is followed after it.
         if not (is_latest or value.is_disturbed or changes[kept].line is line):
             loss = Loss(changes[kept], line)
@@ -473,18 +499,12 @@ def _ending(run: Run, has_waited: bool) -> str:  # noqa: FBT001 - an item of `_D
     return "wait" if has_waited else run.ending or "failure"
 
 
-def _is_same(first: Data, second: Data) -> bool:
-    if first is None or second is None:
-        return first is second
-    return first == second or value_of("", first) == value_of("", second)
-
-
 def _shows(key: FoldedPath, root: FoldedPath, seen: Observation) -> bool:
     """Return whether the read of a key is a read of a checkpoint."""
     return overlap(root, key) if seen.whole_tree else lies_under(root, key)
 
 
-def _is_absent(path: FoldedPath, keys: _Keys, seen: Observation) -> bool:
+def _is_absent(path: FoldedPath, keys: Keys, seen: Observation) -> bool:
     """Return whether a read shows that a key which it does not list has no values."""
     ancestors = [path[:length] for length in range(len(path)) if path[:length] in keys]
     return any(seen.whole_tree or keys[ancestor] is None for ancestor in ancestors)

@@ -9,12 +9,13 @@ from clusckpt.oracle.coverage.arrivals import NEED_AN_ARRIVAL
 from clusckpt.oracle.coverage.basis import VerdictBasis, verdict_basis
 from clusckpt.oracle.coverage.named_roots import added_root, named_root
 from clusckpt.oracle.coverage.passes import basis_of
-from clusckpt.oracle.coverage.refutable import REFUTABLE_BY, STATE_RULES, STATUS
+from clusckpt.oracle.coverage.refutable import NUMBERED, REFUTABLE_BY, STATE_RULES, STATUS
 from clusckpt.oracle.coverage.rule_coverage import RuleCoverage, rules_tested
 from clusckpt.oracle.coverage.written_data import has_existed
 
 __all__ = [
     "NEED_AN_ARRIVAL",
+    "NUMBERED",
     "REFUTABLE_BY",
     "STATE_RULES",
     "STATUS",

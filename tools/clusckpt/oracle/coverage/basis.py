@@ -7,7 +7,7 @@ from typing import Final
 
 from clusckpt.oracle.blame.violations import report_of
 from clusckpt.oracle.common.budget import is_out_of_work
-from clusckpt.oracle.coverage.refutable import has_service_status
+from clusckpt.oracle.coverage.refutable import SEVEN_RULES, has_service_status
 from clusckpt.oracle.coverage.rule_coverage import RuleCoverage
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.factory import (
@@ -26,10 +26,10 @@ from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 from clusckpt_spec.register import RuleID
 
 MAX_BASIS_STATES: Final = 1_000
-"""The most states examined for a verdict's basis, which must not cost more than the verdict."""
+"""The most states examined once one of Microsoft's seven rules is found to be tested."""
 
 MAX_BASIS_LINES: Final = 200
-"""The most lines examined once a tested rule is found. Until then, the line count is unlimited."""
+"""The same for lines. Until then, only the work budget limits the search."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -121,9 +121,9 @@ class _BasisWatcher:
 
     def before(self, position: Position) -> None:
         """Stop at a cost limit, or remember the trees that the line can change."""
-        is_enough = bool(self._coverage.exercised) and self._lines >= MAX_BASIS_LINES
-        is_at_limit = is_enough or self._states > MAX_BASIS_STATES
-        self.is_done = is_at_limit and self._required <= self._coverage.tested
+        if self._lines >= MAX_BASIS_LINES or self._states > MAX_BASIS_STATES:
+            tested = self._coverage.tested
+            self.is_done = self._required <= tested and not SEVEN_RULES.isdisjoint(tested)
         self.has_capture |= isinstance(position.line.event, events.CaptureCheckpoint)
         is_write = isinstance(position.line.event, events.RegistryWrite)
         is_needed = position.may_restore and not (self.is_done or is_write)

@@ -7,7 +7,17 @@ from typing import Final
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
-from clusckpt_spec.register import RuleID
+from clusckpt_spec.register import RULES, Origin, RuleID
+
+NUMBERED: Final[Mapping[str, RuleID]] = {
+    str(number): rule.id
+    for number, rule in enumerate(
+        (rule for rule in RULES.values() if rule.origin is Origin.PAGE), 1
+    )
+}
+"""Microsoft's seven rules, by the numbers that the specification gives them."""
+
+SEVEN_RULES: Final = frozenset(NUMBERED.values())
 
 STATUS: Final = "statuses"
 _DATA: Final = ("registry", "containers", "stored")

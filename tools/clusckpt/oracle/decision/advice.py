@@ -150,6 +150,9 @@ class Gaps:
     def _parts(self, spelling: Spelling) -> Iterator[str]:
         """Yield one phrase for each kind of fact that the trace should also record."""
         header = self._trace.header
+        has_late_captures = self._has_timed_change and self._trace.rules.delays_captures
+        if has_late_captures and header.capture_delay is None:
+            yield 'the longest delay of a capture as "capture_delay" in the header'
         if header.missing:
             yield LOG_MISSING_EVENTS
         for part, lacking, plural in (
@@ -170,11 +173,8 @@ class Gaps:
             )
         if pending := [number for number, is_pending in self.stops.items() if is_pending]:
             yield f"a DllOffline or DllTerminate line for the stop at {_lines(pending)}"
-        if self._has_timed_change and self._trace.rules.delays_captures:
-            if header.capture_delay is None and header.skew is None:
-                yield 'the longest delay of a capture as "capture_delay" in the header'
-            elif header.skew is not None:
-                yield "a CaptureDelayPasses line wherever every change must have been captured"
+        if has_late_captures and header.capture_delay is not None and header.skew is not None:
+            yield "a CaptureDelayPasses line wherever every change must have been captured"
         if self._has_hindrance:
             yield (
                 f'event {" or ".join(map(str, RESTORE_FAILED))} ("logged") for any failed restore '

@@ -41,8 +41,9 @@ from clusckpt.oracle.ordering.unaffected_reads import reduced_to_read
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import DATA_PARTS, Report, VerdictKind, Violation
+from clusckpt_model.logs import gaps
 from clusckpt_model.logs.actions import Action, Guard
-from clusckpt_model.logs.cluster import FAILED, OFFLINE, STOPPING
+from clusckpt_model.logs.cluster import FAILED, OFFLINE, STOPPING, Gap
 from clusckpt_model.logs.lifetimes import logged_death
 from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.rules import Part
@@ -61,15 +62,25 @@ class GuardSearch:
     """One search of the guards: for the ordinary run, or for any run."""
 
     def __init__(
-        self, trace: PreparedTrace, *, is_ordinary: bool, checks_data: bool = True
+        self,
+        trace: PreparedTrace,
+        *,
+        is_ordinary: bool,
+        checks_data: bool = True,
+        usual: frozenset[Gap] = frozenset(),
     ) -> None:
-        """Run the search. Without `checks_data`, it only proposes an order to the model."""
+        """Run the search. Without `checks_data`, it only proposes an order to the model.
+
+        The run must fill the `usual` gaps in the usual way.
+        """
         history = history_of(trace)
         self._trace = trace
         self._history = history
         self._is_ordinary = is_ordinary
         self._checks_data = checks_data
-        self._problem = Problem(trace, history, is_ordinary=is_ordinary, checks_data=checks_data)
+        self._problem = Problem(
+            trace, history, is_ordinary=is_ordinary, checks_data=checks_data, usual=usual
+        )
         self._engine = engine_for(self._problem.log, checks_data=checks_data)
         self._found: Result = search_for_run(self._problem, may_split=self._engine is Engine.GUARDS)
 
@@ -123,6 +134,17 @@ class GuardSearch:
     def needs_deadlines(self) -> bool:
         """Whether the proof that there is no run has used a time limit."""
         return "deadline" in self._found.guards
+
+    @property
+    def deciding_gaps(self) -> list[Gap]:
+        """The gaps whose usual filling may be the reason why no run was found."""
+        log = self._problem.log
+        used = self._found.guards if self.refuted_line else gaps.GUARDS.values()
+        # A write has no deadline if an unlogged crash may come first, so that gap has two guards.
+        is_polled = log.has_polls and "deadline" in used
+        found = [gap for gap, guard in gaps.GUARDS.items() if guard in used]
+        found += [Gap.TIME_OF_DEATH] if is_polled and Gap.TIME_OF_DEATH not in found else []
+        return [gap for gap in found if gap in log.usual]
 
     @property
     def holds_for_every_run(self) -> bool:
@@ -222,7 +244,12 @@ class GuardSearch:
         This is the fallback if the guards and the model disagree on the first run. The guards cover
         rare events and readings only in part, so their idea of the data can be the wrong one.
         """
-        order = GuardSearch(self._trace, is_ordinary=self._is_ordinary, checks_data=False)
+        order = GuardSearch(
+            self._trace,
+            is_ordinary=self._is_ordinary,
+            checks_data=False,
+            usual=self._problem.log.usual,
+        )
         name = self._trace.rules.reading.name
         return order.result(create) or FollowerResult(
             name, VerdictKind.UNDECIDED, 0, (), self._why_undecided()

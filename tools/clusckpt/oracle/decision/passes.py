@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.violations import report_of
@@ -33,12 +33,19 @@ from clusckpt.oracle.following.ordinary.unfinished import unfinished_work
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
-from clusckpt_model.logs.cluster import capture_seconds
+from clusckpt_model.logs.cluster import Gap, capture_seconds
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 ORDINARY_SHARE: Final = 0.5
 """The budget of the ordinary passes together, relative to that of the full pass."""
+
+
+class NoUsualRun(NamedTuple):
+    """The report on the usual run, and the gaps that it may rest on."""
+
+    report: Report
+    gaps: Sequence[Gap]
 
 
 @dataclass(slots=True)
@@ -54,6 +61,8 @@ class Findings:
         attempt: what the followers found of the ordinary run, if they were asked.
         search: the search of the guards that has decided the ordinary run, if one was needed.
         any_run: the search of the guards for any run, if it came first and was finished.
+        fills_gaps: whether to look for the usual run, which fills each gap in the usual way.
+        unusual: the search for that run, if it has failed where another ordinary run may not.
         may_guess, has_guessed: whether a pass may guess, and whether one did.
     """
 
@@ -65,6 +74,8 @@ class Findings:
     attempt: Attempt | None = None
     search: GuardSearch | None = None
     any_run: GuardSearch | None = None
+    fills_gaps: bool = False
+    unusual: NoUsualRun | None = None
     may_guess: bool = True
     has_guessed: bool = False
 
@@ -170,12 +181,26 @@ def _with_guards(found: Findings) -> None:
     if attempt and _has_no_run_at_all(found, attempt):
         found.search = found.any_run
         return
-    found.search = search = GuardSearch(trace, is_ordinary=True)
+    if found.fills_gaps and trace.history and trace.history.is_timed:
+        with separate_budget():
+            search = _search_ordinary_run(found, frozenset(Gap))
+        # Every usual run is an ordinary one, so a pass needs no second search.
+        if found.ordinary.passed or not search.deciding_gaps:
+            return
+        found.unusual = NoUsualRun(found.ordinary, search.deciding_gaps)
+    _search_ordinary_run(found, frozenset())
+
+
+def _search_ordinary_run(found: Findings, usual: frozenset[Gap]) -> GuardSearch:
+    trace = found.trace
+    attempt = found.attempt
+    found.search = search = GuardSearch(trace, is_ordinary=True, usual=usual)
     create = _ordinary_followers(search.exceptions, has_snapshots=search.has_snapshots)
     new = partial(create, trace.header, trace.rules, keep_going=found.is_strict)
     found.ordinary = search.report(new, attempt)
     if not (attempt and found.ordinary is attempt.report):
         found.follower = create
+    return search
 
 
 def _has_no_run_at_all(found: Findings, attempt: Attempt) -> bool:
@@ -264,10 +289,12 @@ def take_passes(
     budget: Callable[[float], AbstractContextManager[None]],
     *,
     is_strict: bool = False,
+    fills_gaps: bool = False,
     passes: Sequence[tuple[float, Sequence[_Pass]]] = PASSES,
 ) -> Findings:
     """Check a trace. `budget` limits the work inside a `with` block to a share of the default."""
     found = Findings(trace, is_strict, Report(trace.rules.reading.name, VerdictKind.UNDECIDED, 0))
+    found.fills_gaps = fills_gaps
     for share, group in passes:
         with budget(share):
             for take in group:

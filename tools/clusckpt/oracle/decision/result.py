@@ -56,7 +56,11 @@ class Decision:
     def passing(self) -> Findings:
         """The findings under a reading that passes the trace, preferably by its ordinary run."""
         passed = [found for found in self.findings.values() if found.report.passed]
-        return max(passed, key=lambda found: found.ordinary.passed, default=self.deciding)
+        return max(
+            passed,
+            key=lambda found: (found.ordinary.passed, not found.unusual),
+            default=self.deciding,
+        )
 
     @property
     def deciding(self) -> Findings:

@@ -169,7 +169,7 @@ class _Decider:
         trace = replace(trace, allows_failures=policy.allows_outside_causes)
         findings = {
             rules.reading.name: take_passes(
-                trace.under(rules), self.source.budget, is_strict=policy.strict
+                trace.under(rules), self.source.budget, is_strict=policy.strict, fills_gaps=True
             )
             for rules in policy.rulebooks
         }

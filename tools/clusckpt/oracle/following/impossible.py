@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import get_args
 
-from clusckpt.oracle.common.calls import resource_of
+from clusckpt.oracle.common.calls import checkpoint_events, resource_of
 from clusckpt_model.components import connected_components
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
@@ -70,7 +70,7 @@ class TraceFacts:
             for root, copy in roots.items():
                 for part in self._unwritten(copy or {}):
                     yield Observation(stored={name: {root: part}})
-        entries = seen.logged or ()
+        entries = checkpoint_events(seen)
         yield from (Observation(logged=(entry,)) for entry in entries if not self._can_log(entry))
 
     def _can_own(self, group: Folded, node: Folded) -> bool:

@@ -166,7 +166,10 @@ def overlap_in(log: Log, stuck: Stuck, steps: Sequence[Step]) -> list[Step] | No
         got = f"{resource.name} stops before its dependent {other.name}"
         if stop := log.next(moment, events.Stopped, other):
             got += f", which logs Stopped at line {stop.line.number}"
-        return [*steps[:-1], replace(steps[-1], broken=BrokenGuard(got, _STOP_ORDER, _OFFLINE))]
+        return [
+            *steps[:-1],
+            replace(steps[-1], broken=BrokenGuard(got, _STOP_ORDER, _OFFLINE, guard.name)),
+        ]
     if guard.name == "two lifetimes" and isinstance(guard, Guard):
         tested = {test.var for option in guard.options for test in option}
         twice = next(other for other in log.resources.values() if other.started_on in tested)
@@ -192,7 +195,10 @@ def _until_second_start(
         ):
             old = log.start.nodes[sign_of_life.node].name
             got = f"a start of {resource.name} on {event.node} while it runs on {old}"
-            return [*steps[:position], replace(step, broken=BrokenGuard(got, _ONE_NODE, _MOVE))]
+            return [
+                *steps[:position],
+                replace(step, broken=BrokenGuard(got, _ONE_NODE, _MOVE, "two lifetimes")),
+            ]
     return None
 
 
@@ -206,7 +212,7 @@ def late_line(log: Log, stuck: Stuck) -> tuple[Moment, BrokenGuard] | None:
     late = log.next(request, kind, log.resource_of(event) or log.group_of(event))
     got = f"{kind.__name__} after the request at line {request.line.number} had succeeded"
     allowed = "status 0 with done means that the request was carried out"
-    broken = BrokenGuard(got, allowed, _REQUEST_RULES.get(type(event), _MOVE))
+    broken = BrokenGuard(got, allowed, _REQUEST_RULES.get(type(event), _MOVE), "request")
     return (late, broken) if late else None
 
 
@@ -220,7 +226,7 @@ def with_broken_guard(stuck: Stuck, step: Step) -> Step:
         got = "a status that the state rules out"
         allowed = "status 0 means that it was carried out"
         rule = _REQUEST_RULES.get(type(event), rule)
-    broken = BrokenGuard(got, allowed, rule, is_about_data=stuck.condition.name == "data")
+    broken = BrokenGuard(got, allowed, rule, name)
     return replace(without_call(step), broken=broken)
 
 

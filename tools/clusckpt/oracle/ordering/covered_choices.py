@@ -12,7 +12,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from clusckpt.files.keys.hive_prefixes import HIVE
-from clusckpt.oracle.common.calls import call_failed
+from clusckpt.oracle.common.calls import call_failed, checkpoint_events
 from clusckpt_model.key_filters import effective_excludes, fold_paths
 from clusckpt_model.logs.cluster import (
     FAILED,
@@ -117,7 +117,7 @@ def _may_have_failed(log: Log) -> bool:
 
 
 def _has_log_entries(log: Log) -> bool:
-    return any(moment.line.observed and moment.line.observed.logged for moment in log.moments)
+    return any(checkpoint_events(moment.line.observed) for moment in log.moments)
 
 
 def _deletes_resource(log: Log) -> bool:

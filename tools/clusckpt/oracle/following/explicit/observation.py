@@ -5,6 +5,7 @@ from fnmatch import fnmatchcase
 from functools import partial
 from typing import Final
 
+from clusckpt.oracle.common.calls import checkpoint_events
 from clusckpt.oracle.common.candidates import Candidate
 from clusckpt.oracle.following.explicit.buffer_observations import buffer_mismatches
 from clusckpt.oracle.following.explicit.logged_failures import can_name
@@ -328,7 +329,7 @@ def _log_mismatches(candidate: Candidate, seen: Observation) -> Iterator[Mismatc
     An observed log may be filtered, so a missing entry proves nothing. An entry that is present
     must have been possible: a successful restore logs no failure.
     """
-    for event in seen.logged or ():
+    for event in checkpoint_events(seen):
         if not any(can_name(event, entry) for entry in candidate.logged):
             subject = fold(event.resource or "")
             allowed = ", ".join(sorted(map(_describe_entry, candidate.logged))) or "nothing"

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Final
 
 from clusckpt.files.traces.trace_line import status_number
-from clusckpt.oracle.common.calls import call_failed, resource_of
+from clusckpt.oracle.common.calls import call_failed, checkpoint_events, resource_of
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.following.factored.outline import Outline
@@ -112,7 +112,7 @@ def _ends_move(event: events.Event, group: Folded, target: Folded | None) -> boo
 
 
 def _shows_progress(seen: Observation | None) -> bool:
-    return seen is not None and bool(seen.states or seen.groups or seen.logged)
+    return seen is not None and bool(seen.states or seen.groups or checkpoint_events(seen))
 
 
 class _Reader:

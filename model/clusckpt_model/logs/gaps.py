@@ -1,0 +1,108 @@
+"""The guards of the *usual run*, which fills each gap of a log in the usual way.
+
+The other guards allow every possible way, so only they can show a violation. A pass needs a usual
+run too. Each example has a run, but no usual one. The package's docstring explains the notation.
+
+late death:
+    A resource dies or fails as late as the log allows: just before the first line that shows it.
+    So every capture that was due before that line has happened. A group that is only polled may
+    have failed a pending time and a detection time earlier.
+    Example: `1 Started A N1`, `2 set N1 5`, `600 Started A N2 1`
+
+requested stop:
+    If a lifetime ends without a line after a move or a stop was accepted, it ends by that stop.
+    Example: `1 Started A N1`, `2 set N1 5`, `3 move G N2 997`, `9 Started A N2 1`
+
+deadline:
+    A stop ends within `STOP_SECONDS` of `Stopped`, unless a line shows a longer time; see
+    `evidence.stop_limit`.
+    Example: `1 Started A N1`, `2 Stopped A N1`, `90 set N1 5`, `99 Started A N1 5`
+"""
+
+from collections.abc import Iterator
+from typing import Final
+
+from clusckpt_model.logs.actions import Action
+from clusckpt_model.logs.cluster import (
+    DETECTION_SECONDS,
+    FAILURES,
+    ON_REQUEST,
+    Gap,
+    Group,
+    Log,
+    Poll,
+    Resource,
+)
+from clusckpt_model.logs.moments import Moment
+from clusckpt_spec.formats import events
+
+GUARDS: Final = {
+    Gap.STOP_OR_DEATH: "requested stop",
+    Gap.LENGTH_OF_STOP: "deadline",
+    Gap.TIME_OF_DEATH: "late death",
+}
+"""The guard that fills each gap. A proof that does not use it holds however the gap is filled."""
+
+
+def is_no_stop(log: Log, resource: Resource) -> Action:
+    """Return the guard on a death, which a requested stop takes the place of."""
+    if Gap.STOP_OR_DEATH not in log.usual:
+        return Action()
+    return Action().needs("requested stop", resource.may_die.is_not(ON_REQUEST))
+
+
+def cuts_off_captures(log: Log, resource: Resource) -> Action:
+    """Record the deadlines that a failure cuts off, in a group that is only polled."""
+    action = Action()
+    if Gap.TIME_OF_DEATH in log.usual and not resource.group.is_logging:
+        for checkpoint in resource.checkpoints:
+            snapshot_due = checkpoint.snapshot_due  # A snapshot is older than any other change.
+            action.sets(checkpoint.missed, checkpoint.due)
+            action.sets(checkpoint.missed, snapshot_due, when=snapshot_due.is_set)
+    return action
+
+
+def nothing_cut_off(log: Log, group: Group) -> Action:
+    """Forget what an earlier failure has cut off, when a failover begins."""
+    missed = (checkpoint.missed for member in group.members for checkpoint in member.checkpoints)
+    return Action().clears(*missed, when=Gap.TIME_OF_DEATH in log.usual)
+
+
+def earliest_failure(log: Log, sign: Moment, group: Group) -> float:
+    """Return the earliest usual time of a failure that a line is the first to show."""
+    # A long `pending_timeout` is usually that of a slow start, and not of a slow detection.
+    unnoticed = log.pending_time + min(log.pending_time, DETECTION_SECONDS)
+    return sign.begin - (0 if group.is_logging else unnoticed)
+
+
+def has_died_late(log: Log, moment: Moment) -> Action:
+    """Require that a death which no line has shown yet has cut off no capture that is overdue."""
+    action = Action()
+    is_control_code = isinstance(moment.line.event, events.ClusterResourceControl)
+    for group in _groups_of(log, moment) if Gap.TIME_OF_DEATH in log.usual else ():
+        earliest = earliest_failure(log, moment, group)
+        for member in (member for member in group.members if member.checkpoints):
+            is_recent = [~checkpoint.missed.is_below(earliest) for checkpoint in member.checkpoints]
+            if not group.is_logging:
+                is_shown = [
+                    group.unpolled_change.is_unset,
+                    member.unpolled_change.is_not(*FAILURES),
+                ]
+                action.needs("late death", is_shown, is_recent)
+            elif is_control_code:  # It shows no death, so that can come after it.
+                action.needs("late death", member.unlogged_death_node.is_unset)
+            else:
+                action.needs("late death", member.unlogged_death_node.is_unset, is_recent)
+    return action
+
+
+def _groups_of(log: Log, moment: Moment) -> Iterator[Group]:
+    """Yield the groups in which a line can show a death."""
+    line = moment.line
+    named = log.group_of(line.event)
+    is_about_all = named is None and line.event.traits.can_change("states")
+    seen = line.observed
+    is_poll = seen and (seen.states or seen.owners or seen.groups)
+    for group in log.groups.values() if is_about_all or is_poll else filter(None, [named]):
+        if is_about_all or group is named or any(Poll.of(seen, group)):
+            yield group

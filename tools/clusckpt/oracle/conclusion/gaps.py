@@ -1,0 +1,139 @@
+"""The rows for a verdict that depends on how a gap in the lines is filled.
+
+A trace conforms only if it does with its gaps filled in the usual way. It violates only if it does
+in every possible way.
+"""
+
+from contextlib import suppress
+from typing import Final
+
+from clusckpt.oracle.common.budget import OutOfWork
+from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
+from clusckpt.oracle.conclusion.case import Case
+from clusckpt.oracle.decision import causes
+from clusckpt.oracle.decision.advice import Gaps
+from clusckpt.oracle.decision.histories import GuardSearch
+from clusckpt.oracle.decision.passes import Findings
+from clusckpt.oracle.verdict import DATA_PARTS, Report, Violation
+from clusckpt_model.logs.cluster import STOP_SECONDS, Gap
+from clusckpt_model.rules import Part
+from clusckpt_spec.formats import events
+
+_OF_CHECKPOINTS: Final = frozenset({*DATA_PARTS, Part.LIST, Part.BACKUP})
+_SHOW_DATA: Final = frozenset({events.RegDeleteValue.__name__, events.RegDeleteTree.__name__})
+"""The calls whose status shows whether a value or a key exists."""
+
+_GUARDS_ON_DATA: Final = frozenset(
+    {
+        "data",
+        "capture",
+        "restore",
+        "shutdown",
+        "deadline",
+        "either order",
+        "early read",
+        "early write",
+    }
+)
+_GUARDS_ON_TWO_NODES: Final = frozenset({"two lifetimes", "sign of life"})
+
+_GAPS: Final = {
+    Gap.STOP_OR_DEATH: (
+        ReasonCode.STOP_OR_DEATH,
+        "an application died without a save, although a request to move or stop it was accepted",
+        "log Stopped when the application is asked to stop, or Died if it has died",
+    ),
+    Gap.LENGTH_OF_STOP: (
+        ReasonCode.SLOW_STOP,
+        f"a stop went on for more than {STOP_SECONDS} seconds after Stopped",
+        "poll the state during or after the stop, or log the request with its end",
+    ),
+    Gap.TIME_OF_DEATH: (
+        ReasonCode.UNDATED_DEATH,
+        "a resource died or failed well before the first line that shows that",
+        (
+            "log Died or FailClusterResource when it happens, or a read of the key on that node "
+            "once the capture delay after a write is over"
+        ),
+    ),
+}
+"""For each gap: its code, its unusual filling, and the line that would close it."""
+
+
+def unexpected_line(case: Case) -> Reason | None:
+    """Apply if a log with times is first rejected for a status, a state, an owner or an event.
+
+    Later violations may only follow from the first, so they do not count.
+    """
+    report = case.judgement.deciding_report
+    wrong = report.violations[0]
+    if case.policy.strict or not case.policy.allows_outside_causes or _is_certain(report, wrong):
+        return None
+    if all(line.at is None for line in case.lines):
+        return None
+    problem = (
+        f"line {wrong.line} shows {wrong.got}, which violates {wrong.rule} unless it has a cause "
+        "outside the model or the log has lost a line"
+    )
+    remedy = Remedy.spelled(
+        lambda spelling: (
+            "to decide, log the call or failure that explains it, or use "
+            f"{spelling.strict} if the log is complete"
+        )
+    )
+    return Reason(ReasonCode.UNEXPECTED_LINE, problem, remedy)
+
+
+def _is_certain(report: Report, wrong: Violation) -> bool:
+    """Return whether a violation is about checkpoints, or about one application on two nodes."""
+    if wrong.mismatch:
+        return wrong.mismatch.part in _OF_CHECKPOINTS
+    if wrong.is_about_status:
+        return wrong.event in _SHOW_DATA
+    step = report.violating_step
+    guard = step.broken.guard if step and step.broken else None
+    return guard in _GUARDS_ON_DATA | _GUARDS_ON_TWO_NODES
+
+
+def unusual_run(case: Case) -> Reason | None:
+    """Apply if the ordinary run does not explain the trace, or its search has reached a limit."""
+    if not case.decision.has_passed:
+        return None
+    found = case.decision.passing
+    wrong = found.ordinary.violation
+    if wrong is None:
+        return found.ordinary.reason or (found.unusual.report.reason if found.unusual else None)
+    gaps = Gaps(found.trace)
+
+    def remedy(spelling: Spelling) -> str:
+        if lacking := causes.to_record(gaps, found.ordinary, spelling):
+            return f"to decide, record {lacking}"
+        return f"if the log is complete, use {spelling.strict}"
+
+    problem = (
+        f"line {wrong.line} shows {wrong.got}, which violates {wrong.rule} unless the cluster was "
+        "slow or did something that no line shows"
+    )
+    return Reason(ReasonCode.UNUSUAL_RUN, problem, Remedy.spelled(remedy))
+
+
+def unusual_filling(gap: Gap, case: Case) -> Reason | None:
+    """Apply if a log has an ordinary run but no usual one, and this gap is the reason.
+
+    The last of the gaps in question is the reason unless an earlier one alone explains the log.
+    """
+    found = case.decision.passing
+    unusual = found.unusual
+    if not (unusual and (wrong := unusual.report.violation) and gap in unusual.gaps):
+        return None
+    if gap is not unusual.gaps[-1] and not _explains(gap, found, case):
+        return None
+    code, filling, advice = _GAPS[gap]
+    problem = f"line {wrong.line} shows {wrong.got}, which is allowed only if {filling}"
+    return Reason(code, problem, Remedy.everywhere(f"to decide, {advice}"))
+
+
+def _explains(gap: Gap, found: Findings, case: Case) -> bool:
+    with suppress(OutOfWork), case.budget():
+        return GuardSearch(found.trace, is_ordinary=True, usual=frozenset(Gap) - {gap}).has_run
+    return False
