@@ -20,7 +20,7 @@ from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind, with_open_choices
 from clusckpt.oracle.common import Progress, incomplete_settings
-from clusckpt.oracle.conclusion import Case, Conclusion, TrackedLines, conclude
+from clusckpt.oracle.conclusion import Conclusion, TraceCase, TrackedLines, conclude
 from clusckpt.oracle.decision import BudgetedLines, Decision
 from clusckpt.oracle.preparation import Alternatives, without_refused_writes
 from clusckpt_model.logs.moments import orders_by_time
@@ -31,7 +31,7 @@ from clusckpt_spec.readings import MS_CMRP
 _ONE_CLOCK: Final = "log"
 
 
-class Attempt(NamedTuple):
+class DecidedTrace(NamedTuple):
     """A trace as it was decided, with the verdict under some options."""
 
     trace: TraceFile
@@ -48,7 +48,7 @@ class Attempt(NamedTuple):
 
 def verdict_on(
     trace: TraceFile, options: CheckOptions, searching: Progress | None = None
-) -> tuple[Attempt, list[str]]:
+) -> tuple[DecidedTrace, list[str]]:
     """Return the attempt that gives the verdict, and the notes on the header's reading."""
     named = other_reading(trace.header, options)
     # A slice must not name that reading, which might pass it.
@@ -67,7 +67,7 @@ def verdict_on(
 
 def _with_usual_ends(
     trace: TraceFile, options: CheckOptions, searching: Progress | None, alternatives: Alternatives
-) -> Attempt:
+) -> DecidedTrace:
     """Check a trace as it is. If that fails, let each call without `done` end at once.
 
     Only in a timed log can a poll show a failure, or the end of a request that returned 997.
@@ -116,7 +116,7 @@ def _is_poll(line: TraceLine) -> bool:
 
 def _attempt(
     trace: TraceFile, options: CheckOptions, searching: Progress | None, alternatives: Alternatives
-) -> Attempt:
+) -> DecidedTrace:
     done = None
     cut_line = None
     if trace.cuts:
@@ -131,8 +131,8 @@ def _attempt(
     if (header := _with_missed_choices(trace.header, lines, done, options)) != trace.header:
         trace = replace(trace, header=header)
         done = decision_for(header, lines, options)
-    case = Case.of_decision(done, logged, options.policy(header), alternatives.idle, cut_line)
-    return Attempt(trace, lines, options, conclude(case))
+    case = TraceCase.of_decision(done, logged, options.policy(header), alternatives.idle, cut_line)
+    return DecidedTrace(trace, lines, options, conclude(case))
 
 
 def _with_missed_choices(

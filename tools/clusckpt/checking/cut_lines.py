@@ -70,7 +70,8 @@ def decide_with_cuts(
         try:
             best = search.furthest(added, unknown, done)[1]
         except _MayExplain as found:
-            reason = _reason(found.args[0], done.judgement.deciding_report.violations[0])
+            problem = f"line {found.args[0]} is cut short and may explain the violation"
+            reason = Reason(ReasonCode.CUT_LINE, problem)
         else:
             for line in best[len(added) :]:
                 warnings[line.number] = "it was read as a write that explains an earlier violation"
@@ -91,14 +92,6 @@ def _with_complete_events(done: Decision, trace: TraceFile) -> Decision:
         named = (replace(found, event=calls[found.line]) for found in report.violations)
         reports[name] = replace(report, violations=tuple(named))
     return replace(done, judgement=replace(done.judgement, reports=reports))
-
-
-def _reason(number: int, wrong: Violation) -> Reason:
-    problem = (
-        f"line {number} is cut short and may explain line {wrong.line}, which otherwise "
-        f"violates {wrong.rule} ({wrong.comparison})"
-    )
-    return Reason(ReasonCode.CUT_LINE, problem)
 
 
 class _Completions:

@@ -14,7 +14,9 @@ from msgspec.structs import replace
 from clusckpt_spec.formats.check import LogFile, ReadingReport, TraceReport, ViolationRecord
 
 _QUOTED: Final = r"""(?<!\w)'[^']*'|"[^"]*\""""
-_BEFORE_REFERENCE: Final = r"^|\(|[;:,] |\b(?:at|after|and|before|by|explain|of) "
+_BEFORE_REFERENCE: Final = (
+    r"^|\(|[;:,] |\b(?:at|after|and|before|by|explain|of|which|although|otherwise) "
+)
 _REFERENCE: Final = re.compile(
     rf"{_QUOTED}|(?P<before>{_BEFORE_REFERENCE}|\d+ lines between )"
     r"(?:lines? |(?<=lines between ))(?P<numbers>\d+(?:(?:-|, | and )\d+)*)"

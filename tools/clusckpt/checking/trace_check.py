@@ -7,7 +7,7 @@ from functools import partial
 from typing import Final
 
 from clusckpt.checking import additions
-from clusckpt.checking.attempts import Attempt, verdict_on
+from clusckpt.checking.attempts import DecidedTrace, verdict_on
 from clusckpt.checking.lagging_copies import lag_advice
 from clusckpt.checking.log_advice import state_advice, undecided_advice
 from clusckpt.checking.log_defects import has_failure, log_defects
@@ -87,7 +87,7 @@ def check_trace(
 class _Parts:
     """Adds the parts of a report that follow the verdict."""
 
-    def __init__(self, attempt: Attempt) -> None:
+    def __init__(self, attempt: DecidedTrace) -> None:
         conclusion = attempt.conclusion
         self._trace = attempt.trace
         self._lines = attempt.lines

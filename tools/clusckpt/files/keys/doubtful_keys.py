@@ -102,7 +102,7 @@ class KeyDoubt(NamedTuple):
 
 
 class SourceDoubt(NamedTuple):
-    """Keys in one `field` of a resource that YAML may have misread; see `unquoted_keys`.
+    """Keys in one `field` of a resource that YAML may have misread; see `designs.unquoted_keys`.
 
     Attributes:
         written: the keys as they are read: the fragments of a split key, or else one key.

@@ -10,15 +10,15 @@ and `transfers`.
 do not, because they choose their own calls and reads.
 """
 
-from clusckpt.oracle.conclusion.case import Case, Source
+from clusckpt.oracle.conclusion.case import TraceCase, TraceSource
 from clusckpt.oracle.conclusion.polls import unseen_event_advice
 from clusckpt.oracle.conclusion.table import Conclusion, conclude
 from clusckpt.oracle.conclusion.writes import TrackedLines, Writes
 
 __all__ = [
-    "Case",
     "Conclusion",
-    "Source",
+    "TraceCase",
+    "TraceSource",
     "TrackedLines",
     "Writes",
     "conclude",

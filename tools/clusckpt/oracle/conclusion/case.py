@@ -1,4 +1,4 @@
-"""`Case`: a trace with the verdict of the rules. Costly facts about it are computed on demand."""
+"""`TraceCase`: a trace with the rules' own verdict. Costly facts are computed on demand."""
 
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, nullcontext, suppress
@@ -21,7 +21,7 @@ from clusckpt_spec.formats.trace import Header, TraceLine
 from clusckpt_spec.register import RuleID
 
 
-class Source(Flag):
+class TraceSource(Flag):
     """Who chose the lines of a trace."""
 
     LOG = auto()
@@ -32,7 +32,7 @@ class Source(Flag):
     """`conform` or the machine, which has judged its own evidence, or a test before 0.19.0."""
 
     @classmethod
-    def of(cls, header: Header) -> "Source":
+    def of(cls, header: Header) -> "TraceSource":
         """Return the source that a header states."""
         if is_from_system(header):
             return cls.WATCH if header.from_test else cls.SAVED
@@ -40,7 +40,7 @@ class Source(Flag):
 
 
 @dataclass(frozen=True)
-class Case:
+class TraceCase:
     """What the rows of the table look at.
 
     Attributes:
@@ -57,7 +57,7 @@ class Case:
     lines: Iterable[TraceLine]
     policy: Policy
     idle: IdleCheckpoints
-    source: Source
+    source: TraceSource
     may_be_timed: bool = True
     unseen: Reason | None = None
 
@@ -71,7 +71,7 @@ class Case:
         unseen: Reason | None = None,
     ) -> Self:
         """Return the case of a whole trace."""
-        source = Source.of(done.deciding.trace.header)
+        source = TraceSource.of(done.deciding.trace.header)
         return cls(done.judgement, lambda: done, lines, policy, idle, source, unseen=unseen)
 
     @classmethod
@@ -79,7 +79,7 @@ class Case:
         cls,
         live: LiveCheck,
         idle: IdleCheckpoints,
-        source: Source,
+        source: TraceSource,
         unseen: Reason | None = None,
     ) -> Self:
         """Return the case of the lines so far."""
@@ -109,7 +109,7 @@ class Case:
     @cached_property
     def writes(self) -> Writes | None:
         """What became of each write, if the rules allow the trace."""
-        if self.source is Source.SAVED or not self.decision.has_passed:
+        if self.source is TraceSource.SAVED or not self.decision.has_passed:
             return None
         return writes_of(self.decision, self.lines)
 

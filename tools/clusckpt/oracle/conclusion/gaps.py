@@ -9,7 +9,7 @@ from typing import Final
 
 from clusckpt.oracle.common.budget import OutOfWork
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
-from clusckpt.oracle.conclusion.case import Case
+from clusckpt.oracle.conclusion.case import TraceCase
 from clusckpt.oracle.decision import causes
 from clusckpt.oracle.decision.advice import Gaps
 from clusckpt.oracle.decision.histories import GuardSearch
@@ -60,7 +60,7 @@ _GAPS: Final = {
 """For each gap: its code, its unusual filling, and the line that would close it."""
 
 
-def unexpected_line(case: Case) -> Reason | None:
+def unexpected_line(case: TraceCase) -> Reason | None:
     """Apply if a log with times is first rejected for a status, a state, an owner or an event.
 
     Later violations may only follow from the first, so they do not count.
@@ -95,7 +95,7 @@ def _is_certain(report: Report, wrong: Violation) -> bool:
     return guard in _GUARDS_ON_DATA | _GUARDS_ON_TWO_NODES
 
 
-def unusual_run(case: Case) -> Reason | None:
+def unusual_run(case: TraceCase) -> Reason | None:
     """Apply if the ordinary run does not explain the trace, or its search has reached a limit."""
     if not case.decision.has_passed:
         return None
@@ -117,7 +117,7 @@ def unusual_run(case: Case) -> Reason | None:
     return Reason(ReasonCode.UNUSUAL_RUN, problem, Remedy.spelled(remedy))
 
 
-def unusual_filling(gap: Gap, case: Case) -> Reason | None:
+def unusual_filling(gap: Gap, case: TraceCase) -> Reason | None:
     """Apply if a log has an ordinary run but no usual one, and this gap is the reason.
 
     The last of the gaps in question is the reason unless an earlier one alone explains the log.
@@ -133,7 +133,7 @@ def unusual_filling(gap: Gap, case: Case) -> Reason | None:
     return Reason(code, problem, Remedy.everywhere(f"to decide, {advice}"))
 
 
-def _explains(gap: Gap, found: Findings, case: Case) -> bool:
+def _explains(gap: Gap, found: Findings, case: TraceCase) -> bool:
     with suppress(OutOfWork), case.budget():
         return GuardSearch(found.trace, is_ordinary=True, usual=frozenset(Gap) - {gap}).has_run
     return False

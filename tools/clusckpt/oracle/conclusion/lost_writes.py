@@ -12,7 +12,7 @@ from functools import cached_property
 from typing import Final
 
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
-from clusckpt.oracle.conclusion.case import Case
+from clusckpt.oracle.conclusion.case import TraceCase
 from clusckpt.oracle.conclusion.writes import Loss, Writes
 from clusckpt.oracle.decision import Decision
 from clusckpt_model.logs.cluster import FAILED, PENDING_SECONDS
@@ -29,7 +29,7 @@ _FAILURES: Final = (
 )
 
 
-def lost_before_stop(case: Case) -> Reason | None:
+def lost_before_stop(case: TraceCase) -> Reason | None:
     """Apply if, in the order of the times, a write before an orderly stop is lost."""
     loss = loss_at_face_value(case.decision)
     if loss is None or (stop := loss.change.run.last) is None:

@@ -9,7 +9,7 @@ from msgspec import structs
 
 from clusckpt.messages import counted, quoted
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
-from clusckpt.oracle.conclusion.case import Case
+from clusckpt.oracle.conclusion.case import TraceCase
 from clusckpt.oracle.conclusion.writes import Omission
 from clusckpt.oracle.decision import BudgetedLines, decide
 from clusckpt.oracle.preparation import without_refused_writes
@@ -19,7 +19,7 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
-def omitted_value(case: Case) -> Reason | None:
+def omitted_value(case: TraceCase) -> Reason | None:
     """Apply if every read leaves out a value which had to survive.
 
     The oracle decides whether it had to: the trace is checked again as if each omitted value had
@@ -44,7 +44,7 @@ def omitted_value(case: Case) -> Reason | None:
     name = getattr(first.write.event, "name", "")
     key = getattr(first.write.event, "key", "")
     is_key = isinstance(first.write.event, events.RegCreateKeyEx)
-    what = f"the key {key}" if is_key else f"{quoted(name)} in {key}"
+    what = f"the key {quoted(key)}" if is_key else f"{quoted(name)} in {quoted(key)}"
     more = f", and {counted(len(omissions) - 1, 'other value')}" if omissions[1:] else ""
     problem = (
         f"line {first.read.number} leaves out {what}, which line "

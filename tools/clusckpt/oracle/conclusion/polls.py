@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from clusckpt.messages import escaped
 from clusckpt.oracle.common import is_from_system
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
-from clusckpt.oracle.conclusion.case import Case
+from clusckpt.oracle.conclusion.case import TraceCase
 from clusckpt.oracle.coverage import has_existed
 from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt.oracle.verdict import Violation
@@ -29,7 +29,7 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 
-def between_polls(case: Case) -> Reason | None:
+def between_polls(case: TraceCase) -> Reason | None:
     """Apply if polls are all that a log has for each of its violations."""
     if case.policy.strict or not case.may_be_timed:
         return None

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from clusckpt.oracle.common.reasons import Reason, Remedy
 from clusckpt.oracle.common.reasons import ReasonCode as Code
-from clusckpt.oracle.conclusion.case import Case, Source
+from clusckpt.oracle.conclusion.case import TraceCase, TraceSource
 from clusckpt.oracle.conclusion.gaps import unexpected_line, unusual_filling, unusual_run
 from clusckpt.oracle.conclusion.lost_writes import lost_before_stop
 from clusckpt.oracle.conclusion.omitted_values import omitted_value
@@ -31,22 +31,22 @@ class Row(NamedTuple):
 
     code: Code
     verdicts: frozenset[JudgementKind]
-    sources: Source
-    find: Callable[[Case], Reason | None]
+    sources: TraceSource
+    find: Callable[[TraceCase], Reason | None]
 
 
-def _unseen(code: Code, case: Case) -> Reason | None:
+def _unseen(code: Code, case: TraceCase) -> Reason | None:
     """Apply if the route knows that the lines lack an event."""
     return case.unseen if case.unseen and case.unseen.code is code else None
 
 
-def _search_gave_up(code: Code, case: Case) -> Reason | None:
+def _search_gave_up(code: Code, case: TraceCase) -> Reason | None:
     """Apply if the rules' own verdict is undecided for this reason."""
     reason = case.judgement.deciding_report.reason
     return reason if reason and reason.code is code else None
 
 
-def _idle_alternative(case: Case) -> Reason | None:
+def _idle_alternative(case: TraceCase) -> Reason | None:
     """Apply if the verdict may rest on the restore of an alternative where it stays offline."""
     judgement = case.judgement
     reports = (judgement.reports[name] for name in judgement.deciding)
@@ -59,10 +59,10 @@ _VIOLATION: Final = frozenset({JudgementKind.VIOLATES})
 _UNDECIDED: Final = frozenset({JudgementKind.UNDECIDED})
 _ANY: Final = frozenset(JudgementKind)
 
-_RECORDED: Final = Source.LOG | Source.SAW
-_TEST: Final = Source.SAW | Source.WATCH
-_JUDGED: Final = _RECORDED | Source.WATCH
-_ALL: Final = _JUDGED | Source.SAVED
+_RECORDED: Final = TraceSource.LOG | TraceSource.SAW
+_TEST: Final = TraceSource.SAW | TraceSource.WATCH
+_JUDGED: Final = _RECORDED | TraceSource.WATCH
+_ALL: Final = _JUDGED | TraceSource.SAVED
 
 
 def _limit(code: Code) -> Row:
@@ -71,9 +71,9 @@ def _limit(code: Code) -> Row:
 
 TABLE: Final = (
     # The lines are not what happened.
-    Row(Code.MISSED_CALL, _ANY, Source.WATCH, partial(_unseen, Code.MISSED_CALL)),
+    Row(Code.MISSED_CALL, _ANY, TraceSource.WATCH, partial(_unseen, Code.MISSED_CALL)),
     Row(Code.CUT_LINE, _VIOLATION, _ALL, partial(_unseen, Code.CUT_LINE)),
-    # The search has no answer.
+    # The search has no answer. These rows only pass on the reason that it gives.
     _limit(Code.MISSING_EVENTS),
     _limit(Code.WORK_BUDGET),
     _limit(Code.TOO_MANY_STATES),
@@ -82,7 +82,7 @@ TABLE: Final = (
     # The answer depends on something that no line shows.
     Row(Code.IDLE_ALTERNATIVE, _ANY, _JUDGED, _idle_alternative),
     Row(Code.BETWEEN_POLLS, _VIOLATION, _RECORDED, between_polls),
-    Row(Code.UNEXPECTED_LINE, _VIOLATION, Source.LOG, unexpected_line),
+    Row(Code.UNEXPECTED_LINE, _VIOLATION, TraceSource.LOG, unexpected_line),
     Row(Code.UNUSUAL_RUN, _PASS, _RECORDED, unusual_run),
     Row(Code.STOP_OR_DEATH, _PASS, _RECORDED, partial(unusual_filling, Gap.STOP_OR_DEATH)),
     Row(Code.SLOW_STOP, _PASS, _RECORDED, partial(unusual_filling, Gap.LENGTH_OF_STOP)),
@@ -93,9 +93,10 @@ TABLE: Final = (
     Row(Code.OUTSIDE_CHECKPOINTS, _PASS, _JUDGED, outside_checkpoints),
     Row(Code.ONLY_LOSSES, _PASS, _JUDGED, only_losses),
     Row(Code.NOTHING_READ, _PASS, _TEST, nothing_read),
-    Row(Code.NOTHING_TESTED, _PASS, Source.LOG, nothing_tested),
+    Row(Code.NOTHING_TESTED, _PASS, TraceSource.LOG, nothing_tested),
 )
 
+_WRONG_LINES: Final = frozenset({Code.MISSED_CALL, Code.CUT_LINE})
 _SHOWS_NOTHING: Final = frozenset(
     {Code.OUTSIDE_CHECKPOINTS, Code.ONLY_LOSSES, Code.NOTHING_READ, Code.NOTHING_TESTED}
 )
@@ -112,7 +113,7 @@ class Conclusion:
     would have had, if the user had not allowed a trace that shows nothing.
     """
 
-    case: Case
+    case: TraceCase
     judgement: Judgement
     reason: Reason | None = None
     untested: Reason | None = None
@@ -123,7 +124,7 @@ class Conclusion:
         return self.reason is not None and self.reason.code in _SHOWS_NOTHING
 
 
-def conclude(case: Case) -> Conclusion:
+def conclude(case: TraceCase) -> Conclusion:
     """Return the verdict on a trace."""
     allowed = case.judgement
     rows = (row for row in TABLE if allowed.kind in row.verdicts and case.source in row.sources)
@@ -134,7 +135,7 @@ def conclude(case: Case) -> Conclusion:
         if case.policy.allows_untested:
             return Conclusion(case, allowed, untested=reason)
         reason = reason.or_else(_IF_INTENDED)
-    if reason is case.unseen:  # What the rules say of these lines is of no use to a report.
+    if reason.code in _WRONG_LINES:  # What the rules say of them is of no use to a report.
         return Conclusion(case, allowed.withheld(reason), reason)
     if allowed.kind is JudgementKind.UNDECIDED:
         return Conclusion(case, allowed, reason)

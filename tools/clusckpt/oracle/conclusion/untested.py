@@ -9,7 +9,7 @@ from typing import Final
 
 from clusckpt.messages import listed
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
-from clusckpt.oracle.conclusion.case import Case, Source
+from clusckpt.oracle.conclusion.case import TraceCase, TraceSource
 from clusckpt.oracle.conclusion.writes import Loss, Writes
 from clusckpt.oracle.coverage import REFUTABLE_BY, STATUS
 from clusckpt.oracle.coverage.refutable import SEVEN_RULES
@@ -20,7 +20,7 @@ _ABOUT_CHECKPOINTS: Final = frozenset(
     {rule for rule, results in REFUTABLE_BY.items() if _DATA.intersection(results)}
     | {RuleID.NOT_PASSED_TO_DLL}
 )
-_ABOUT_DATA: Final = frozenset(
+_NEED_A_READ: Final = frozenset(
     rule for rule in _ABOUT_CHECKPOINTS if {STATUS, "states"}.isdisjoint(REFUTABLE_BY[rule])
 )
 """The rules that only a read can test. A status says nothing about a write."""
@@ -29,10 +29,10 @@ _OTHER_THAN_RESTORE: Final = SEVEN_RULES - {RuleID.RESTORE_BEFORE_ONLINE}
 """Every move of a key with a value tests rule 3, whatever the test is about."""
 
 
-def _is_meant_otherwise(case: Case) -> bool:
+def _is_meant_otherwise(case: TraceCase) -> bool:
     """Return whether a test writes nothing, writes to a removed checkpoint, or tests a rule."""
     writes = case.writes
-    if case.source is Source.LOG or writes is None:
+    if case.source is TraceSource.LOG or writes is None:
         return False
     only_operates = writes.has_operation and writes.first_write is None
     if writes.has_result and (only_operates or writes.has_write_after_removal):
@@ -40,7 +40,7 @@ def _is_meant_otherwise(case: Case) -> bool:
     return _has_tested(case, _OTHER_THAN_RESTORE)
 
 
-def outside_checkpoints(case: Case) -> Reason | None:
+def outside_checkpoints(case: TraceCase) -> Reason | None:
     """Apply if no checkpoint covers any written key."""
     if not (case.writes and (keys := case.writes.keys_if_all_outside)):
         return None
@@ -57,7 +57,7 @@ def outside_checkpoints(case: Case) -> Reason | None:
     return Reason(ReasonCode.OUTSIDE_CHECKPOINTS, problem, remedy)
 
 
-def only_losses(case: Case) -> Reason | None:
+def only_losses(case: TraceCase) -> Reason | None:
     """Apply if a read shows a lost write, and none shows a write that survived."""
     if not case.writes or case.writes.has_survivor:
         return None
@@ -76,7 +76,7 @@ def only_losses(case: Case) -> Reason | None:
     return Reason(ReasonCode.ONLY_LOSSES, problem, Remedy(recorded, recorded, watched))
 
 
-def _loss_by_the_times(case: Case) -> Loss | None:
+def _loss_by_the_times(case: TraceCase) -> Loss | None:
     """Return a loss that the accepted run hides, because `skew` let a write follow the stop."""
     header = case.decision.deciding.trace.header
     if not header.skew:
@@ -84,12 +84,14 @@ def _loss_by_the_times(case: Case) -> Loss | None:
     return Writes(header).follow_all(sorted(case.lines, key=lambda line: line.at or 0)).first_loss
 
 
-def nothing_read(case: Case) -> Reason | None:
+def nothing_read(case: TraceCase) -> Reason | None:
     """Apply if a test reads no data after its first write, and tests no rule either."""
     if not case.writes or case.writes.has_read:
         return None
     write = case.writes.first_write
-    if _is_meant_otherwise(case) or _has_tested(case, _ABOUT_DATA if write else _ABOUT_CHECKPOINTS):
+    if _is_meant_otherwise(case) or _has_tested(
+        case, _NEED_A_READ if write else _ABOUT_CHECKPOINTS
+    ):
         return None
 
     def remedy(spelling: Spelling) -> str:
@@ -103,7 +105,7 @@ def nothing_read(case: Case) -> Reason | None:
     return Reason(ReasonCode.NOTHING_READ, problem, Remedy.spelled(remedy))
 
 
-def nothing_tested(case: Case) -> Reason | None:
+def nothing_tested(case: TraceCase) -> Reason | None:
     """Apply if a log tests none of the seven rules, and shows no written value in another place."""
     if not case.writes or case.writes.transfers.is_shown or _has_tested(case, SEVEN_RULES):
         return None
@@ -120,5 +122,5 @@ def nothing_tested(case: Case) -> Reason | None:
     return Reason(ReasonCode.NOTHING_TESTED, problem, remedy)
 
 
-def _has_tested(case: Case, rules: Iterable[RuleID]) -> bool:
+def _has_tested(case: TraceCase, rules: Iterable[RuleID]) -> bool:
     return not case.tested.isdisjoint(rules)

@@ -1,4 +1,4 @@
-"""Stage 5: choose which followers to run, and combine their reports to one verdict.
+"""Stage 5: choose which followers to run, and combine their reports to the rules' own verdict.
 
 Start with `decide` in `whole_trace`. It takes the `passes`: the ordinary run, and if that fails
 the full search. If both reject the trace, it tries the `open_choices`. If only the full search

@@ -77,11 +77,12 @@ class Judgement:
         return replace(self, reports=reports, open_choices=(), undoubted=self)
 
     def withheld(self, reason: Reason) -> "Judgement":
-        """Return this judgement as undecided, with nothing left of what the rules have found."""
-        reports = {
-            name: report.undecided(reason) if report.reason is reason else report
-            for name, report in self.doubted(reason).reports.items()
-        }
+        """Return this judgement as undecided. A report keeps its violation only as a detail."""
+        reports = dict(self.doubted(reason).reports)
+        for name, report in reports.items():
+            if report.reason and (wrong := report.violation):
+                detail = f"otherwise line {wrong.line} violates {wrong.rule} ({wrong.comparison})"
+                reports[name] = report.undecided(reason.with_detail(detail))
         return Judgement(reports, self.deciding)
 
     @property

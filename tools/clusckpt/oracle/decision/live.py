@@ -187,7 +187,7 @@ class LiveCheck:
 
     @property
     def judgement(self) -> Judgement:
-        """The verdict on the lines so far."""
+        """The rules' own verdict on the lines so far."""
         found = self.judgement_of_followers
         policy = self.policy
         # The followers know neither the whole of the ordinary run nor the times of lines.

@@ -1,4 +1,4 @@
-"""Decide the verdict on one trace: by the ordinary run if it can, and else by the full search."""
+"""Decide whether the rules allow a trace: by the ordinary run, or else by the full search."""
 
 from collections.abc import Container, Iterable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
@@ -86,7 +86,7 @@ class BudgetedLines:
 
 
 def decide(header: Header, lines: BudgetedLines, policy: Policy) -> Decision:
-    """Return the verdict."""
+    """Return the rules' own verdict. `conclusion.conclude` can still make it undecided."""
     header = policy.header(header)
     search = _Decider(header, lines, policy)
     done = search.with_errors() if policy.allows_outside_causes else search.with_failures(lines)

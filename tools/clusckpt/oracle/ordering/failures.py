@@ -22,7 +22,7 @@ class Failure(NamedTuple):
     guards: frozenset[str]
 
 
-class Reason:
+class FailureReason:
     """A failure that is being established, with the moves and facts that are still to examine."""
 
     def __init__(self, state: State, first: int) -> None:

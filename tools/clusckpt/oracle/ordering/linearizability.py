@@ -44,7 +44,7 @@ from operator import attrgetter, invert
 from typing import Final, NamedTuple
 
 from clusckpt.oracle.common.budget import OutOfWork, spend
-from clusckpt.oracle.ordering.failures import Failure, Move, Reason
+from clusckpt.oracle.ordering.failures import Failure, FailureReason, Move
 from clusckpt.oracle.ordering.reasons import (
     Writers,
     facts_before,
@@ -325,12 +325,12 @@ class _Search:
         The first reason has the guards of every step on the way to a failure. With those failures
         in the cache, a second attempt often needs far fewer facts, and so fits more states.
         """
-        reason = Reason(state, first)
+        reason = FailureReason(state, first)
         if tried_first:
             reason.tried.add(id(tried_first[1]))
             self._restate(reason, tried_first, (yield tried_first))
         if (yield from self._complete(reason)):
-            second = Reason(state, first)
+            second = FailureReason(state, first)
             second.relevant = reason.relevant
             yield from self._complete(second)
             reason = min(
@@ -366,7 +366,7 @@ class _Search:
             self._earliest[id(indexes)] = [*accumulate(begins, min)][::-1]
         return self._earliest[id(indexes)]
 
-    def _complete(self, reason: Reason) -> Generator[Move, Failure | None, bool]:
+    def _complete(self, reason: FailureReason) -> Generator[Move, Failure | None, bool]:
         """Extend a reason until it covers every move that could invalidate it.
 
         Each such move is known to fail, must wait for another line, has a guard that fails, or else
@@ -406,7 +406,7 @@ class _Search:
                 self._restate(reason, move, (yield move))
         return has_searched
 
-    def _cached_after(self, reason: Reason, move: Move) -> Failure | None:
+    def _cached_after(self, reason: FailureReason, move: Move) -> Failure | None:
         """Return a recorded failure that fits the state after a move, if there is one."""
         (index, action) = move
         is_taken = self._is_taken
@@ -421,7 +421,7 @@ class _Search:
             is_taken[index] = False
         return failure
 
-    def _next_move(self, reason: Reason) -> Move | None:
+    def _next_move(self, reason: FailureReason) -> Move | None:
         """Return the next move that could falsify one of the reason's facts, or None.
 
         Lines other than writes and hidden steps come first, then writes, and inferred steps last.
@@ -439,7 +439,7 @@ class _Search:
                 return reason.inferred.popleft() if reason.inferred else None
         return reason.moves.popleft()
 
-    def _hidden_moves(self, numbers: Sequence[int], reason: Reason) -> Iterator[Move]:
+    def _hidden_moves(self, numbers: Sequence[int], reason: FailureReason) -> Iterator[Move]:
         """Yield some hidden steps as moves, except for late effects that cannot happen now.
 
         A *late effect* is that of a call that never returned. It cannot happen if the call has not
@@ -458,7 +458,7 @@ class _Search:
             ):
                 yield None, action
 
-    def _consider_lines(self, reason: Reason, fact: Test, writers: Writers) -> None:
+    def _consider_lines(self, reason: FailureReason, fact: Test, writers: Writers) -> None:
         """Account for each line that could falsify a fact.
 
         If the line was taken, the reason records that. If it must follow the first line, it cannot
@@ -492,7 +492,7 @@ class _Search:
         head = next(other for other in later if not self._is_taken[other])
         return head if precedes(self._moments[head], moment) else None
 
-    def _keep(self, reason: Reason, index: int) -> None:
+    def _keep(self, reason: FailureReason, index: int) -> None:
         """Add "this line remains" to a reason, and queue its moves, which then must fail too."""
         if index not in reason.remaining and not precedes(
             self._moments[reason.first], self._moments[index]
@@ -500,7 +500,7 @@ class _Search:
             reason.remaining.add(index)
             reason.moves += ((index, action) for action in self._ways[index])
 
-    def _failed_guard(self, reason: Reason, move: Move) -> tuple[str, list[Test] | None]:
+    def _failed_guard(self, reason: FailureReason, move: Move) -> tuple[str, list[Test] | None]:
         """Return a guard that makes an action impossible, with the facts that make it fail.
 
         Any choice is correct. Facts that no hidden step can change give the shortest proofs.
@@ -529,7 +529,7 @@ class _Search:
         return best
 
     def _chosen_facts(
-        self, reason: Reason, options: list[list[Test]], *, is_read: bool
+        self, reason: FailureReason, options: list[list[Test]], *, is_read: bool
     ) -> list[Test]:
         """Choose one fact that refutes each option of a guard.
 
@@ -544,7 +544,7 @@ class _Search:
         self._uses.update(facts if is_read else ())
         return facts
 
-    def _restate(self, reason: Reason, move: Move, failure: Failure | None) -> None:
+    def _restate(self, reason: FailureReason, move: Move, failure: Failure | None) -> None:
         """Add the reason for a failure after a move, in terms of the state before it."""
         assert failure  # noqa: S101 - only the start of a generator receives None
         (index, action) = move

@@ -2,7 +2,7 @@
 
 The union gives a finding its fingerprint. Its severity is the worst in any version. The part that
 the real cluster has gets the repair of that cluster, and the rest is repaired in the design. The
-formats only print the result, in the words of `difference_text`.
+formats only print the result, in the words of `report.difference_text`.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
