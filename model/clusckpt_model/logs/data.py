@@ -36,6 +36,7 @@ from clusckpt_model.logs.cluster import (
     status_of,
 )
 from clusckpt_model.logs.evidence import logged_ends, may_be_starting, reaches_own_line
+from clusckpt_model.logs.gaps import is_after_write
 from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.logs.unexplained import Unexplained
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
@@ -210,6 +211,7 @@ class Accesses:
             excuses = self._excuses(moment, change.checkpoints, deadline)
             change = self._change(node, path, type(event), excuses)
             sign.includes(self._not_from_old_lifetime(node, path, excuses))
+            sign.includes(self._before_late_failures(moment, change.checkpoints))
         for checkpoint in change.checkpoints:
             start = self._next_start(checkpoint.resource, moment, node)
             alive, alone, early = self._author(checkpoint, node, path, start)
@@ -247,6 +249,13 @@ class Accesses:
         if status is None or status == Status.ERROR_SUCCESS:
             return [effect], returns, None
         return [Action().includes(sign), *([effect] if status == UNKNOWN else [])], returns, None
+
+    def _before_late_failures(self, write: Moment, checkpoints: list[Checkpoint]) -> Action:
+        action = Action()
+        for group in dict.fromkeys(checkpoint.resource.group for checkpoint in checkpoints):
+            signs = self._unexplained.next_signs(write, group)
+            action.includes(is_after_write(self._log, write, group, signs))
+        return action
 
     def _excuses(self, write: Moment, checkpoints: list[Checkpoint], deadline: float) -> _Excuses:
         without_run = set[Resource]()

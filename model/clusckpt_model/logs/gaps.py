@@ -19,7 +19,7 @@ deadline:
     Example: `1 Started A N1`, `2 Stopped A N1`, `90 set N1 5`, `99 Started A N1 5`
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from clusckpt_model.logs.actions import Action
@@ -94,6 +94,19 @@ def has_died_late(log: Log, moment: Moment) -> Action:
             else:
                 action.needs("late death", member.unlogged_death_node.is_unset, is_recent)
     return action
+
+
+def is_after_write(log: Log, write: Moment, group: Group, signs: Iterable[Moment]) -> Action:
+    """Forbid a failure or a failover before a write, if the polls show it only much later.
+
+    Otherwise `2 poll G N1`, `3 set N1 5`, `3600 poll G N2` could make an offline change of the 5.
+    `signs` has the next poll that can show each kind of inferred step.
+    """
+    if Gap.TIME_OF_DEATH not in log.usual or group.is_logging:
+        return Action()
+    is_shown_soon = any(earliest_failure(log, sign, group) <= write.end for sign in signs)
+    marks = group.unpolled_change, *(member.unpolled_change for member in group.members)
+    return Action().needs("late death", [mark.is_unset for mark in marks], is_shown_soon)
 
 
 def _groups_of(log: Log, moment: Moment) -> Iterator[Group]:

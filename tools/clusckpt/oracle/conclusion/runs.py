@@ -42,6 +42,11 @@ class Run:
     last: TraceLine | None = None
     ending: Ending | None = None
 
+    def may_be_starting(self, line: TraceLine) -> bool:
+        """Return whether a line begins before the request that starts this run has returned."""
+        end = None if self.has_started_line else self.first.done
+        return end is not None and line.at is not None and line.at < end
+
 
 @dataclass(eq=False, slots=True)
 class Resource:

@@ -341,9 +341,10 @@ class Writes:
     ) -> None:
         run = resource.run
         is_owner = node in self._runs.owners(resource)
+        is_early = run is not None and (run.is_pending or run.may_be_starting(line))
         if run is None or run.is_inferred or not is_owner or line.returned == UNKNOWN:
             # During a move, the resource may still be running on the node of its last write.
-            value.is_disturbed |= is_owner or bool(run and run.is_pending)
+            value.is_disturbed |= is_owner or is_early
             if is_owner and resource.latest is None and not self._first_data(resource):
                 self.has_write_in_first_copy = True
             return
@@ -353,7 +354,7 @@ class Writes:
         if value.is_disturbed or (not self._is_timed and len(value.changes) > 1):
             del value.changes[0 if value.is_disturbed else 1 :]
         value.is_disturbed = False
-        value.changes.append(Change(line, new, run, run.is_pending))
+        value.changes.append(Change(line, new, run, is_early))
         data = self._data[resource.name]
         data.recent[value] = None
         data.due.pop(value, None)
@@ -487,7 +488,8 @@ class Writes:
             self.first_loss = self.first_loss or loss
             # A timed log may hide the move with which another instance overwrites the value.
             is_shared = sum(own.should_run for own in self._resources_covering(value.path)) > 1
-            if self._is_timed and run.is_restored and not is_shared:
+            is_restored = run.is_restored and not run.may_be_starting(line)
+            if self._is_timed and is_restored and not is_shared:
                 sure = (Loss(own, line) for own in changes[kept:] if not own.may_be_early)
                 self.losses += (loss, *islice(sure, 1))
         if changes[-1].run is not run and (is_latest or run.is_restored):
