@@ -24,7 +24,9 @@ LIST = {
 def checked(log, *, strict=True, check=clusckpt.check, **options):
     if isinstance(log, str):
         log = tiny_log(*log.split(", "))
-    (trace,) = check(log, strict=strict, other_readings=False, **options).traces
+    (trace,) = check(
+        log, strict=strict, other_readings=False, allow_untested=True, **options
+    ).traces
     assert not trace.errors
     return trace
 

@@ -91,7 +91,7 @@ def test_no_loss_is_reported_if_the_accepted_run_has_none(name):
     "path", [DATA / "skew-two-lines.jsonl", DATA.parent / "ordinary" / "skew-order-unnamed.jsonl"]
 )
 def test_an_order_within_the_skew_needs_no_assumption(path):
-    report = _report(path, strict=True)
+    report = _report(path, strict=True, allow_untested=True)
 
     assert (report.verdict, report.assumptions) == ("conforms", ())
     assert report.order

@@ -183,7 +183,8 @@ def test_cut_write_explains_one_new_value_but_not_two(step):
         verdicts = []
         for n2 in (KEPT, started(9, "N2", Port=345), started(9, "N2", Port=345, New=1)):
             trace = read_logs([Log(*saved(HEADER + RUNNING + last[:size] + n2))])
-            verdicts.append(cut_lines.decide_with_cuts(trace, options)[1].judgement.kind.value)
+            _, done, reason = cut_lines.decide_with_cuts(trace, options)
+            verdicts.append("undecided" if reason else done.judgement.kind.value)
         explained = "conforms" if "345," in last[:size] else "undecided"
 
         assert verdicts == ["conforms", explained, "violates"], last[:size]

@@ -28,7 +28,8 @@ KEY = "Software\\Acme"
 VERDICTS = {0: "conforms", 1: "violates", 3: "undecided"}
 
 ASSUMED = "unless the cluster was slow"
-IMPROBABLE = "the first sign of a failure"
+UNDATED = "died or failed well before the first line that shows that"
+UNTESTED = "none of Microsoft's seven rules is tested"
 BETWEEN_POLLS = "between two polls"
 IDLE = "of the alternative"
 IDLE_LOGS = "idle-a.bad", "idle-failback.bad", "idle-a.ok", "idle-first-copy.ok"
@@ -39,10 +40,11 @@ UNDECIDED = {
     "broken/2-offline-change": ASSUMED,
     "broken/3-restore": ASSUMED,
     "broken/6-shared-key": ASSUMED,
-    "inferred-a.bad": IMPROBABLE,
-    "dead-sync": IMPROBABLE,
-    "untested-a.bad": "no line writes or reads any data",
-    "untested-b.bad": "no line reads any data after the write of line 3",
+    "inferred-a.bad": UNDATED,
+    "dead-sync": UNDATED,
+    "untested-a.bad": UNTESTED,
+    "untested-b.bad": UNTESTED,
+    "omitted-offline.ok": UNTESTED,
     "untested-d.bad": "every write is outside the checkpoints",
     "transition-a.bad": "no read shows a write that survived a start",
     "omitted-a.bad": 'leaves out "Host"',
@@ -144,7 +146,7 @@ def test_a_write_that_a_concurrent_one_replaces_is_not_lost():
     slow |= {"at": 2, "done": 9, "observed": {"registry": {"N1": {KEY: {"X": 3}}}}}
     log = tiny_log("1 online A 0", slow, "3-4 set N1 3")
 
-    assert clusckpt.check(log, other_readings=False).status == 0
+    assert clusckpt.check(log, other_readings=False).traces[0].reason == "nothing-tested"
 
 
 def test_a_read_may_leave_out_a_deleted_subkey_that_was_written_just_before_a_crash():
@@ -222,19 +224,19 @@ def test_the_states_of_a_slow_start_turn_an_assumption_into_a_pass():
     assert verdict_after("assume-slow-start.ok", advice, changes) == "conforms"
 
 
-def test_a_poll_after_the_capture_delay_decides_an_improbable_failure():
+def test_a_poll_after_the_capture_delay_decides_an_undated_failure():
     poll = {"call": "Observe", **at(600), **observed(states={"App": "Online"}, owners={"G": "N1"})}
-    advice = "poll its state and owner"
+    advice = "a read of the key on that node"
 
     assert verdict_after("inferred-a.bad", advice, {4.5: poll}, strict=True) == "violates"
 
 
 @pytest.mark.parametrize(("second", "status"), [(70, 0), (110, 3)])
 def test_a_short_pending_timeout_also_shortens_the_time_to_notice_a_failure(second, status):
-    """The write at second 30 may be lost until second 30 + 30 + 10 + 10."""
+    """The group is only polled, so the write at 30 may be lost until 30 + 30 + 10 + 10."""
     log = tiny_log(
-        *("1 Started A N1 1", "2 set N1 5", "10 Stopped A N1", "20 Started A N2 5"),
-        *("30 set N2 6", f"{second} Started A N1 5"),
+        *("1 online A 0", "2 set N1 5", "10 move G N2 0", "20 read N2 5", "30 set N2 6"),
+        *(f"{second} poll A Online N1", f"{second + 1} read N1 5"),
     )
     header = structs.replace(log.header, capture_delay=30, pending_timeout=10)
 
@@ -248,7 +250,10 @@ def test_the_time_of_a_failure_decides_whether_it_explains_a_loss(second, verdic
     later = write("N2", 3, **at(3700)), move("N1", **at(3800)), read("N1", 3, **at(3900))
     changes = {4.5: failure, **dict(enumerate(later, 7))}
 
-    assert verdict_after("inferred-a.bad", "(FailClusterResource)", changes, strict=True) == verdict
+    assert (
+        verdict_after("inferred-a.bad", "log Died or FailClusterResource", changes, strict=True)
+        == verdict
+    )
 
 
 @KEPT_OR_LOST
@@ -264,7 +269,7 @@ def test_a_write_a_move_and_a_read_decide_an_empty_log(is_kept, verdict):
 def test_a_read_decides_a_log_without_one(is_kept, verdict):
     changes = {6: read("N2", 2 if is_kept else 1, **at(13))}
 
-    assert verdict_after("untested-b.bad", "record a read of the key", changes) == verdict
+    assert verdict_after("untested-b.bad", "then a read of the key", changes) == verdict
 
 
 @KEPT_OR_LOST

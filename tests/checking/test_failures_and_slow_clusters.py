@@ -24,7 +24,9 @@ LIMITS = {
 
 
 def checked(trace, check=clusckpt.check, **options):
-    report = check(trace, **{"strict": True, "other_readings": False} | options)
+    report = check(
+        trace, **{"strict": True, "other_readings": False, "allow_untested": True} | options
+    )
     assert not report.unreadable
     return report.traces[0]
 
@@ -48,7 +50,7 @@ def test_stored_log(path):
         assert not default.assumptions
     else:
         assert strict.verdict == "violates"
-        assert default.verdict == "violates" or default.assumptions
+        assert default.verdict == "violates" or default.reason in {"unusual-run", "unexpected-line"}
 
 
 def test_a_killed_application_on_pacemaker_conforms():
@@ -74,7 +76,9 @@ def test_a_violation_names_the_length_that_it_rests_on(name, length, tmp_path):
     assert_facts(*time_out_advice(trace), length, "not a rule of Windows")
     assert_facts(*time_out_advice(short), "90 seconds")
     assert time_out_advice(checked(path, strict=False))
-    assert checked(changed(path, tmp_path, pending_timeout=600)).verdict == "conforms"
+    longer = checked(changed(path, tmp_path, pending_timeout=600))
+    assert longer.reason == ("slow-stop" if name == "write-in-slow-shutdown" else None)
+    assert longer.verdict != "violates"
 
 
 @pytest.mark.parametrize("name", ["failed-edit", "1024-day-before", "open-move-offline-edit"])

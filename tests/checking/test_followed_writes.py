@@ -16,6 +16,11 @@ def check(text, *more, **header):
     return clusckpt.check(tiny_log(*text.split(", "), *more, **header), other_readings=False)
 
 
+def assert_no_doubt(report):
+    """The log may be too short to test a rule, but shows no loss and no write outside."""
+    assert report.status == 0 or report.traces[0].reason == "nothing-tested"
+
+
 def assert_undecided(report, *facts):
     assert report.status == 3
     assert_facts(unwrapped(str(report)), *facts)
@@ -49,7 +54,7 @@ READS = {
 
 @pytest.mark.parametrize("name", READS)
 def test_a_log_passes_only_if_its_read_shows_the_write(name):
-    assert check(READS[name].format(5)).status == 0
+    assert_no_doubt(check(READS[name].format(5)))
     assert_undecided(check(READS[name].format(1)), "was lost", ONLY_A_LOSS)
 
 
@@ -63,7 +68,7 @@ def test_a_log_passes_only_if_its_read_shows_the_write(name):
 )
 def test_an_old_write_is_dated_by_a_read_that_precedes_the_start(log):
     assert check(log.format(5)).status == 0
-    assert_undecided(check(log.format(1)), "line 3 was lost", "59 minutes old at line 4")
+    assert_undecided(check(log.format(1)), "line 4 shows", "undated-death")
 
 
 def test_a_write_during_a_start_does_not_excuse_the_loss_of_a_later_one():
@@ -74,7 +79,7 @@ def test_a_write_during_a_start_does_not_excuse_the_loss_of_a_later_one():
     )
 
     assert check(log.format(6)).status == 0
-    assert_undecided(check(log.format(3)), "line 8 was lost", "the first sign of a failure")
+    assert_undecided(check(log.format(3)), "line 10 shows", "undated-death")
 
 
 def test_a_value_from_before_the_checkpoint_is_no_survivor_of_a_later_write():
@@ -96,8 +101,8 @@ def test_a_value_from_before_the_checkpoint_is_no_survivor_of_a_later_write():
     ids=["move", "restart"],
 )
 def test_a_loss_that_only_skew_allows_is_no_pass(log):
-    assert check(log.format(5), skew=0.5).status == 0
-    assert_undecided(check(log.format(1), skew=0.5), "line 3 was lost", ONLY_A_LOSS)
+    assert_no_doubt(check(log.format(5), skew=0.5))
+    assert_undecided(check(log.format(1), skew=0.5), "line 3 was lost", "lost-before-stop")
 
 
 @pytest.mark.parametrize("pending", ["2 online B 0, 3 move H N1", "2 move H N1 0, 3 online B"])
@@ -105,7 +110,7 @@ def test_a_loss_that_only_skew_allows_is_no_pass(log):
 def test_the_pending_start_of_another_instance_may_overwrite_a_write(pending, value):
     log = f"1 online A 0, {pending}, 4 set N1 5, 9 poll H N1, 10 poll B Online, 11 read N1 {value}"
 
-    assert check(log).status == 0
+    assert_no_doubt(check(log))
 
 
 # Writes outside the checkpoints
@@ -114,7 +119,7 @@ def test_the_pending_start_of_another_instance_may_overwrite_a_write(pending, va
 def test_a_checkpoint_that_was_removed_before_a_write_does_not_cover_it():
     log = "2 online A 0, 3 set N1 5, 9 read N1 5"
 
-    assert check(log).status == 0
+    assert_no_doubt(check(log))
     assert_undecided(check(f"1 remove A, {log}"), ALL_OUTSIDE, "initial checkpoints")
 
 
@@ -151,7 +156,7 @@ def test_a_whole_tree_without_its_key_gets_advice_that_decides_it():
 
 
 def test_a_read_that_lists_no_key_reads_no_data():
-    log = "1 online A 0, 2 set N1 5"
+    log = "1 online A 0, 2 set N1 5, 3 move G N2 0"
 
-    assert check(log, read(3, "N1", {KEY: {"X": 5}})).status == 0
-    assert_undecided(check(log, read(3, "N1", {})), "no line reads any data")
+    assert check(log, read(4, "N2", {KEY: {"X": 5}})).status == 0
+    assert_undecided(check(log, read(4, "N2", {})), "omitted-value")

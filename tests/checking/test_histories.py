@@ -136,12 +136,14 @@ def test_library_and_plugin_give_the_same_verdict(name):
 
     assert clusckpt.replay(trace.header, trace.lines, rules).kind == EXPECTED[name]
     assert (oracle.judgement.kind, oracle.assumptions) == (EXPECTED[name], ())
-    assert parse_trace(oracle.text(), name) == trace
+    assert parse_trace(oracle.text(), name).lines == trace.lines
 
 
 def test_replay_of_an_iterator_finds_a_later_notation():
     trace = trace_of(ONLINE, write(2, returned="unknown"), observe("N1", 1))
-    report = clusckpt.replay(trace.header, iter(trace.lines), clusckpt.WINDOWS_OBSERVED_RULES)
+    report = clusckpt.replay(
+        trace.header, iter(trace.lines), clusckpt.WINDOWS_OBSERVED_RULES, allow_untested=True
+    )
 
     assert (report.kind, report.explained) == ("conforms", 3)
 
@@ -163,7 +165,7 @@ def test_report_on_a_time_out_points_to_the_unknown_outcome():
     assert_facts(
         advice, "line 3", "timed out", "may still have taken effect", '"returned": "unknown"'
     )
-    assert outcome(parse_trace(text, "trace")) == "conforms"
+    assert outcome(parse_trace(text, "trace"), allow_untested=True) == "conforms"
 
 
 def test_violation_names_the_logged_line_and_its_slice_violates(tmp_path):
@@ -435,8 +437,9 @@ def test_small_history(lines, expected):
     assert outcome(trace_of(*lines), check=check_by_the_rules) == expected
 
 
-@pytest.mark.parametrize(("own", "other", "expected"), [(1, 2, "conforms"), (2, 1, "violates")])
+@pytest.mark.parametrize(("own", "other", "expected"), [(1, 2, "undecided"), (2, 1, "violates")])
 def test_one_resource_of_a_group_dies_and_the_other_stops(own, other, expected):
+    """R may have lost its write only if it died long before the start on N2."""
     lines = [
         *(started("N1", name=name, at=0) for name in "RS"),
         write(2, at=1),
@@ -495,7 +498,11 @@ def test_missing_events_with_an_unknown_outcome_are_never_a_violation():
 )
 def test_exact_observation_lists_every_value(observed, expected):
     assert (
-        outcome(trace_of(ONLINE, write(2) | {"name": "New"}, move(observed=observed))) == expected
+        outcome(
+            trace_of(ONLINE, write(2) | {"name": "New"}, move(observed=observed)),
+            allow_untested=True,
+        )
+        == expected
     )
 
 
@@ -556,7 +563,7 @@ def test_notation_that_is_written_with_escapes_is_found(tmp_path):
     text = text_of(ONLINE, write(2, returned="unknown"), observe("N1", 1))
     path.write_text(text.replace("unknown", "\\u0055nknown"), encoding="utf-8")
 
-    assert outcome(path) == "conforms"
+    assert outcome(path, allow_untested=True) == "conforms"
 
 
 @pytest.mark.parametrize(

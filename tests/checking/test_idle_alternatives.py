@@ -55,7 +55,9 @@ def report(lines, *others, owner="A1", sites=(["A1"], ["B1"])):
         "containers": {node: {BOX: node} for node in nodes},
     }
     return clusckpt.check(
-        parse_trace("\n".join(map(json.dumps, [header, *lines])), "log"), strict=True
+        parse_trace("\n".join(map(json.dumps, [header, *lines])), "log"),
+        strict=True,
+        allow_untested=True,
     )
 
 

@@ -69,7 +69,7 @@ def checked(*lines, strict=True, check=clusckpt.check):
     """A starts with Port 1 on N1, and B with Port 2 on N2."""
     header = (DATA / "small" / "rule6-logged-crash.jsonl").read_text().splitlines()[0]
     trace = parse_trace("\n".join([header, *map(json.dumps, lines)]), "log")
-    return check(trace, strict=strict, other_readings=False).traces[0]
+    return check(trace, strict=strict, other_readings=False, allow_untested=True).traces[0]
 
 
 FIRST = started(1, "A", "N1", Port=1)

@@ -16,7 +16,7 @@ OWN, OTHER = "Software\\Acme", "Software\\Other"
 def verdicts(path):
     """Return the default verdict, whether it needs an assumption, and the strict verdict."""
     default, strict = (
-        clusckpt.check(path, strict=strict, other_readings=False).traces[0]
+        clusckpt.check(path, strict=strict, other_readings=False, allow_untested=True).traces[0]
         for strict in (False, True)
     )
     return default.verdict, bool(default.assumptions), strict.verdict

@@ -17,7 +17,7 @@ FORMATS = pytest.mark.parametrize("form", ["text", "junit", "html"])
 
 
 def report_of(*arguments, status=0):
-    done = run("check", *arguments)
+    done = run("check", "--allow-untested", *arguments)
     assert done.returncode == status
     return unwrapped(unescape(done.stdout))
 
@@ -88,7 +88,9 @@ def test_the_remark_appears_if_the_named_reading_rejects_the_copy(tmp_path, line
     path = trace_file(tmp_path, online(), *lines)
 
     assert ("--reading mscs-page" in report_of("--strict", path)) is lags
-    assert run("check", "--strict", "--reading", "mscs-page", path).returncode == int(lags)
+    assert run(
+        "check", "--strict", "--allow-untested", "--reading", "mscs-page", path
+    ).returncode == int(lags)
 
 
 def test_an_overdue_copy_is_excused_by_the_assumption_and_not_by_the_reading(tmp_path):

@@ -135,9 +135,11 @@ def test_the_routes_that_take_any_trace_agree_under_every_option(seed, tmp_path)
     expected = by_library(trace, reading, **options)
 
     assert by_command(trace, reading, tmp_path, **options) == expected
-    assert by_plugin(trace, reading, **options) == expected
     if reading and not any(options.values()):
         assert by_replay(trace, reading) == expected
+    # A test needs to show less than a log, and its calls end at once.
+    as_test = Trace(replace(trace.header, from_test=True), trace.lines)
+    assert by_plugin(trace, reading, **options) == by_library(as_test, reading, **options)
 
 
 def _by_default(trace, folder):
@@ -232,7 +234,7 @@ def test_an_assumed_failure_explains_the_error_of_its_call(call, state, verdict)
     trace = _trace(*started, call | {"returned": 5038, "observed": seen})
 
     for route in (by_library, by_plugin):
-        assert route(trace, None, assume_failures=True)[0] == verdict
+        assert route(trace, None, assume_failures=True, allow_untested=True)[0] == verdict
         assert route(trace, None)[0] == "violates"
 
 

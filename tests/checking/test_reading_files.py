@@ -20,7 +20,7 @@ FIELDS = [name for name in HISTORIES if " " not in name]
 
 def checked(trace, setting, check=clusckpt.check, **options):
     reading = reading_with(setting)
-    report = check(trace, reading=reading, other_readings=False, **options)
+    report = check(trace, reading=reading, other_readings=False, allow_untested=True, **options)
     return report.status, " ".join(str(report).split())
 
 

@@ -136,8 +136,9 @@ def test_a_root_that_was_added_in_the_32_bit_view_counts(save):
 @pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
 def test_every_format_says_what_to_log(save, form):
     path = save(START, READ)
-    plain = run("check", path, "--format", form)
-    result = run("check", path, "--format", form, "--require", RESTORE)
+    arguments = "check", path, "--allow-untested", "--format", form
+    plain = run(*arguments)
+    result = run(*arguments, "--require", RESTORE)
 
     assert (plain.returncode, result.returncode) == (0, 3)
     assert_facts(unwrapped(result.stdout), RESTORE, "start on another node", "whole_tree")
@@ -145,10 +146,12 @@ def test_every_format_says_what_to_log(save, form):
 
 def test_junit_skips_a_pass_that_tested_no_rule_and_has_an_error_for_the_rule(save):
     paths = save(READ), save(START, READ, name="started.jsonl"), save(WRITE, name="unread.jsonl")
-    text = run("check", *paths, "--format", "junit", "--require", RESTORE).stdout
+    text = run(
+        "check", *paths, "--allow-untested", "--format", "junit", "--require", RESTORE
+    ).stdout
     cases = ET.fromstring(text).findall("testcase")  # noqa: S314 - our own
 
-    assert [case[0].tag for case in cases] == ["skipped", "system-out", "error", "error"]
+    assert [case[0].tag for case in cases] == ["skipped", "system-out", "skipped", "error"]
 
 
 @pytest.mark.parametrize(("form", "has_all"), [("junit", False), ("json", True), ("html", True)])
@@ -159,7 +162,9 @@ def test_only_json_and_html_check_a_pass_under_every_reading(save, form, has_all
 @pytest.mark.parametrize(("port", "status"), [(2, 0), (7, 1)])
 def test_one_trace_is_enough_and_a_violation_comes_first(save, port, status):
     other = save(START, WRITE, moved({KEY: {"Port": port}}), name="other.jsonl")
-    report = clusckpt.check(save(START, READ), other, require=[RESTORE], other_readings=False)
+    report = clusckpt.check(
+        save(START, READ), other, require=[RESTORE], other_readings=False, allow_untested=True
+    )
 
     assert (report.status, report.required_not_tested) == (status, ())
 
@@ -224,7 +229,7 @@ def late_failover(writes, view):
 def test_a_long_log_is_examined_until_the_rule_is_tested(save, writes, view):
     path = save(*late_failover(writes, view))
 
-    assert RESTORE not in run("check", "--strict", path).stdout
+    assert RESTORE in run("check", "--strict", path).stdout
     assert run("check", "--strict", path, "--require", RESTORE).returncode == 0
 
 

@@ -50,8 +50,8 @@ def check(tmp_path):
 
 
 RESULTS = {
-    "failed-delete-hides-lost-write": ["conforms"],
-    "observe-with-node": ["conforms"],
+    "failed-delete-hides-lost-write": ["undecided"],  # A write before a stop is lost.
+    "observe-with-node": ["undecided"],  # It tests no rule.
     "shipped-twice": ["undecided", "duplicate"],  # Nothing is read after the write.
     "signed-dword": ["undecided"],  # The same.
     "silent-delete-of-missing-value": ["violates", "no target"],
@@ -76,7 +76,10 @@ def test_verdict_and_warnings(path, check):
 def test_status_2_gives_the_true_verdict(name, status, verdict, check):
     text = (DATA / f"{name}.jsonl").read_text()
 
-    assert check(text.replace(f'"returned": {status}', '"returned": 2', 1)).verdict == verdict
+    assert (
+        check(text.replace(f'"returned": {status}', '"returned": 2', 1), check_by_the_rules).verdict
+        == verdict
+    )
 
 
 @pytest.mark.parametrize("returned", [0, "ERROR_SUCCESS"])

@@ -52,8 +52,12 @@ FIRST_VIOLATION = {
 UNDECIDED = {
     "small/crash-after-stopped-logged": "no read shows a write that survived",
     "small/lost-subkey": "leaves out",
-    "small/threads-as-clocks": "no read shows a write that survived",
+    "small/threads-as-clocks": "then stopped its resource",
+    "runs/bad-prune": "leaves out",
 }
+
+UNEXPECTED = {"small/duplicate-stopped", "small/ignored-move"}
+"""These violate only in strict mode, because the line is not about a checkpoint."""
 
 DEFECTS = {
     "small/cut-last-line": "cut line",
@@ -80,6 +84,10 @@ def test_verdict(name, line, strict):
     report = report_on(name, strict=strict)
 
     verdict = "violates" if line else "undecided" if name in UNDECIDED else "conforms"
+    if name in UNEXPECTED and not strict:
+        assert (report.verdict, report.reason) == ("undecided", "unexpected-line")
+        return
+
     assert (report.verdict, report.assumptions) == (verdict, ())
     assert UNDECIDED.get(name, "") in report.decisive
     assert next((violation.line for violation in report.violations), None) == line

@@ -50,7 +50,7 @@ def verdict(kind, steps, *, has_root, reads_always, shows_states, check=clusckpt
             seen |= {"registry": trees, "exact": True}
         lines.append({"call": call, **dict(zip(fields, arguments, strict=True)), "observed": seen})
     trace = parse_trace("\n".join(map(json.dumps, lines)), "run")
-    (result,) = check(trace, strict=True, other_readings=False).traces
+    (result,) = check(trace, strict=True, other_readings=False, allow_untested=True).traces
     if result.verdict == "conforms" and RuleID.CAPTURE_ONLINE in result.rests_on.rules:
         return "credit"
     return result.verdict

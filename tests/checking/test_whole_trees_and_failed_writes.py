@@ -62,10 +62,13 @@ def check(tmp_path):
     def checked(text):
         path = tmp_path / "trace.jsonl"
         path.write_text(text, encoding="utf-8")
-        (report,) = clusckpt.check(path, reading="windows-observed").traces
-        trace, oracle = parse_trace(text, "trace"), CheckpointOracle([WINDOWS_OBSERVED])
-        (in_memory,) = clusckpt.check(trace, reading="windows-observed").traces
-        replayed = clusckpt.replay(trace.header, trace.lines, clusckpt.WINDOWS_OBSERVED_RULES)
+        options = {"reading": "windows-observed", "assume_failures": False, "allow_untested": True}
+        (report,) = clusckpt.check(path, **options).traces
+        trace = parse_trace(text, "trace")
+        oracle = CheckpointOracle([WINDOWS_OBSERVED], allow_untested=True)
+        (in_memory,) = clusckpt.check(trace, **options).traces
+        rules = clusckpt.WINDOWS_OBSERVED_RULES
+        replayed = clusckpt.replay(trace.header, trace.lines, rules, allow_untested=True)
         oracle.begin(trace.header)
         with suppress(RuleBroken):
             for line in map(json.loads, text.splitlines()[1:]):
@@ -132,10 +135,13 @@ def test_slice_and_pseudonyms_keep_the_violation(tmp_path, monkeypatch):
 
 @pytest.mark.parametrize(
     ("name", "verdict", "key"),
-    [("small/lost-subkey", "undecided", "Software\\A\\Sub"), ("runs/bad-prune", "conforms", "")],
+    [
+        ("small/lost-subkey", "undecided", "Software\\A\\Sub"),
+        ("runs/bad-prune", "undecided", "leaves out"),
+    ],
 )
 def test_a_lost_subkey_violates_if_the_reads_are_whole_trees(name, verdict, key):
-    """Otherwise only a subkey with a value makes a read ambiguous. `bad-prune` loses empty ones."""
+    """Otherwise a read that leaves it out is ambiguous. `bad-prune` loses empty subkeys."""
     text = (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
     exact, whole = (
         clusckpt.check(
@@ -169,7 +175,7 @@ def test_a_read_that_leaves_out_a_subkey_is_undecided(check, lines, key):
     report = check(text_of(*lines))
 
     assert (report.verdict, report.advice) == ("undecided" if key else "conforms", ())
-    assert not key or f"{key}," in report.decisive.replace(";", ",")
+    assert not key or f"{key}," in report.decisive.replace(";", ",").replace('"', "")
 
 
 @pytest.mark.gate_cases("*-header0", "line1-*")

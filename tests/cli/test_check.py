@@ -195,7 +195,7 @@ def test_long_trace_without_observations_reports_no_rule_tested(tmp_path: Path) 
     ("last", "told"),
     [
         (WRITE, "rules tested   none; no return value"),
-        (ONLINE, "rules tested   none (the first 6 lines)"),
+        (ONLINE, "rules tested   CKPT-"),
     ],
 )
 def test_rule_coverage_past_the_limit_is_reported_as_partial(
@@ -236,8 +236,8 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
     (document,) = json.loads(_run(path, "--format", "json").stdout)["traces"]
 
     verdict, reason, tested, unobserved, by_number = _run(path).stdout.splitlines()
-    assert reason == "  reason   nothing-read"
-    assert verdict.startswith(f"undecided {path}: no line reads any data after the write of line 3")
+    assert reason == "  reason   nothing-tested"
+    assert verdict.startswith(f"undecided {path}: no read shows a written value on another node")
     assert_facts(tested, "  rules tested   none", "no return value or observation")
     assert by_number == "  Microsoft's rules tested: none"
     assert_facts(
@@ -253,7 +253,7 @@ def test_failed_state_is_treated_as_an_unrelated_failure(tmp_path: Path) -> None
     """The trace does not need to record the failure event."""
     seen = {"states": {"Probe App": "Failed"}, "registry": {"NODE-C": {"Software\\Other": None}}}
     path = _written(tmp_path, ONLINE | {"observed": seen})
-    result = _run(path)
+    result = _run(path, "--allow-untested")
 
     assert result.exit_code == 0
     assert (

@@ -219,7 +219,8 @@ def test_malformed_file_is_rejected(tmp_path: Path, raw: bytes, message: str) ->
             (
                 'unknown field "nodes" at nodes; allowed: the fields "format", "cluster", '
                 '"title", "source", "incident", "outcome", "registry", "containers", "missing", '
-                '"skew", "conform", "capture_delay", "pending_timeout", "reading"; '
+                '"skew", "conform", "capture_delay", "pending_timeout", "reading", '
+                '"from_test", "allow_untested"; '
                 "next: remove the field; "
                 "see docs/reference/formats.md for the format"
             ),

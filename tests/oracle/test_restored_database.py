@@ -58,7 +58,7 @@ def check(tmp_path, form, node):
             lines = [{"at": 1000 * number, **line} for number, line in enumerate(lines)]
         path = tmp_path / "trace.jsonl"
         path.write_text("".join(f"{json.dumps(x)}\n" for x in (header | FORMS[form], *lines)))
-        return run("check", "--strict", path).returncode
+        return run("check", "--strict", "--allow-untested", path).returncode
 
     return status
 

@@ -27,7 +27,14 @@ LOGS = {
     ),
     "outside-checkpoints": tiny_log(STARTED, OUTSIDE),
     "only-losses": tiny_log(STARTED, "2 set N1 5", "3 Died A", "5 Started A N2 1"),
-    "nothing-read": tiny_log(STARTED, "2 set N1 5"),
+    "nothing-read": tiny_log(STARTED, "2 set N1 5", from_test=True),
+    "nothing-tested": tiny_log(STARTED, "2 set N1 5", "3 read N1 5"),
+    "stop-or-death": tiny_log(STARTED, "2 set N1 5", "3 move G N2 997", "9 Started A N2 1"),
+    "slow-stop": tiny_log(STARTED, "2 Stopped A N1", "90 set N1 5", "99 Started A N1 5"),
+    "undated-death": tiny_log(STARTED, "2 set N1 5", "600 Started A N2 1"),
+    "lost-before-stop": tiny_log(
+        "1 online A 0", "5 set N1 5", "5.2 move G N2 0", "9 read N2 1", skew=0.5
+    ),
 }
 
 
@@ -71,7 +78,7 @@ def test_the_remedy_for_a_test_leaves_the_name_of_a_key_alone():
     oracle.saw("RegSetValueEx", node="N1", key=key, name="Port", value=2, returned=0)
 
     assert key in oracle.undecided_reason
-    assert "the checkpoint_cluster marker [outside-checkpoints]" in oracle.undecided_reason
+    assert "the checkpoint_cluster marker; if that is intended" in oracle.undecided_reason
 
 
 def test_a_call_that_watch_may_have_missed_has_a_reason():

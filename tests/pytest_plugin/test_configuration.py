@@ -369,7 +369,7 @@ def written(at):
         (
             {"pending_timeout": 600},
             [started(1, "N1", 1), stopped(10), written(300), started(420, "N2", 2)],
-            "violates conforms",
+            "violates undecided",
         ),
     ],
     ids=["skew", "capture_delay", "pending_timeout"],

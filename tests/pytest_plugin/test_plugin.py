@@ -48,7 +48,7 @@ BEGIN = "checkpoint_oracle.begin(checkpoint_cluster)"
 ONLINE = '"OnlineClusterResource", resource="SQL"'
 NOTHING = (
     "checkpoint_oracle: nothing was tested because no result was recorded; pass saw() a "
-    "return value (returned=...) or an observation (states=..., registry=...)"
+    "return value (returned=...) or an observation (states=..., registry=...); if that is intended, use the marker checkpoint_untested"
 )
 
 OLDER = """
@@ -259,13 +259,15 @@ def test_summary_ignores_unrelated_properties() -> None:
 
 UNDECIDED = """
 from clusckpt.oracle import VerdictKind
+from clusckpt.oracle.common import Reason, ReasonCode
 from clusckpt.oracle.following.follower import BaseFollower
 from clusckpt.oracle.following.rejection import FollowerResult
 
 def test_undecided(checkpoint_cluster, checkpoint_oracle, monkeypatch):
     checkpoint_oracle.begin(checkpoint_cluster)
     checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
-    result = FollowerResult("windows-observed", VerdictKind.UNDECIDED, 0, (), "observe more")
+    reason = Reason(ReasonCode.TOO_MANY_STATES, "observe more")
+    result = FollowerResult("windows-observed", VerdictKind.UNDECIDED, 0, (), reason)
     with monkeypatch.context() as patch:
         patch.setattr(BaseFollower, "result", lambda _: result)
         checkpoint_oracle.begin(checkpoint_cluster)

@@ -114,11 +114,8 @@ def test_a_class_without_state_and_owner_gets_the_same_reason(steps):
     assert reason(cluster_class(methods=("wait", "fail", "crash")), steps) is BASIC[steps]
 
 
-def test_a_write_after_the_removal_of_its_checkpoint_is_undecided():
-    with pytest.raises(AssertionError, match="every write is outside the checkpoints") as failure:
-        reason(ReferenceCluster, "remove online write move")
-
-    assert f'the checkpoints are "{KEY}"' not in str(failure.value)
+def test_a_write_after_the_removal_of_its_checkpoint_passes_without_a_note():
+    assert reason(ReferenceCluster, "remove online write move") is None
 
 
 def test_an_offline_write_can_become_the_first_copy():

@@ -90,8 +90,8 @@ def _valid_calls(random, cluster, system, value):
 def outcome(system, calls, cluster=None, **options):
     """Return the rule that a test breaks or None, and the note on survival.
 
-    It may be undecided only because it shows no more than an allowed loss, or because it writes
-    only after the deletion of a resource. That reason then takes the place of the note.
+    It may be undecided only because it shows no more than an allowed loss. If it writes only after
+    the deletion of a resource, `ALL_OUTSIDE` takes the place of the note.
     """
     with closing(CheckpointOracle(**options)) as oracle:
         watched = oracle.watch(system, cluster)
@@ -102,7 +102,7 @@ def outcome(system, calls, cluster=None, **options):
         except RuleBroken as error:
             return error.rule, ""
         has_deletion = any(call[0] == "delete_resource" for call in calls)
-        if has_deletion and ALL_OUTSIDE in oracle.undecided_reason:
+        if has_deletion and oracle._case.writes.keys_if_all_outside:
             return None, ALL_OUTSIDE
         if "no read shows a write that survived a start" not in oracle.undecided_reason:
             oracle.warn(fail=True)

@@ -27,6 +27,7 @@ def test_the_manual_and_the_code_keep_rules_apart_from_conventions():
     }
     rules, conventions = guard_tables()
 
+    assert names.pop("gaps") == {"late death", "requested stop"}
     assert names.pop("checkpoint_rules") == {*rules}
     assert set().union(*names.values()) == {*conventions}
 

@@ -16,7 +16,7 @@ def test_backup_that_is_never_read_does_not_affect_later_lines(deleted):
     cluster.add_checkpoint("A", B)
     cluster.delete_resource(deleted)
 
-    assert clusckpt.check(cluster.trace, reading="mscs-page").status == 0
+    assert clusckpt.check(cluster.trace, reading="mscs-page", allow_untested=True).status == 0
 
 
 @pytest.mark.parametrize(
@@ -33,4 +33,4 @@ def test_copy_of_a_missing_key_has_no_key(tmp_path, copy, status):
     )
     (path := tmp_path / "trace.jsonl").write_text("\n".join(map(json.dumps, lines)), "utf-8")
 
-    assert clusckpt.check(path, reading="vcs-regrep").status == status
+    assert clusckpt.check(path, reading="vcs-regrep", allow_untested=True).status == status

@@ -143,6 +143,6 @@ def test_a_read_on_another_clock_does_not_reorder_the_writes_of_one_node(last, v
     read = {"at": 10, "done": 10, "call": "Observe", "clock": "N2", "observed": seen}
     lines = "1 Started A N1", read, "12 set N1 7", "13 set N1 5", f"30 read N1 {last}"
 
-    (report,) = check(tiny_log(*lines, skew=5), other_readings=False).traces
+    (report,) = check(tiny_log(*lines, skew=5), other_readings=False, allow_untested=True).traces
 
     assert report.verdict == verdict

@@ -227,9 +227,9 @@ class Application:
         """Replace the lines of a log."""
         (self.folder / f"{name}.jsonl").write_text("".join(f"{json.dumps(x)}\n" for x in lines))
 
-    def check(self):
+    def check(self, **options):
         """Return the verdict of strict mode on all logs."""
         logs = sorted(self.folder.glob("*.jsonl"))
-        (trace,) = clusckpt.check(logs, strict=True, other_readings=False).traces
+        (trace,) = clusckpt.check(logs, strict=True, other_readings=False, **options).traces
         assert trace.warnings == ()
         return trace.verdict

@@ -32,11 +32,14 @@ def _line_of(report):
     return report.violation and report.violation.line
 
 
-def by_command(trace, reading, folder, *, strict=False, assume_failures=False):
+def by_command(
+    trace, reading, folder, *, strict=False, assume_failures=False, allow_untested=False
+):
     """Run `clusckpt check`. Its text, its JSON and its exit status must agree."""
     path = folder / "trace.jsonl"
     path.write_text(dump_trace(trace), encoding="utf-8")
     options = ["--assume-failures" if assume_failures else "--no-assume-failures"]
+    options += ["--allow-untested"] * allow_untested
     options += ["--strict"] * strict + (["--reading", reading.name] if reading else [])
     text, document = (run("check", path, *options, "--format", form) for form in ("text", "json"))
     (report,) = json.loads(document.stdout)["traces"]
@@ -47,10 +50,10 @@ def by_command(trace, reading, folder, *, strict=False, assume_failures=False):
     return report["verdict"], next((found["line"] for found in report.get("violations", ())), None)
 
 
-def by_library(trace, reading, *, strict=False, assume_failures=False):
+def by_library(trace, reading, *, assume_failures=False, **options):
     """Call `clusckpt.check`."""
     (report,) = clusckpt.check(
-        trace, reading=reading, strict=strict, assume_failures=assume_failures, other_readings=False
+        trace, reading=reading, assume_failures=assume_failures, other_readings=False, **options
     ).traces
     return report.verdict, next((found.line for found in report.violations), None)
 

@@ -1,13 +1,16 @@
 """Write the slice of each violation as a trace and as a test vector."""
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from os.path import normcase
 from pathlib import Path
 
 from clusckpt.checking.additions import SLICEABLE
 from clusckpt.checking.line_names import locate
+from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.files.errors import UnusableInput
+from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.following import follower_for
 from clusckpt.oracle.verdict import Slice
 from clusckpt.secondary_output import secondary_output
@@ -37,7 +40,15 @@ def write_slices(checked: Sequence[CheckedTrace], folder: Path) -> Iterator[str]
         yield f"{where} minimized to {len(result.slice.lines)} lines"
         yield f"   slice    {written.trace}"
         yield f"   vector   {written.vector or written.why_no_vector}"
-        yield f"   rerun    {result.options.command([str(written.trace)], reading)}"
+        options = _options_to_rerun(result, result.slice)
+        yield f"   rerun    {options.command([str(written.trace)], reading)}"
+
+
+def _options_to_rerun(result: CheckedTrace, found: Slice) -> CheckOptions:
+    """A slice is complete. If it has times, only strict mode rules out that its calls overlap."""
+    has_times = any(line.at is not None for line in found.trace.lines)
+    is_certain = has_times and result.judgement.kind is JudgementKind.VIOLATES
+    return replace(result.options, strict=result.options.strict or is_certain)
 
 
 def _why_no_vector(result: CheckedTrace, found: Slice) -> str:

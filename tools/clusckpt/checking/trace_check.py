@@ -96,6 +96,7 @@ class _Parts:
         self._done = replace(conclusion.case.decision, judgement=conclusion.judgement.by_the_rules)
         is_idle = self._reason and self._reason.code is ReasonCode.IDLE_ALTERNATIVE
         self._writes = None if is_idle else conclusion.case.writes
+        self._basis = None if attempt.options.required else conclusion.case.known_basis
 
     def refused_writes(self) -> list[str]:
         first, count = self._writes.refused if self._writes else (0, 0)
@@ -143,7 +144,7 @@ class _Parts:
         if done.has_passed and done.deciding.report.kind is VerdictKind.CONFORMS:
             share = REQUIRED_RULES_SHARE if options.required else ADDITION_SHARE
             with self._part("list the tested rules", share=MAX_BASIS_SEARCHES * share):
-                basis = basis_of(
+                basis = self._basis or basis_of(
                     done.deciding, partial(self._lines.budget, share), options.required
                 )
                 checked = replace(checked, basis=basis)

@@ -8,17 +8,17 @@ from functools import cached_property
 from typing import Self
 
 from clusckpt.oracle.common.budget import OutOfWork, default_budget, work_budget
+from clusckpt.oracle.common.calls import resource_of
 from clusckpt.oracle.common.policy import Policy, is_from_system
 from clusckpt.oracle.common.reasons import Reason
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.conclusion.writes import TrackedLines, Writes
-from clusckpt.oracle.coverage import basis_of
+from clusckpt.oracle.coverage import VerdictBasis, basis_of
 from clusckpt.oracle.decision import Decision, LiveCheck
 from clusckpt.oracle.decision.judgement import Judgement
 from clusckpt.oracle.preparation.idle_checkpoints import IdleCheckpoints
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, TraceLine
-from clusckpt_spec.register import RuleID
 
 
 class TraceSource(Flag):
@@ -114,12 +114,16 @@ class TraceCase:
         return writes_of(self.decision, self.lines)
 
     @cached_property
-    def tested(self) -> frozenset[RuleID]:
-        """The rules that a pass has tested, up to the first of Microsoft's seven at least."""
+    def basis(self) -> VerdictBasis | None:
+        """What a pass has tested, up to the first of Microsoft's seven rules at least."""
         with suppress(OutOfWork):
-            if basis := basis_of(self.decision.passing, self.budget, frozenset()):
-                return frozenset(basis.rules)
-        return frozenset()
+            return basis_of(self.decision.passing, self.budget, frozenset())
+        return None
+
+    @property
+    def known_basis(self) -> VerdictBasis | None:
+        """The `basis`, if a row has needed it. A report then need not search again."""
+        return self.basis if "basis" in vars(self) else None
 
     def budget(self) -> AbstractContextManager[object]:
         """Return a context that limits a further search as the full search was limited."""
@@ -154,7 +158,7 @@ def writes_of(done: Decision, lines: Iterable[TraceLine]) -> Writes:
 
 
 def _is_call_of(line: TraceLine, step: Step) -> bool:
-    """A step of a later start can have the number of a `Started` line, but observes nothing."""
+    """A `Started` line also has the steps of providers, and of a start that it does not observe."""
     if isinstance(line.event, events.Started):
-        return step.observed is not None
+        return step.observed is not None and resource_of(step.event) == resource_of(line.event)
     return step.event is line.event

@@ -123,4 +123,4 @@ def nothing_tested(case: TraceCase) -> Reason | None:
 
 
 def _has_tested(case: TraceCase, rules: Iterable[RuleID]) -> bool:
-    return not case.tested.isdisjoint(rules)
+    return case.basis is not None and not frozenset(case.basis.rules).isdisjoint(rules)
