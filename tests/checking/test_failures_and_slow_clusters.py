@@ -77,8 +77,10 @@ def test_a_violation_names_the_length_that_it_rests_on(name, length, tmp_path):
     assert_facts(*time_out_advice(short), "90 seconds")
     assert time_out_advice(checked(path, strict=False))
     longer = checked(changed(path, tmp_path, pending_timeout=600))
-    assert longer.reason == ("slow-stop" if name == "write-in-slow-shutdown" else None)
-    assert longer.verdict != "violates"
+    is_slow = name == "write-in-slow-shutdown"
+    assert (longer.verdict, longer.reason) == (
+        ("undecided", "slow-stop") if is_slow else ("conforms", "")
+    )
 
 
 @pytest.mark.parametrize("name", ["failed-edit", "1024-day-before", "open-move-offline-edit"])

@@ -102,7 +102,7 @@ def test_a_value_from_before_the_checkpoint_is_no_survivor_of_a_later_write():
 )
 def test_a_loss_that_only_skew_allows_is_no_pass(log):
     assert_no_doubt(check(log.format(5), skew=0.5))
-    assert_undecided(check(log.format(1), skew=0.5), "line 3 was lost", "lost-before-stop")
+    assert_undecided(check(log.format(1), skew=0.5), "line 3 was lost", "lost-write")
 
 
 @pytest.mark.parametrize("pending", ["2 online B 0, 3 move H N1", "2 move H N1 0, 3 online B"])

@@ -35,7 +35,9 @@ def test_verdict(path, strict):
 
     assert (trace.warnings, trace.assumptions) == ((), ())
     assert len(lines) < 60
-    if place := VIOLATIONS.get(path.stem):
+    if path.stem in {"bad-stop-order-2", "ignored-move"} and not strict:
+        assert (report.status, trace.reason) == (3, "unexpected-line")
+    elif place := VIOLATIONS.get(path.stem):
         assert report.status == 1
         assert lines[0].endswith(f"{place} (windows-observed)")
     else:

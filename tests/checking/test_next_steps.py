@@ -50,7 +50,7 @@ def test_a_lagging_copy_gets_a_remark_and_the_same_verdict_line():
     path = DATA / "stale-copy.jsonl"
     text = report_of("--strict", path)
 
-    assert text.startswith(f"conforms {path} (3 events, windows-observed) ")
+    assert text.startswith(f"conforms {path} (3 events, windows-observed), but only ")
     assert_facts(text, f"write at {path}:3", "default reading allows", "--reading mscs-page")
 
 

@@ -137,12 +137,13 @@ def test_a_crash_is_suggested_only_if_it_explains_the_line(name, is_advised):
 @pytest.mark.gate_cases("bad-deaf-10s")
 @pytest.mark.parametrize("name", ["bad-merge", "bad-deaf-10s"])
 def test_slice_has_only_the_wrong_value_and_violates(name, tmp_path):
-    run("check", str(DATA / "runs" / f"{name}.jsonl"), "--slice", str(tmp_path))
+    done = run("check", str(DATA / "runs" / f"{name}.jsonl"), "--slice", str(tmp_path))
     path = tmp_path / f"{name}.slice.jsonl"
     writes = [line.event for line in clusckpt.load_trace(path).lines if line.event.traits.is_write]
 
     assert len({(write.key, write.name) for write in writes}) == 1
-    assert report_on(path).verdict == "violates"
+    assert "rerun    clusckpt check --strict " in done.stderr
+    assert report_on(path, strict=True).verdict == "violates"
 
 
 def test_violation_is_reported_if_slicing_runs_out_of_work(monkeypatch):

@@ -32,7 +32,7 @@ LOGS = {
     "stop-or-death": tiny_log(STARTED, "2 set N1 5", "3 move G N2 997", "9 Started A N2 1"),
     "slow-stop": tiny_log(STARTED, "2 Stopped A N1", "90 set N1 5", "99 Started A N1 5"),
     "undated-death": tiny_log(STARTED, "2 set N1 5", "600 Started A N2 1"),
-    "lost-before-stop": tiny_log(
+    "lost-write": tiny_log(
         "1 online A 0", "5 set N1 5", "5.2 move G N2 0", "9 read N2 1", skew=0.5
     ),
 }

@@ -48,7 +48,8 @@ BEGIN = "checkpoint_oracle.begin(checkpoint_cluster)"
 ONLINE = '"OnlineClusterResource", resource="SQL"'
 NOTHING = (
     "checkpoint_oracle: nothing was tested because no result was recorded; pass saw() a "
-    "return value (returned=...) or an observation (states=..., registry=...); if that is intended, use the marker checkpoint_untested"
+    "return value (returned=...) or an observation (states=..., registry=...); "
+    "if that is intended, use the marker checkpoint_untested"
 )
 
 OLDER = """
@@ -279,8 +280,9 @@ def test_without_results(checkpoint_cluster, checkpoint_oracle):
 def test_failure(checkpoint_cluster, checkpoint_oracle):
     checkpoint_oracle.begin(checkpoint_cluster)
     checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", states={"SQL": "Failed"})
+    checkpoint_oracle.saw("RegSetValueEx", node="N1", key="Software\\\\Acme", name="Port", value=2)
 """
-"""Tests with an undecided first trace, with no result, and with an unlogged failure."""
+"""Tests with an undecided first trace, with no result, and with a write that nothing reads."""
 
 
 @pytest.mark.parametrize(

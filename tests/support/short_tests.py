@@ -102,7 +102,7 @@ def outcome(system, calls, cluster=None, **options):
         except RuleBroken as error:
             return error.rule, ""
         has_deletion = any(call[0] == "delete_resource" for call in calls)
-        if has_deletion and oracle._case.writes.keys_if_all_outside:
+        if has_deletion and oracle._case.writes.keys_if_all_outside:  # noqa: SLF001
             return None, ALL_OUTSIDE
         if "no read shows a write that survived a start" not in oracle.undecided_reason:
             oracle.warn(fail=True)

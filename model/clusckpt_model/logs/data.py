@@ -36,7 +36,7 @@ from clusckpt_model.logs.cluster import (
     status_of,
 )
 from clusckpt_model.logs.evidence import logged_ends, may_be_starting, reaches_own_line
-from clusckpt_model.logs.gaps import is_after_write
+from clusckpt_model.logs.gaps import has_stopped_in_time, is_after_write
 from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.logs.unexplained import Unexplained
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
@@ -219,6 +219,7 @@ class Accesses:
             effect.guards += early.guards
             if start.is_overtaken and moment.begin < moment.end:
                 returns = (returns or Action()).includes(alone)
+            sign.includes(has_stopped_in_time(log, moment, checkpoint.resource))
             if self._has_requests and checkpoint.resource.is_logging:
                 has_left = (
                     checkpoint.resource.started_on.is_not(node),

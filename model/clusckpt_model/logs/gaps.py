@@ -15,7 +15,8 @@ requested stop:
 
 deadline:
     A stop ends within `STOP_SECONDS` of `Stopped`, unless a line shows a longer time; see
-    `evidence.stop_limit`.
+    `evidence.stop_limit`. Without `Stopped`, it saves no write that comes that long after its
+    request.
     Example: `1 Started A N1`, `2 Stopped A N1`, `90 set N1 5`, `99 Started A N1 5`
 """
 
@@ -27,12 +28,14 @@ from clusckpt_model.logs.cluster import (
     DETECTION_SECONDS,
     FAILURES,
     ON_REQUEST,
+    ONLINE,
     Gap,
     Group,
     Log,
     Poll,
     Resource,
 )
+from clusckpt_model.logs.evidence import stop_limit
 from clusckpt_model.logs.moments import Moment
 from clusckpt_spec.formats import events
 
@@ -49,6 +52,25 @@ def is_no_stop(log: Log, resource: Resource) -> Action:
     if Gap.STOP_OR_DEATH not in log.usual:
         return Action()
     return Action().needs("requested stop", resource.may_die.is_not(ON_REQUEST))
+
+
+def expects_end_of_stop(log: Log, request: Moment, resource: Resource) -> Action:
+    """Record when a requested stop usually ends, if no `Stopped` line will say when it begins."""
+    if Gap.LENGTH_OF_STOP not in log.usual or not resource.checkpoints:
+        return Action()
+    stopping = resource, *resource.dependents
+    limit = max(stop_limit(log, request, other, log.stop_time) for other in stopping)
+    has_no_line = not resource.group.is_logging or resource.may_die.is_(ON_REQUEST)
+    return Action().sets(resource.usual_end, limit, when=[has_no_line, resource.state.is_(ONLINE)])
+
+
+def has_stopped_in_time(log: Log, write: Moment, resource: Resource) -> Action:
+    """Require that such a stop is over at a later write."""
+    kinds = events.MoveClusterGroup, events.OfflineClusterResource
+    has_request = any(log.lines(kind, resource.group) for kind in kinds)
+    if Gap.LENGTH_OF_STOP not in log.usual or not has_request:
+        return Action()
+    return Action().needs("deadline", ~resource.usual_end.is_below(write.begin))
 
 
 def cuts_off_captures(log: Log, resource: Resource) -> Action:
@@ -100,13 +122,17 @@ def is_after_write(log: Log, write: Moment, group: Group, signs: Iterable[Moment
     """Forbid a failure or a failover before a write, if the polls show it only much later.
 
     Otherwise `2 poll G N1`, `3 set N1 5`, `3600 poll G N2` could make an offline change of the 5.
-    `signs` has the next poll that can show each kind of inferred step.
+    A write on a node where the group runs again is no offline change. `signs` has the next poll
+    that can show each kind of inferred step.
     """
     if Gap.TIME_OF_DEATH not in log.usual or group.is_logging:
         return Action()
     is_shown_soon = any(earliest_failure(log, sign, group) <= write.end for sign in signs)
     marks = group.unpolled_change, *(member.unpolled_change for member in group.members)
-    return Action().needs("late death", [mark.is_unset for mark in marks], is_shown_soon)
+    is_running = [member.state.is_(ONLINE) for member in group.members if member.checkpoints]
+    is_running.append(group.owner.is_(write.node))
+    is_before = [mark.is_unset for mark in marks]
+    return Action().needs("late death", is_before, is_shown_soon, is_running)
 
 
 def _groups_of(log: Log, moment: Moment) -> Iterator[Group]:

@@ -34,6 +34,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | may stop | | a request after which no line logs its end, or a line that shows it online early | `Started`, or the end of its run | stop |
 | may die | set, or on request | `Started`, if a later line needs an end that none logs | the end of its run, or the last such line | death, requested stop |
 | leave by | the time by which a request has stopped it | a request after which it logs nothing | a line that shows the end of its lifetime | request |
+| usual end | the time by which a requested stop usually ends | an accepted request, in the usual run | the end of its run | deadline |
 | unlogged death node | a node | an inferred death | a line that shows the end of that lifetime | death, late death, poll, restore, sign of life, unlogged move |
 | died on | for each node: set, or shown only for its group | an inferred death there | a start there, a crash, a logged death, or a poll of it as down there | death, early write, sign of life, two lifetimes |
 | gave up on | a node | a polled start that it abandons | a poll of its state, a start, or an online request | start |

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt_model import logs
-from clusckpt_model.logs import definition
+from clusckpt_model.logs import definition, gaps
 from clusckpt_model.logs.definition import Definition, find_run
 from tests.support.oracle.histories.tiny_logs import (
     MANUAL,
@@ -27,7 +27,7 @@ def test_the_manual_and_the_code_keep_rules_apart_from_conventions():
     }
     rules, conventions = guard_tables()
 
-    assert names.pop("gaps") == {"late death", "requested stop"}
+    assert names.pop("gaps") == {*gaps.GUARDS.values()}
     assert names.pop("checkpoint_rules") == {*rules}
     assert set().union(*names.values()) == {*conventions}
 

@@ -93,7 +93,7 @@ def qualification(trace: TraceReport) -> str:
     """Return what limits a passing verdict, to follow it on the first line."""
     limits = []
     if trace.untested:
-        limits.append(f"only because it may be untested ({trace.untested})")
+        limits.append(f"only because an untested trace is allowed ({trace.untested})")
     elif trace.verdict == "conforms" and tested_nothing(trace.rests_on):
         limits.append("no rule was tested")
     if trace.errors:

@@ -99,7 +99,8 @@ class CheckOptions:
             budget=self.budget,
             allow_untested=self.allow_untested,
         )
-        is_allowed = self.assume_failures is not False and not is_from_system(header)
+        is_log = not (is_from_system(header) or header.from_test)
+        is_allowed = is_log and self.assume_failures is not False
         return replace(policy, allows_outside_causes=is_allowed)
 
     def named(self, name: str) -> Reading:

@@ -67,7 +67,8 @@ class Policy:
         """
         saved = header.conform
         if assume_failures is None:
-            assume_failures = not (strict or saved) and [*readings] == [WINDOWS_OBSERVED]
+            assume_failures = not (strict or saved or header.from_test)
+            assume_failures &= [*readings] == [WINDOWS_OBSERVED]
         return cls(
             tuple(rulebook_for(header, reading) for reading in readings),
             tuple(rulebook_for(header, reading) for reading in reported),
@@ -187,7 +188,8 @@ def tolerance_notes(header: Header, reading: str) -> list[str]:
     """Return notes that say how the header relaxes a reading, if it does."""
     if header.conform is None:
         return []
-    notes = ["saved by clusckpt conform, so behaviour that no document forbids is allowed"]
+    source = "a test" if header.from_test else "clusckpt conform"
+    notes = [f"saved by {source}, so behaviour that no document forbids is allowed"]
     for own_choice in header.conform.own_choices.get(reading, ()):
         name, choice = own_choice.split()
         question = AMBIGUITIES[AmbiguityID(name)].question

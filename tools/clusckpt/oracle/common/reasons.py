@@ -23,7 +23,7 @@ class ReasonCode(StrEnum):
     STOP_OR_DEATH = "stop-or-death"
     SLOW_STOP = "slow-stop"
     UNDATED_DEATH = "undated-death"
-    LOST_BEFORE_STOP = "lost-before-stop"
+    LOST_WRITE = "lost-write"
     OMITTED_VALUE = "omitted-value"
     OUTSIDE_CHECKPOINTS = "outside-checkpoints"
     ONLY_LOSSES = "only-losses"

@@ -45,7 +45,7 @@ _GAPS: Final = {
     ),
     Gap.LENGTH_OF_STOP: (
         ReasonCode.SLOW_STOP,
-        f"a stop went on for more than {STOP_SECONDS} seconds after Stopped",
+        f"a stop went on for more than {STOP_SECONDS} seconds",
         "poll the state during or after the stop, or log the request with its end",
     ),
     Gap.TIME_OF_DEATH: (
@@ -120,17 +120,29 @@ def unusual_run(case: TraceCase) -> Reason | None:
 def unusual_filling(gap: Gap, case: TraceCase) -> Reason | None:
     """Apply if a log has an ordinary run but no usual one, and this gap is the reason.
 
-    The last of the gaps in question is the reason unless an earlier one alone explains the log.
+    If no gap alone explains the log, the time of a death is named, because its row is the last.
     """
     found = case.decision.passing
     unusual = found.unusual
-    if not (unusual and (wrong := unusual.report.violation) and gap in unusual.gaps):
+    if not (unusual and (wrong := unusual.report.violation)):
         return None
-    if gap is not unusual.gaps[-1] and not _explains(gap, found, case):
+    is_certain = gap is Gap.TIME_OF_DEATH or [*unusual.gaps] == [gap]
+    if not (is_certain or (gap in unusual.gaps and _explains(gap, found, case))):
         return None
     code, filling, advice = _GAPS[gap]
-    problem = f"line {wrong.line} shows {wrong.got}, which is allowed only if {filling}"
+    problem = f"{_what_is_shown(wrong, case)} is allowed only if {filling}"
     return Reason(code, problem, Remedy.everywhere(f"to decide, {advice}"))
+
+
+def _what_is_shown(wrong: Violation, case: TraceCase) -> str:
+    """Return the subject of a sentence on the line that the usual run cannot take."""
+    if wrong.mismatch:
+        return f"line {wrong.line} shows {wrong.got}, which"
+    losses = filter(None, [case.writes.first_loss, *case.writes.losses]) if case.writes else ()
+    if loss := next((loss for loss in losses if loss.read.number >= wrong.line), None):
+        write = loss.change.line.number
+        return f"line {loss.read.number} shows that the write of line {write} was lost, which"
+    return f"line {wrong.line}"
 
 
 def _explains(gap: Gap, found: Findings, case: TraceCase) -> bool:

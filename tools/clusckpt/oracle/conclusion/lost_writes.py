@@ -1,4 +1,4 @@
-"""The row for a write that an orderly stop had to save, if the lines are taken at face value.
+"""The row for a lost write that had to be saved or captured, if the lines are taken at face value.
 
 That is in the order of their times, with polls that are up to date, and without the requests whose
 outcome is unknown. The accepted run may have made an offline change of such a write. For example, a
@@ -15,7 +15,7 @@ from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
 from clusckpt.oracle.conclusion.case import TraceCase
 from clusckpt.oracle.conclusion.writes import Loss, Writes
 from clusckpt.oracle.decision import Decision
-from clusckpt_model.logs.cluster import FAILED, PENDING_SECONDS
+from clusckpt_model.logs.cluster import DETECTION_SECONDS, FAILED, PENDING_SECONDS, capture_seconds
 from clusckpt_model.logs.moments import Moment
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
@@ -29,21 +29,23 @@ _FAILURES: Final = (
 )
 
 
-def lost_before_stop(case: TraceCase) -> Reason | None:
-    """Apply if, in the order of the times, a write before an orderly stop is lost."""
+def lost_write(case: TraceCase) -> Reason | None:
+    """Apply if, in the order of the times, a write is lost after a stop or its capture delay."""
     loss = loss_at_face_value(case.decision)
-    if loss is None or (stop := loss.change.run.last) is None:
+    if loss is None or (end := loss.change.run.last) is None:
         return None
+    was_due = f"its capture was due before line {end.number}"
+    if loss.change.run.ending == "stop":
+        was_due = f"line {end.number} then stopped its resource"
     problem = (
         f"line {loss.read.number} shows that the write of line {loss.change.line.number} was lost, "
-        f"although line {stop.number} then stopped its resource; that is allowed only if a line is "
-        "out of date or out of order"
+        f"although {was_due}; that is allowed only if a line is out of date or out of order"
     )
     advice = (
         "to decide, log each read at a start in its Started line, and poll the state and the owner "
         "after the write"
     )
-    return Reason(ReasonCode.LOST_BEFORE_STOP, problem, Remedy.everywhere(advice))
+    return Reason(ReasonCode.LOST_WRITE, problem, Remedy.everywhere(advice))
 
 
 def loss_at_face_value(done: Decision) -> Loss | None:
@@ -57,11 +59,14 @@ def loss_at_face_value(done: Decision) -> Loss | None:
         return None
     log = _InOrder(trace.history.moments)
     writes = Writes(trace.header, is_timed=True).follow_all(log.lines)
+    header = trace.header
+    detection = header.pending_timeout or DETECTION_SECONDS
+    delay = capture_seconds(header) + (header.skew or 0) + detection
     for loss in () if writes.has_faults else writes.losses:
-        is_saved = reading.saves_at_offline or isinstance(
-            loss.change.line.event, events.RegistryWrite
-        )
-        if is_saved and log.had_to_be_saved(loss):
+        is_captured = isinstance(loss.change.line.event, events.RegistryWrite)
+        if (reading.saves_at_offline or is_captured) and log.had_to_be_saved(loss):
+            return loss
+        if is_captured and log.had_to_be_captured(loss, delay):
             return loss
     return None
 
@@ -115,6 +120,17 @@ class _InOrder:
             return False
         has_ended = _end_of(self._moments[written]) <= stopped.begin
         return has_ended and change.line.number not in self._racing
+
+    def had_to_be_captured(self, loss: Loss, delay: float) -> bool:
+        """Return whether an application's write was old at the first sign of its death."""
+        change = loss.change
+        run = change.run
+        if run.ending != "failure" or run.last is None or not run.has_started_line:
+            return False
+        written = self._moments[self._places[change.line.number]]
+        sign = self._moments[self._places[run.last.number]]
+        is_certain = not change.may_be_early and change.line.number not in self._racing
+        return is_certain and _end_of(written) + delay < sign.begin
 
 
 def _end_of(moment: Moment) -> float:

@@ -13,7 +13,7 @@ from clusckpt.oracle.common.reasons import Reason, Remedy
 from clusckpt.oracle.common.reasons import ReasonCode as Code
 from clusckpt.oracle.conclusion.case import TraceCase, TraceSource
 from clusckpt.oracle.conclusion.gaps import unexpected_line, unusual_filling, unusual_run
-from clusckpt.oracle.conclusion.lost_writes import lost_before_stop
+from clusckpt.oracle.conclusion.lost_writes import lost_write
 from clusckpt.oracle.conclusion.omitted_values import omitted_value
 from clusckpt.oracle.conclusion.polls import between_polls
 from clusckpt.oracle.conclusion.untested import (
@@ -87,7 +87,7 @@ TABLE: Final = (
     Row(Code.STOP_OR_DEATH, _PASS, _RECORDED, partial(unusual_filling, Gap.STOP_OR_DEATH)),
     Row(Code.SLOW_STOP, _PASS, _RECORDED, partial(unusual_filling, Gap.LENGTH_OF_STOP)),
     Row(Code.UNDATED_DEATH, _PASS, _RECORDED, partial(unusual_filling, Gap.TIME_OF_DEATH)),
-    Row(Code.LOST_BEFORE_STOP, _PASS, _RECORDED, lost_before_stop),
+    Row(Code.LOST_WRITE, _PASS, _RECORDED, lost_write),
     Row(Code.OMITTED_VALUE, _PASS, _RECORDED, omitted_value),
     # The trace shows nothing. These come last, because `--allow-untested` accepts no other reason.
     Row(Code.OUTSIDE_CHECKPOINTS, _PASS, _JUDGED, outside_checkpoints),

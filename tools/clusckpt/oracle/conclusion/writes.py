@@ -481,7 +481,10 @@ class Writes:
         survivor = changes[max(kept - 1, 0)]
         if is_written and survivor.run is not run and not is_same(shown, value.old):
             self.has_survivor = True
-            self.transfers.is_shown |= fold(getattr(survivor.line.event, "node", "")) != node
+            has_moved = fold(getattr(survivor.line.event, "node", "")) != node
+            # A start restores the edit of a checkpointed key from the copy that was taken of it.
+            is_edit = value.is_in_first_copy and self.has_write_after_removal
+            self.transfers.is_shown |= has_moved or is_edit
         # A write's own line can show a concurrent write that is followed after it.
         if not (is_latest or value.is_disturbed or changes[kept].line is line):
             loss = Loss(changes[kept], line)

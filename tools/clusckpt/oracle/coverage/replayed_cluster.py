@@ -7,6 +7,7 @@ from itertools import chain
 from typing import Final
 
 from clusckpt.files.traces.trace_line import has_succeeded
+from clusckpt.oracle.common.budget import spend
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.coverage.arrivals import Arrivals
 from clusckpt.oracle.coverage.checkpoint_roots import CheckpointRoots
@@ -28,6 +29,8 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 
 _RUNNING: Final = {ResourceState.ONLINE, ResourceState.ONLINE_PENDING}
+
+_UNITS_PER_WRITE: Final = 10
 
 
 class ReplayedCluster:
@@ -102,7 +105,8 @@ class ReplayedCluster:
 
     def overlapping_data(self, line: TraceLine, node: Folded | None) -> set[tuple[Slot, object]]:
         """Return what is written during a line on a node, or on any node."""
-        writes = map(self.values.written_by, self._overlaps.writes(line, node))
+        writes = [*map(self.values.written_by, self._overlaps.writes(line, node))]
+        spend(_UNITS_PER_WRITE * len(writes))  # If all writes overlap, the work is quadratic.
         return {pair for written in writes for pair in written.items()}
 
     def read(self, line: TraceLine, node: Folded, values: Values) -> Values:
