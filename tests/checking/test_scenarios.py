@@ -47,10 +47,11 @@ def test_no_default_verdict_is_wrong():
     )
 
     assert counts == {
-        ("application", "conforms", "conforms"): 45,
+        ("application", "conforms", "conforms"): 36,
+        ("application", "conforms", "undecided"): 9,  # None of them moves a write.
         ("application", "violates", "violates"): 37,
         ("application", "violates", "undecided"): 9,
-        ("operator", "conforms", "conforms"): 60,
-        ("operator", "conforms", "undecided"): 10,
+        ("operator", "conforms", "conforms"): 48,
+        ("operator", "conforms", "undecided"): 22,
         ("operator", "violates", "undecided"): 70,
     }

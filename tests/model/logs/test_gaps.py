@@ -18,7 +18,6 @@ UNUSUAL = [
     *((gap, DOCUMENTED[guard]) for gap, guard in gaps.GUARDS.items()),
     (Gap.TIME_OF_DEATH, f"{POLLED}, 900 poll A Online N2, 901 read N2 1"),
     (Gap.TIME_OF_DEATH, f"{POLLED}, 900 poll A Failed, 901 poll A Online N1, 902 read N1 1"),
-    (Gap.TIME_OF_DEATH, "1 Started A N1, 2 set N1 5, 600 add A, 601 Started A N2 1"),
     (Gap.STOP_OR_DEATH, "1 Started A N1, 2 set N1 5, 3 offline A 0, 9 Started A N1 1"),
     (
         Gap.LENGTH_OF_STOP,

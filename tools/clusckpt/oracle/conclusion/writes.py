@@ -67,6 +67,8 @@ class _Value:
         is_in_first_copy: whether its only change came before its checkpoint was added.
         is_disturbed: whether something else may have replaced the last change: a write that does
             not count, another instance or a backup. A read then shows no loss.
+        elsewhere: by node, the last write since then that does not count. A failover that only a
+            later poll shows can have come before it.
     """
 
     path: FoldedPath
@@ -75,6 +77,7 @@ class _Value:
     changes: list[Change] = field(default_factory=list)
     is_in_first_copy: bool = False
     is_disturbed: bool = False
+    elsewhere: dict[Folded, Data] = field(default_factory=dict)
 
 
 @dataclass(eq=False, slots=True)
@@ -345,6 +348,7 @@ class Writes:
         if run is None or run.is_inferred or not is_owner or line.returned == UNKNOWN:
             # During a move, the resource may still be running on the node of its last write.
             value.is_disturbed |= is_owner or is_early
+            value.elsewhere[node] = new
             if is_owner and resource.latest is None and not self._first_data(resource):
                 self.has_write_in_first_copy = True
             return
@@ -354,6 +358,7 @@ class Writes:
         if value.is_disturbed or (not self._is_timed and len(value.changes) > 1):
             del value.changes[0 if value.is_disturbed else 1 :]
         value.is_disturbed = False
+        value.elsewhere.clear()
         value.changes.append(Change(line, new, run, is_early))
         data = self._data[resource.name]
         data.recent[value] = None
@@ -486,7 +491,9 @@ class Writes:
             is_edit = value.is_in_first_copy and self.has_write_after_removal
             self.transfers.is_shown |= has_moved or is_edit
         # A write's own line can show a concurrent write that is followed after it.
-        if not (is_latest or value.is_disturbed or changes[kept].line is line):
+        is_newer = self._is_timed and node in value.elsewhere
+        is_newer = is_newer and is_same(value.elsewhere[node], shown)
+        if not (is_latest or value.is_disturbed or is_newer or changes[kept].line is line):
             loss = Loss(changes[kept], line)
             self.first_loss = self.first_loss or loss
             # A timed log may hide the move with which another instance overwrites the value.
