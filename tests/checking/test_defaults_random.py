@@ -2,6 +2,7 @@
 
 import json
 from random import Random
+from unittest.mock import Mock
 
 import pytest
 
@@ -13,8 +14,7 @@ from tests.support.selection import sampled
 
 REASONS = {
     "every write is outside": "outside",
-    "no line reads any data": "no read",
-    "no line writes or reads": "no read",
+    "seven rules is tested": "untested",
     "no read shows a write that survived": "only losses",
     "leaves out": "ambiguous",
 }
@@ -56,7 +56,7 @@ def after_each_line(**attributes):
 MUTANTS = {
     "no loss is seen": after_each_line(first_loss=None),
     "no survivor is seen": after_each_line(has_survivor=False),
-    "every trace has a read": after_each_line(has_read=True),
+    "every trace has a transfer": after_each_line(transfers=Mock(is_shown=True)),
     "no omission is seen": ("_leave_out", lambda *_: None),
     "no write is outside": ("keys_if_all_outside", []),
 }

@@ -11,8 +11,8 @@ from clusckpt.checking import CheckOptions
 from clusckpt.checking.options import decision_for
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision import BudgetedLines
-from clusckpt_model.logs.cluster import Gap
 from clusckpt_model.logs.definition import Definition, find_run
+from clusckpt_model.logs.times import Gap
 from tests.support.commands import run, unwrapped
 from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.tiny_logs import tiny_log
@@ -79,7 +79,14 @@ def test_strict_mode_decides_an_unexpected_line():
 @pytest.mark.parametrize(
     ("log", "reason"),
     [
-        (f"{MOVED}, 9 offline A 997, 900 set N2 7, 950 Started A N2 7", "stop-or-death"),
+        (f"{MOVED}, 9 offline A 997, 900 set N2 7, 950 Started A N2 7", "slow-stop"),
+        (f"{MOVED}, 10 move G N1 997, 45 set N2 6, 50 Started A N1 6", "slow-stop"),
+        (f"{MOVED}, 60 set N2 6, 70 poll G PartialOnline, 301 Started A N1 5", ""),
+        (f"{MOVED}, 60 set N2 6, 500 read N1 5, 590 NodeCrash N2, 600 Started A N1", ""),
+        (
+            f"{MOVED}, 20 set N2 7, 30 Stopped A N2, 200 set N1 6, 304 read N1 6, 305 Started A N1",
+            "lost-write",
+        ),
         (f"{MOVED}, 9 offline A 997, 900 set N2 7, 950 Started A N2 5", ""),
         (f"{MOVED}, 10 set N2 6, 900 read N1 5, 901 Started A N1", "lost-write"),
         (f"{MOVED}, 10 set N2 6, 900 read N1 6, 901 Started A N1", ""),

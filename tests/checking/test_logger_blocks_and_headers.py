@@ -18,7 +18,8 @@ GROUPS = {"FAX": {"Fax": [KEY]}}
 
 
 def calls_in(path):
-    return [json.loads(line)["call"] for line in path.read_text().splitlines()]
+    calls = (json.loads(line)["call"] for line in path.read_text().splitlines())
+    return [call for call in calls if call != "Alive"]
 
 
 SEVERAL_GROUPS = {
@@ -152,7 +153,8 @@ PYTHON_ENDS = {
     "sys.exit(3)": (False, 3),
     "sys.exit('no licence')": (False, 1),
     "raise OSError": (False, 1),
-    "raise KeyboardInterrupt": (False, None),
+    "raise KeyboardInterrupt": (True, None),
+    "sys.exit(143)": (True, 143),
     "os._exit(0)": (False, 0),
     "os.kill(os.getpid(), 9)": (False, None),
 }
@@ -201,6 +203,7 @@ POWERSHELL_ENDS = {
     "exit 0": (True, "exit 0"),
     "$global:LASTEXITCODE = 3; exit": (True, "exit 0"),
     "function Stop-Service { exit 0 }; Stop-Service": (True, "exit 0"),
+    "exit 143": (True, "exit 143"),
     "exit 3": (False, "exit 3"),
     "function Stop-Service { exit 3 }; Stop-Service": (False, "exit 3"),
     "throw 'no licence'": (False, "threw"),

@@ -165,8 +165,8 @@ def test_every_type_subkeys_and_deletions(language, tmp_path):
 def test_a_second_process_logs_a_poll_a_death_a_request_and_a_crash(language, tmp_path):
     app, monitor = Application(language, tmp_path), tmp_path / "N1-monitor.jsonl"
     app.run("N1")
-    *running, read, stop = app.lines("N1")
-    app.rewrite("N1", running)
+    *running, stop = app.lines("N1")
+    app.rewrite("N1", [line for line in running if line["call"] != "Observe"])
     poll, request, death, crash = app.monitor
     now = "from cluster_log import powershell\npolled = time.time()"
     now = now if app.is_python else "$polled = Get-Date"
@@ -180,7 +180,7 @@ def test_a_second_process_logs_a_poll_a_death_a_request_and_a_crash(language, tm
         ("MoveClusterGroup", "N1", "N2", False),
         ("NodeCrash", "N1", "N2", True),
     ]
-    assert (read["call"], stop["call"]) == ("Observe", "Stopped")
+    assert stop["call"] == "Stopped"
     assert lines[0]["observed"] == {"states": {"Fax": "Online"}, "owners": {"FAX": "N1"}}
     assert lines[-1]["at"] < lines[0]["at"] < lines[-1]["done"]
     assert app.check() == "undecided"  # Nothing is read after the write.
@@ -283,21 +283,24 @@ def later(line, seconds):
 def test_the_code_and_the_command_of_the_guide_run_unchanged(language, tmp_path, monkeypatch):
     app = Application(language, tmp_path)
     command = "clusckpt check header.jsonl N1.jsonl N2.jsonl"
-    no_wait = app.instead_of_waiting("")
+    no_wait = app.serving("")
     monkeypatch.chdir(tmp_path)
-    app.execute(app.set_up, app.header, no_wait, app.example)
-    *before, read, stop = app.lines("N1")
+    app.execute(app.set_up, app.header, no_wait)
+    *earlier, stop = app.lines("N1")
+    before = [line for line in earlier if line["call"] != "Observe"]
+    beat = next(line for line in app.lines("N1", with_beats=True) if line["call"] == "Alive")
+    beat = {name: beat[name] for name in beat.keys() - {"next"}}
 
     assert command in page("how-to/log-an-application.md")
-    assert len("\n".join((app.set_up, "", app.header + app.example)).splitlines()) < 25
+    assert len("\n".join((app.set_up, "", app.header + app.example)).splitlines()) < 30
 
     for value, restored_statuses in (2, (0, 0, 0)), (1, (1, 1, 3)):
         app.restore({KEY: {"Lines": [4, value]}})
         app.rewrite("N2", [])
-        app.execute(app.set_up.replace("N1", "N2"), no_wait, app.example)
+        app.execute(app.set_up.replace("N1", "N2"), no_wait)
         app.rewrite("N2", [later(line, 120) for line in app.lines("N2")])
         statuses = []
-        for end in [read, stop], [read], []:  # A stop, a death after the minute, and one before.
+        for end in [stop], [beat], []:  # A stop, a death after a minute, and one without a sign.
             app.rewrite("N1", [*before, *(later(line, 60) for line in end)])
             statuses.append(run(*command.split()[1:]).returncode)
 

@@ -66,7 +66,7 @@ def test_check_exits_1_and_explains_a_violation() -> None:
 
 def test_check_lists_the_readings_that_allow_a_trace() -> None:
     """With `--reading all`, a trace that only some readings allow has status 0."""
-    result = _run("check", DISPUTED, "--reading", "all")
+    result = _run("check", DISPUTED, "--reading", "all", "--allow-untested")
 
     assert result.exit_code == 0
     assert result.stdout.startswith("allowed only under readings {windows-observed} ")
@@ -76,7 +76,7 @@ def test_check_lists_the_readings_that_allow_a_trace() -> None:
 
 def test_check_lists_readings_consistent_with_all_traces() -> None:
     """The summary is omitted for one trace under one reading."""
-    together = _run("check", CONFORMING, DISPUTED, "--reading", "all")
+    together = _run("check", CONFORMING, DISPUTED, "--reading", "all", "--allow-untested")
     one = _run("check", CONFORMING, "--reading", "ms-cmrp")
 
     assert together.exit_code == one.exit_code == 0
@@ -92,7 +92,8 @@ def test_check_lists_readings_consistent_with_all_traces() -> None:
 
 
 def test_check_json_lists_readings_consistent_with_all_traces() -> None:
-    found = json.loads(_run("check", "--format", "json", CONFORMING, DISPUTED).stdout)["together"]
+    result = _run("check", "--allow-untested", "--format", "json", CONFORMING, DISPUTED)
+    found = json.loads(result.stdout)["together"]
 
     assert found["consistent_with"] == ["windows-observed", "vcs-regrep"]
     assert found["against"][0] == {
@@ -177,7 +178,9 @@ def test_trace_that_no_reading_allows_is_not_evidence() -> None:
 
 def test_check_json_has_a_report_for_each_reading() -> None:
     """With `--reading all`, the JSON also has the evidence if it is requested."""
-    result = _run("check", "--format", "json", "--evidence", "--reading", "all", DISPUTED)
+    result = _run(
+        "check", "--format", "json", "--evidence", "--allow-untested", "--reading", "all", DISPUTED
+    )
     (document,) = json.loads(result.stdout)["traces"]
 
     assert document["verdict"] == "allowed only under readings"

@@ -164,7 +164,7 @@ def test_a_violation_is_no_evidence_for_a_cause(path):
 )
 def test_check_explains_only_a_lost_setting(path):
     """A damaged tree is a bug in the implementation, not a modelled incident."""
-    output = CliRunner().invoke(app, ["check", str(path), "--diagnose"]).stdout
+    output = CliRunner().invoke(app, ["check", str(path), "--diagnose", "--allow-untested"]).stdout
 
     assert output.startswith(("conforms", "violates"))
     assert "What happened" not in output

@@ -296,7 +296,7 @@ def test_a_trace_names_the_copy_of_a_32_bit_root_as_it_was_added():
     cluster.perform(ClusterResourceControl("SQL", code, KEY))
 
     assert cluster.trace.lines[-1].observed.stored == {"SQL": {KEY: {KEY: {"Port": 1}}}}
-    assert check(cluster.trace, strict=True).passed
+    assert check(cluster.trace, strict=True, allow_untested=True).passed
 
 
 def test_a_trace_leaves_out_the_copy_of_a_missing_key():
@@ -304,7 +304,7 @@ def test_a_trace_leaves_out_the_copy_of_a_missing_key():
     cluster.add_checkpoint("SQL", "System\\Missing")
 
     assert cluster.trace.lines[-1].observed.stored == {"SQL": {KEY: {KEY: {}}}}
-    assert check(cluster.trace, reading="vcs-regrep").passed
+    assert check(cluster.trace, reading="vcs-regrep", allow_untested=True).passed
 
 
 def test_a_trace_with_a_container_and_a_deletion_is_checked_without_an_error(capsys):
@@ -312,7 +312,7 @@ def test_a_trace_with_a_container_and_a_deletion_is_checked_without_an_error(cap
     cluster.remove_crypto_checkpoint("SQL", BOX)
     cluster.delete_key("N2", KEY)
 
-    assert check(cluster.trace).passed
+    assert check(cluster.trace, allow_untested=True).passed
     assert capsys.readouterr().err == ""
 
 

@@ -10,7 +10,7 @@ import clusckpt
 from clusckpt.oracle.common import ReasonCode
 from clusckpt.oracle.conclusion.table import TABLE
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
-from clusckpt_model.logs.cluster import CAPTURE_SECONDS
+from clusckpt_model.logs.times import CAPTURE_SECONDS
 from tests.support.commands import run
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 

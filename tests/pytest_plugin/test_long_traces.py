@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.files.traces.trace_file import load_trace
-from clusckpt.pytest_plugin.oracle import TRACE_SECTION
+from clusckpt.pytest_plugin.descriptions import TRACE_SECTION
 
 pytest_plugins = ["pytester"]
 

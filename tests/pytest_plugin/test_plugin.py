@@ -280,9 +280,8 @@ def test_without_results(checkpoint_cluster, checkpoint_oracle):
 def test_failure(checkpoint_cluster, checkpoint_oracle):
     checkpoint_oracle.begin(checkpoint_cluster)
     checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", states={"SQL": "Failed"})
-    checkpoint_oracle.saw("RegSetValueEx", node="N1", key="Software\\\\Acme", name="Port", value=2)
 """
-"""Tests with an undecided first trace, with no result, and with a write that nothing reads."""
+"""Tests with an undecided first trace, with no result, and with an unlogged failure."""
 
 
 @pytest.mark.parametrize(
@@ -296,7 +295,8 @@ def test_failure(checkpoint_cluster, checkpoint_oracle):
 )
 def test_undecided_tests_fail_unless_the_ini_setting_is_false(pytester, options, failed):
     """The failure or the warning has the reason."""
-    pytester.makepyfile(UNDECIDED)
+    unread = 'checkpoint_oracle.saw("RegCreateKeyEx", node="N1", key="Software\\\\Acme\\\\New")'
+    pytester.makepyfile(f"{UNDECIDED}    {unread}")
     result = pytester.runpytest("--clusckpt-assume-failures", "-W", "default", *options)
 
     result.assert_outcomes(passed=3 - failed, failed=failed, warnings=3 - failed)

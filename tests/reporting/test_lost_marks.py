@@ -15,7 +15,7 @@ def check(tmp_path):
 
     def with_log(text):
         (path := tmp_path / "trace.jsonl").write_text(dump_trace(tiny_log(*text.split(", "))))
-        return run("check", path, "--format", "html")
+        return run("check", path, "--allow-untested", "--format", "html")
 
     return with_log
 

@@ -260,8 +260,7 @@ def test_only_data_that_a_restore_destroys_is_lost(name, tmp_path):
     registry = {"N1": {KEY: {"v": 1}}, "N2": {KEY: {"v": 7}}}
     header = {"format": "clusckpt-trace/1", "cluster": cluster, "registry": registry}
     (path := tmp_path / "trace.jsonl").write_text("\n".join(map(json.dumps, (header, *lines))))
-
-    result = run("check", path, "--format", "html")
+    result = run("check", path, "--allow-untested", "--format", "html")
 
     assert (result.returncode, sorted({node for _, node in losses_in(result.stdout)})) == (
         0,

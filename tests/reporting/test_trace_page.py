@@ -188,7 +188,7 @@ def test_report_has_no_unprintable_characters() -> None:
     ("kind", "told"),
     [
         (JudgementKind.UNSPECIFIED, "Unspecified: the sources do not rule it out"),
-        (JudgementKind.UNDECIDED, "Undecided: look at line 2"),
+        (JudgementKind.UNDECIDED, "Undecided: look at line 2 ("),
     ],
 )
 def test_undecided_or_unspecified_verdict_is_explained(kind: JudgementKind, told: str) -> None:

@@ -131,7 +131,10 @@ def traces(rule):
 
 
 def by_check(_, rule):
-    reports = (clusckpt.check(p, reading=MSCS_PAGE, other_readings=False) for p in traces(rule))
+    reports = (
+        clusckpt.check(p, reading=MSCS_PAGE, other_readings=False, allow_untested=True)
+        for p in traces(rule)
+    )
 
     assert [found.traces[0].verdict for found in reports] == ["conforms", "violates"]
 

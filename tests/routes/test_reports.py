@@ -48,7 +48,7 @@ def test_only_the_first_line_has_the_verdict():
 
 
 def test_a_warning_follows_the_verdict_and_the_loss():
-    words = [line.split()[0] for line in report_lines("warning-first")[:3]]
+    words = [line.split()[0] for line in report_lines("warning-first", "--strict")[:3]]
 
     assert words == ["violates", "At", "warning"]
 

@@ -3,19 +3,26 @@
 This file needs only the standard library, so an application can carry a copy. To get one, run
 `clusckpt export --to logger --output cluster_log.py`.
 
-It does not use `logging`, so the application's own configuration cannot filter or redirect a line.
+A fault of the log, such as a full disk, never reaches the application. The logger warns once on
+standard error, and writes its lines later. It installs no signal handler. It does not use
+`logging`, so the application's own configuration cannot filter or redirect a line.
 """
 
 from __future__ import annotations
 
+import _thread
+import atexit
+import hashlib
 import json
 import os
 import re
+import signal
 import subprocess
 import sys
 import threading
 import time
 import uuid
+from collections import deque
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -24,6 +31,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping
 
     Tree = Mapping[str, Mapping[str, Any]]
+    Root = str | Mapping[str, str]
 
 __all__ = ["Logger", "powershell", "typed"]
 
@@ -34,8 +42,29 @@ _REG_DWORD = 4
 _REG_MULTI_SZ = 7
 _REG_QWORD = 11
 
+_BEAT_SECONDS = 5
+_MOST_LATENESS = 1
+_MOST_UNWRITTEN = 10_000
+_MOST_VALUE_BYTES = 65_536
+_MOST_LINE_CHARACTERS = 16_000_000
+_STATUSES_OF_SIGNALS = (130, 143)
+"""With these exit statuses, a program reports SIGINT and SIGTERM."""
+
 _HIVE = re.compile(r"^(?:HKLM:?|HKEY_LOCAL_MACHINE)\\", re.IGNORECASE)
-_CALLS_ON_A_NODE = ("Reg", "Crypt", "Started", "Stopped")
+_REDIRECTED = re.compile(r"^Software\\(?!WOW6432Node\\)", re.IGNORECASE)
+_SURROGATE = re.compile("[\ud800-\udfff]")
+_SECRET = re.compile(
+    "passw|passphrase|pwd|secret|token|credential|api.?key|private.?key|connection.?string",
+    re.IGNORECASE,
+)
+_SECRET_DIGITS = 3
+"""A longer digest would identify a password."""
+
+_CALLS_ON_A_NODE = ("Reg", "Crypt", "Started", "Stopped", "Alive")
+_LOST_LINES = b'{"missing": ["registry", "lifecycle", "ownership"]}\n'
+_ADVICE_ON_LOSS = (
+    'if the log never recovers, add "missing": ["registry", "lifecycle", "ownership"] to the header'
+)
 
 _PRINT_STATUS = """catch {
     for ($e = $_.Exception; $e; $e = $e.InnerException) {
@@ -46,15 +75,22 @@ _PRINT_STATUS = """catch {
 """Prints the Win32 status of an error, which an HRESULT of the form 0x8007xxxx holds too."""
 
 
+class _NoRegistryError(RuntimeError):
+    """A mistake in the use of the logger, and not a fault of the log."""
+
+
 class Logger:
     r"""Appends the lines of one process to a file, and flushes each. Threads can share it.
 
     Args:
         node: the name of this node.
         path: the log. Each process that runs at the same time needs its own.
-        groups: the checkpointed keys of each resource, as `{group: {resource: [key, ...]}}`.
+        groups: the checkpointed keys of each resource, as `{group: {resource: [key, ...]}}`. A key
+            in the 32-bit view is `{"key": key, "view": "32"}`.
         read_tree: replaces `winreg`. Given a key, it returns that key and all below it, as
             `{full path: {name: value}}`, or None if the key does not exist.
+        read_state: replaces PowerShell in `poll`. Given a resource, it returns its state and the
+            node that owns it, such as `("Online", "N1")`.
 
     Arguments of the methods:
         resource, group: a name in `groups`.
@@ -73,24 +109,25 @@ class Logger:
         self,
         node: str,
         path: str | os.PathLike[str],
-        groups: Mapping[str, Mapping[str, str | Iterable[str]]],
+        groups: Mapping[str, Mapping[str, Root | Iterable[Root]]],
         read_tree: Callable[[str], Tree | None] | None = None,
+        read_state: Callable[[str], tuple[str, str]] | None = None,
     ) -> None:
         """Write nothing yet."""
         self._node = node
-        self._path = Path(path).absolute()
+        self._file = _LogFile(Path(path).absolute())
         self._read_tree = read_tree or _read_registry
-        self._lock = threading.Lock()
+        self._read_state = read_state or _read_resource
         self._group_of: dict[str, str] = {}
-        self._keys_of: dict[str, list[str]] = {}
+        self._roots_of: dict[str, list[dict[str, str]]] = {}
         for group, resources in groups.items():
             if not hasattr(resources, "items"):
                 message = "the groups must have the form {group: {resource: [key, ...]}}"
                 raise TypeError(message)
             for resource, keys in resources.items():
                 self._group_of[resource] = group
-                listed = [keys] if isinstance(keys, str) else keys
-                self._keys_of[resource] = [_HIVE.sub("", key) for key in listed]
+                listed: Any = [keys] if isinstance(keys, (str, dict)) else keys
+                self._roots_of[resource] = [*map(_root, listed)]
 
     def write_header(
         self,
@@ -112,6 +149,7 @@ class Logger:
 
         Raises:
             FileExistsError: if the file exists. The logs so far need the header that they have.
+            OSError: if a key cannot be read, or the file cannot be written. No file is left.
             ValueError: if `nodes` lacks this node.
         """
         nodes = [*nodes]
@@ -123,9 +161,9 @@ class Logger:
             "format": "clusckpt-cluster/1",
             "nodes": nodes,
             "groups": [{"name": group, "owner": self._node} for group in groups],
-            "resources": [*map(self._resource_entry, self._keys_of)],
+            "resources": [*map(self._resource_entry, self._roots_of)],
         }
-        keys = self._read_keys(self._keys_of)
+        keys = _logged_tree(self._read_keys(self._roots_of))
         existing = {key: values for key, values in keys.items() if values is not None}
         header = {
             "format": "clusckpt-trace/1",
@@ -134,32 +172,53 @@ class Logger:
             "cluster": cluster,
             "registry": {self._node: existing},
         }
-        _write(Path(path), "x", header)
+        _create(Path(path), _encoded(header))
 
     def _resource_entry(self, resource: str) -> dict[str, object]:
-        roots = [{"key": key} for key in self._keys_of[resource]]
+        roots = self._roots_of[resource]
         return {"name": resource, "group": self._group_of[resource], "registry_checkpoints": roots}
 
     @contextmanager
     def running(self, resource: str) -> Iterator[None]:
-        """Log `Started` with the keys of a resource, and `Stopped` if the block ends in order.
+        """Log `Started` with the keys of a resource, then `Alive` every five seconds, and the end.
 
-        It does so by reaching its end, by `return` or by `sys.exit(0)`. After any other exception
-        or exit status, the application counts as having died. Only one process of a resource may
-        use this block.
+        The block logs `Stopped` at its end, at `return` and at `sys.exit(0)`, so leave it in that
+        way only if the cluster has asked for a stop. After Ctrl-C and the exit statuses 130 and
+        143, that line says that the cluster may not have asked. After any other exception or
+        status, the application has died. Only one process of a resource may use this block.
         """
         self._log_read("Started", resource, {"resource": resource})
         process = os.getpid()
-        is_orderly = False
+        has_ended = threading.Event()
+        stop: dict[str, bool] | None = None
         try:
+            self.line("Alive", resource=resource, next=_BEAT_SECONDS)
+            _start_thread(lambda: self._beat(resource, has_ended))
             yield
-            is_orderly = True
+            stop = {}
+        except KeyboardInterrupt:
+            stop = {"asked": False}
+            raise
         except SystemExit as request:
-            is_orderly = request.code in (None, 0)
+            if request.code in (None, 0):
+                stop = {}
+            elif request.code in _STATUSES_OF_SIGNALS:
+                stop = {"asked": False}
             raise
         finally:
-            if is_orderly and os.getpid() == process:  # A forked child leaves the block too.
-                self.line("Stopped", resource=resource)
+            if os.getpid() == process:  # A forked child leaves the block too.
+                has_ended.set()
+                if stop is not None:
+                    self.line("Stopped", resource=resource, **stop)
+
+    def _beat(self, resource: str, has_ended: threading.Event) -> None:
+        due = time.time() + _BEAT_SECONDS
+        while not has_ended.wait(_BEAT_SECONDS):
+            now = _now()
+            # After a pause of the whole machine, the cluster has had no time to capture either.
+            if time.time() <= due + _MOST_LATENESS:
+                self.line("Alive", at=now, resource=resource, next=_BEAT_SECONDS)
+            due = time.time() + _BEAT_SECONDS
 
     @contextmanager
     def call(self, call: str, /, **parameters: object) -> Iterator[None]:
@@ -170,7 +229,8 @@ class Logger:
         """
         call_id = uuid.uuid4().hex
         returned: int | str = "unknown"
-        self._append({"begin": call_id}, call, parameters)
+        fields = _logged_fields(parameters)  # The block may change a list.
+        has_begin = self._append({"begin": call_id}, call, fields)
         try:
             yield
             returned = 0
@@ -178,71 +238,275 @@ class Logger:
             returned = getattr(error, "winerror", None) or "unknown"
             raise
         finally:
-            self._append({"end": call_id}, call, {**parameters, "returned": returned})
+            if has_begin:
+                self._append({"end": call_id}, call, {**fields, "returned": returned})
             group = parameters.get("group") or self._group_of.get(str(parameters.get("resource")))
-            if returned != 0 and group:
-                with suppress(Exception):  # The caller must get the request's own error.
-                    self.poll(str(group))
+            if returned != 0 and group in self._group_of.values():
+                self.poll(str(group))
 
     def read(self, resource: str) -> None:
         """Log the contents of a resource's keys. Nothing may write to them meanwhile."""
         self._log_read("Observe", resource, {})
 
     def poll(self, group: str) -> None:
-        """Log the state of each resource of a group, and its owner. This runs PowerShell."""
-        for resource in [name for name, own in self._group_of.items() if own == group]:
-            began = time.time()
-            quoted = re.sub("['\u2018-\u201b]", r"\g<0>\g<0>", resource)
-            command = f"$r = Get-ClusterResource '{quoted}'; $r.State, $r.OwnerNode -join ' '"
-            state, owner = powershell(command).split()
-            seen = {"states": {resource: state}, "owners": {group: owner}}
-            self.line("Observe", at=began, observed=seen, done=time.time())
+        """Log the state of each resource of a group, and its owner; see `read_state`."""
+        resources = [name for name, own in self._group_of.items() if own == group]
+        if not resources:
+            message = f"unknown group {group!r}; the groups are {[*{*self._group_of.values()}]}"
+            raise ValueError(message)
+        for resource in resources:
+            with self._file.tolerating(f"cannot poll {resource}"):
+                began = _now()
+                state, owner = self._read_state(resource)
+                seen = {"states": {resource: state}, "owners": {group: owner} if owner else {}}
+                self.line("Observe", at=began, observed=seen, done=_now())
 
     def line(self, call: str, /, **fields: object) -> None:
         """Log any other line, such as `Died` or `NodeCrash`. By default, `at` is now."""
-        self._append({}, call, fields)
+        self._append({}, call, _logged_fields(fields))
 
     def _log_read(self, call: str, resource: str, fields: Mapping[str, object]) -> None:
-        if resource not in self._keys_of:
-            message = f"unknown resource {resource!r}; the groups have {[*self._keys_of]}"
+        if resource not in self._roots_of:
+            message = f"unknown resource {resource!r}; the groups have {[*self._roots_of]}"
             raise ValueError(message)
-        began = time.time()
-        keys = self._read_keys([resource])
-        seen = {"registry": {self._node: keys}, "whole_tree": True} if keys else {}
-        self.line(call, **fields, at=began, observed=seen, done=time.time())
+        began = _now()
+        seen = {}
+        with self._file.tolerating(f"cannot read the keys of {resource}"):
+            keys = _logged_tree(self._read_keys([resource]))
+            if len(_encoded(keys)) > _MOST_LINE_CHARACTERS:
+                self._file.warn(f"the keys of {resource} are too large for one line")
+            elif keys:
+                seen = {"registry": {self._node: keys}, "whole_tree": True}
+        self._append({}, call, {**fields, "at": began, "observed": seen, "done": _now()})
 
-    def _read_keys(self, resources: Iterable[str]) -> dict[str, dict[str, object] | None]:
-        keys: dict[str, dict[str, object] | None] = {}
-        for root in [key for resource in resources for key in self._keys_of[resource]]:
-            tree = self._read_tree(root)
-            if not tree:
-                keys[root] = None
-                continue
-            for key, values in tree.items():
-                keys[key] = {name: _written(value) for name, value in values.items()}
+    def _read_keys(self, resources: Iterable[str]) -> dict[str, Mapping[str, Any] | None]:
+        keys: dict[str, Mapping[str, Any] | None] = {}
+        for root in [root for resource in resources for root in self._roots_of[resource]]:
+            path = root["key"]
+            if root.get("view") == "32":
+                path = _REDIRECTED.sub(r"\g<0>WOW6432Node\\", path)
+            if tree := self._read_tree(path):
+                keys.update(tree)
+            else:
+                keys[path] = None
         return keys
 
-    def _append(self, first: Mapping[str, str], call: str, fields: Mapping[str, object]) -> None:
+    def _append(self, first: Mapping[str, str], call: str, fields: Mapping[str, object]) -> bool:
         own = "node" if call.startswith(_CALLS_ON_A_NODE) else "clock"
-        if "value" in fields:
-            fields = {**fields, "value": _written(fields["value"])}
+        line = {**first, "at": _now(), "call": call, own: self._node, **fields}
+        return self._file.append(_encoded(line))
+
+
+class _LogFile:
+    """Appends lines to a file, and keeps those that cannot be written yet."""
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self._has_warned = False
+        self._reset()
+
+    def _reset(self) -> None:
+        self._lock = threading.RLock()  # A signal handler can log while its thread holds the lock.
+        self._unwritten: deque[bytes] = deque()
+        self._process = os.getpid()
+
+    def append(self, line: bytes = b"") -> bool:
+        """Write the waiting lines and a new one. Return False if there is no room to keep it."""
+        if self._process != os.getpid():  # The parent's threads and lines stay with the parent.
+            self._reset()
         with self._lock:
-            line = {**first, "at": time.time(), "call": call, own: self._node, **fields}
-            _write(self._path, "a", line)
+            if len(self._unwritten) >= _MOST_UNWRITTEN:
+                self._flush()
+            has_room = len(self._unwritten) < _MOST_UNWRITTEN
+            if has_room and line:
+                self._unwritten.append(line)
+            elif line and self._unwritten[-1] is not _LOST_LINES:
+                self._unwritten.append(_LOST_LINES)
+            self._flush()
+        return has_room
+
+    def _flush(self) -> None:
+        if not self._unwritten:
+            return
+        problem = f"cannot write {self._path}, and will try again; {_ADVICE_ON_LOSS}"
+        # The file is opened each time, so that it can be rotated.
+        with self.tolerating(problem, OSError), _opened(self._path, os.O_APPEND) as file:
+            while self._unwritten:
+                line = self._unwritten.popleft()  # A signal handler must not write it again.
+                try:
+                    _write(file, line)
+                except OSError:
+                    self._unwritten.appendleft(line)
+                    raise
+            os.fsync(file)
+
+    @contextmanager
+    def tolerating(self, problem: str, kind: type[Exception] = Exception) -> Iterator[None]:
+        """Turn a fault into a warning. The time-out of an application's signal handler is none."""
+        try:
+            yield
+        except kind as error:
+            is_alarm = isinstance(error, TimeoutError) and error.errno is None
+            if is_alarm or isinstance(error, _NoRegistryError):
+                raise
+            self.warn(f"{problem} ({error})")
+
+    def warn(self, problem: str) -> None:
+        """Report the first fault, and try the waiting lines once more when the process ends."""
+        if self._has_warned:
+            return
+        self._has_warned = True
+        atexit.register(self.append)
+        # `warnings` can raise, and text that stays in a buffer can change the exit status.
+        with suppress(Exception):
+            text = f"clusckpt logger: {problem}\n"
+            os.write(sys.stderr.fileno(), text.encode("ascii", "backslashreplace"))
 
 
-def _write(path: Path, mode: str, line: Mapping[str, object]) -> None:
-    text = json.dumps(line) + "\n"
-    with path.open(mode, encoding="utf-8") as file:
-        file.write(text)
-        file.flush()
-        os.fsync(file.fileno())
+@contextmanager
+def _opened(path: Path, flags: int) -> Iterator[int]:
+    """Open a file for writing. Only its owner can read a new one."""
+    file = os.open(path, flags | os.O_WRONLY | os.O_CREAT | getattr(os, "O_BINARY", 0), 0o600)
+    try:
+        yield file
+    finally:
+        os.close(file)
 
 
-def _written(value: object) -> object:
-    if isinstance(value, bool):
-        return int(value)
-    return typed(value, _REG_BINARY) if isinstance(value, (bytes, bytearray)) else value
+def _write(file: int, line: bytes) -> None:
+    """Write a whole line, or take back the part that a full disk has accepted."""
+    written = 0
+    try:
+        while written < len(line):
+            written += os.write(file, line[written:])
+    except OSError:
+        if written:
+            os.ftruncate(file, os.fstat(file).st_size - written)
+        raise
+
+
+def _create(path: Path, line: bytes) -> None:
+    is_new = False
+    try:
+        with _opened(path, os.O_EXCL) as file:
+            is_new = True
+            _write(file, line)
+            os.fsync(file)
+    except OSError:
+        if is_new:  # A cut header would block every retry.
+            path.unlink()
+        raise
+
+
+def _encoded(line: object) -> bytes:
+    return json.dumps(line, default=str).encode() + b"\n"
+
+
+_latest_time = 0.0
+
+
+def _now() -> float:
+    """Return the time. If the clock steps back, it almost stands still until that catches up."""
+    global _latest_time  # noqa: PLW0603 - all loggers of a process share its clock
+    now = max(time.time(), _latest_time + 1e-6)
+    _latest_time = now
+    return now
+
+
+def _start_thread(function: Callable[[], None]) -> None:
+    """Start a thread that takes no signal from the application, and that it cannot wait for."""
+    set_mask: Any = getattr(signal, "pthread_sigmask", None)
+    before = set_mask and set_mask(signal.SIG_BLOCK, signal.valid_signals())
+    try:
+        with suppress(RuntimeError):  # The system allows no further thread.
+            _thread.start_new_thread(function, ())
+    finally:
+        if set_mask:
+            set_mask(signal.SIG_SETMASK, before)
+
+
+def _root(root: Root) -> dict[str, str]:
+    fields = {"key": root} if isinstance(root, str) else {n: str(root[n]) for n in root}
+    return {**fields, "key": _HIVE.sub("", fields["key"])}
+
+
+def _logged_fields(given: Mapping[str, Any]) -> dict[str, object]:
+    """Return the fields of a line in the form that `check` reads, and without secrets."""
+    fields = dict(given)
+    for name in fields.keys() & {"key", "name", "view"}:
+        fields[name] = _logged_name(fields[name])
+    if "value" in fields:
+        fields["value"] = _logged_value(fields.get("name", ""), fields["value"])
+    seen = fields.get("observed")
+    if seen:
+        fields["observed"] = seen = dict(seen)
+        if "registry" in seen:
+            seen["registry"] = _logged_trees(seen["registry"])
+        if "stored" in seen:
+            seen["stored"] = {name: _logged_trees(own) for name, own in seen["stored"].items()}
+    return fields
+
+
+def _logged_trees(trees: Mapping[str, Tree | None]) -> dict[str, object]:
+    return {name: tree and _logged_tree(tree) for name, tree in trees.items()}
+
+
+def _logged_tree(tree: Mapping[str, Mapping[str, Any] | None]) -> dict[str, object]:
+    return {_logged_name(key): values and _logged_key(values) for key, values in tree.items()}
+
+
+def _logged_key(values: Mapping[str, Any]) -> dict[str, object]:
+    return {_logged_name(name): _logged_value(name, value) for name, value in values.items()}
+
+
+def _logged_name(name: object) -> str:
+    """`winreg` takes None for the default value. Half of a surrogate pair is spelled out."""
+    joined = _utf16(str(name or "")).decode("utf-16-le", "surrogatepass")
+    return joined.encode("utf-8", "backslashreplace").decode()
+
+
+def _logged_value(name: str | None, value: object) -> object:
+    """Return a value as a log has it. A secret, or a very large value, becomes a digest."""
+    kind, data = _kind_and_data(value)
+    is_secret = _SECRET.search(name or "")
+    if is_secret or len(data) > _MOST_VALUE_BYTES:
+        digest = hashlib.sha256(kind.to_bytes(4, "little") + data).hexdigest()
+        return "digest:" + (digest[:_SECRET_DIGITS] if is_secret else digest)
+    if kind == _REG_DWORD and isinstance(value, (int, float)):
+        return int.from_bytes(data, "little")
+    if kind in (_REG_SZ, _REG_MULTI_SZ) and not isinstance(value, dict):
+        text = data.decode("utf-16-le", "surrogatepass")
+        if not _SURROGATE.search(text):
+            return text[:-1] if kind == _REG_SZ else text.split("\0")[:-2]
+    return {"type": str(kind), "hex": data.hex()}
+
+
+def _kind_and_data(value: Any) -> tuple[int, bytes]:  # noqa: ANN401 - whatever winreg takes
+    """Return the type and the bytes that `winreg` would read back. It cuts a string at a NUL."""
+    if isinstance(value, dict) and value.keys() == {"type", "hex"}:
+        return _type_number(value["type"]), bytes.fromhex(value["hex"])
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return _REG_BINARY, bytes(value)
+    if isinstance(value, (list, tuple)):
+        return _REG_MULTI_SZ, _utf16("".join(f"{item}\0" for item in value) + "\0")
+    if isinstance(value, int) or (isinstance(value, float) and value.is_integer()):
+        kind, size = (_REG_DWORD, 4) if -(2**31) <= value < 2**32 else (_REG_QWORD, 8)
+        return kind, (int(value) % 256**size).to_bytes(size, "little")
+    text = value if isinstance(value, str) else str("" if value is None else value)
+    return _REG_SZ, _utf16(text.partition("\0")[0] + "\0")
+
+
+def _type_number(kind: object) -> int:
+    names = [
+        *("NONE", "SZ", "EXPAND_SZ", "BINARY", "DWORD", "DWORD_BIG_ENDIAN", "LINK", "MULTI_SZ"),
+        *("RESOURCE_LIST", "FULL_RESOURCE_DESCRIPTOR", "RESOURCE_REQUIREMENTS_LIST", "QWORD"),
+    ]
+    text = str(kind)
+    return names.index(text[len("REG_") :]) if text.startswith("REG_") else int(text)
+
+
+def _utf16(text: str) -> bytes:
+    return text.encode("utf-16-le", "surrogatepass")
 
 
 def typed(data: Any, kind: int) -> object:  # noqa: ANN401 - whatever winreg takes for that type
@@ -256,13 +520,14 @@ def typed(data: Any, kind: int) -> object:  # noqa: ANN401 - whatever winreg tak
     >>> typed(7, 11)
     {'type': '11', 'hex': '0700000000000000'}
     """
-    if kind in (_REG_SZ, _REG_DWORD, _REG_MULTI_SZ):
-        return data
+    empty: dict[int, object] = {_REG_SZ: "", _REG_DWORD: 0, _REG_MULTI_SZ: []}
+    if kind in empty:
+        return empty[kind] if data is None else data
     if kind == _REG_EXPAND_SZ:
-        data = (data + "\0").encode("utf-16-le")
+        data = _kind_and_data(data)[1]
     if kind == _REG_QWORD:
-        data = data.to_bytes(8, "little")
-    return {"type": str(kind), "hex": (data or b"").hex()}
+        data = ((data or 0) % 2**64).to_bytes(8, "little")
+    return {"type": str(kind % 2**32), "hex": bytes(data or b"").hex()}
 
 
 def _read_registry(path: str) -> Tree | None:
@@ -270,7 +535,7 @@ def _read_registry(path: str) -> Tree | None:
         import winreg  # noqa: PLC0415 - only Windows has it
     except ImportError as error:
         message = f"{sys.platform} has no registry; give the Logger a read_tree function"
-        raise RuntimeError(message) from error
+        raise _NoRegistryError(message) from error
     registry: Any = winreg  # On another system, a type checker finds no names in it.
     try:
         key = registry.OpenKey(registry.HKEY_LOCAL_MACHINE, path)
@@ -287,6 +552,13 @@ def _read_registry(path: str) -> Tree | None:
     return tree
 
 
+def _read_resource(resource: str) -> tuple[str, str]:
+    quoted = re.sub("['\u2018-\u201b]", r"\g<0>\g<0>", resource)
+    command = f"$r = Get-ClusterResource '{quoted}'; $r.State, $r.OwnerNode -join ' '"
+    state, _, owner = powershell(command).strip().partition(" ")
+    return state, owner
+
+
 def powershell(command: str) -> str:
     """Run a PowerShell command, such as a request to the cluster, and return its output.
 
@@ -301,8 +573,9 @@ def powershell(command: str) -> str:
     """
     script = f"$ErrorActionPreference = 'Stop'; try {{ {command} }} {_PRINT_STATUS}"
     arguments = ["powershell", "-NoProfile", "-Command", script]
+    encoding = "oem" if sys.platform == "win32" else "utf-8"
     try:
-        return subprocess.check_output(arguments, text=True)  # noqa: S603 - the caller's own command
+        return subprocess.check_output(arguments, encoding=encoding, errors="replace")  # noqa: S603 - the caller's own command
     except subprocess.CalledProcessError as error:
         statuses = re.findall(r"(?m)^status (\d+)$", error.output)
         error.winerror = int(statuses[-1]) if statuses else None  # type: ignore[attr-defined]

@@ -18,6 +18,7 @@ All other guards are our conventions for reading a log, which says less than the
 - `polls`: observed states and owners
 - `additions`: on which node a checkpoint was added
 - `restarts`: when a resource may restart after a restore of the database
+- `times`, `statuses`: the lengths that we assume, and what a status says
 - `gaps`: the further guards of the usual run, which a pass needs
 - `evidence`: what other lines show about how a lifetime ends, and how long a start or a stop takes
 

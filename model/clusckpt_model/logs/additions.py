@@ -11,17 +11,9 @@ keeps the group on that node until a line shows it there. Recreated copies are t
 """
 
 from clusckpt_model.logs.actions import Action
-from clusckpt_model.logs.cluster import (
-    ACCEPTED,
-    HAS_COPIED,
-    Checkpoint,
-    Log,
-    Resource,
-    Write,
-    container_path,
-    status_of,
-)
+from clusckpt_model.logs.cluster import HAS_COPIED, Checkpoint, Log, Resource, Write, container_path
 from clusckpt_model.logs.moments import Moment, first_not_before, precedes
+from clusckpt_model.logs.statuses import ACCEPTED, status_of
 from clusckpt_model.names import Folded, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status

@@ -33,11 +33,11 @@ from clusckpt_model.logs.cluster import (
     Write,
     container_path,
     down,
-    status_of,
 )
 from clusckpt_model.logs.evidence import logged_ends, may_be_starting, reaches_own_line
 from clusckpt_model.logs.gaps import has_stopped_in_time, is_after_write
 from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.logs.statuses import status_of
 from clusckpt_model.logs.unexplained import Unexplained
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
 from clusckpt_model.registry import key_path

@@ -5,7 +5,9 @@ run too. Each example has a run, but no usual one. The package's docstring expla
 
 late death:
     A resource dies or fails as late as the log allows: just before the first line that shows it.
-    So every capture that was due before that line has happened. A group that is only polled may
+    So every capture that was due before that line has happened. But it has died by the time
+    at which its next `Alive` was due.
+    A group that is only polled may
     have failed a pending time and a detection time earlier.
     Example: `1 Started A N1`, `2 set N1 5`, `600 Started A N2 1`
 
@@ -21,22 +23,14 @@ deadline:
 """
 
 from collections.abc import Iterable, Iterator
+from math import inf
 from typing import Final
 
 from clusckpt_model.logs.actions import Action
-from clusckpt_model.logs.cluster import (
-    DETECTION_SECONDS,
-    FAILURES,
-    ON_REQUEST,
-    ONLINE,
-    Gap,
-    Group,
-    Log,
-    Poll,
-    Resource,
-)
+from clusckpt_model.logs.cluster import FAILURES, ON_REQUEST, ONLINE, Group, Log, Poll, Resource
 from clusckpt_model.logs.evidence import stop_limit
-from clusckpt_model.logs.moments import Moment
+from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.logs.times import DETECTION_SECONDS, Gap
 from clusckpt_spec.formats import events
 
 GUARDS: Final = {
@@ -104,7 +98,8 @@ def has_died_late(log: Log, moment: Moment) -> Action:
     for group in _groups_of(log, moment) if Gap.TIME_OF_DEATH in log.usual else ():
         earliest = earliest_failure(log, moment, group)
         for member in (member for member in group.members if member.checkpoints):
-            is_recent = [~checkpoint.missed.is_below(earliest) for checkpoint in member.checkpoints]
+            death = min(earliest, _missed_beat(log, moment, member))
+            is_recent = [~checkpoint.missed.is_below(death) for checkpoint in member.checkpoints]
             if not group.is_logging:
                 is_shown = [
                     group.unpolled_change.is_unset,
@@ -116,6 +111,16 @@ def has_died_late(log: Log, moment: Moment) -> Action:
             else:
                 action.needs("late death", member.unlogged_death_node.is_unset, is_recent)
     return action
+
+
+def _missed_beat(log: Log, sign: Moment, resource: Resource) -> float:
+    """Return when the last `Alive` of the latest lifetime has promised another, if it has."""
+    beat, start = (log.previous(sign, kind, resource) for kind in (events.Alive, events.Started))
+    event = beat and beat.line.event
+    if not (beat and start and isinstance(event, events.Alive) and event.next is not None):
+        return inf
+    is_of_lifetime = beat.node == start.node and not precedes(beat, start)
+    return beat.end + event.next if is_of_lifetime else inf
 
 
 def is_after_write(log: Log, write: Moment, group: Group, signs: Iterable[Moment]) -> Action:

@@ -22,11 +22,11 @@ from clusckpt_model.logs.cluster import (
     Log,
     Poll,
     Resource,
-    status_of,
 )
 from clusckpt_model.logs.evidence import is_seen_elsewhere, join_between, may_be_starting
 from clusckpt_model.logs.moments import Moment, first_not_before, precedes
 from clusckpt_model.logs.news import ABRUPT, ORDERLY, News
+from clusckpt_model.logs.statuses import status_of
 from clusckpt_model.names import Folded
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

@@ -29,7 +29,6 @@ from msgspec import structs
 
 from clusckpt_model.logs.actions import Action
 from clusckpt_model.logs.cluster import (
-    ACCEPTED,
     FAILED,
     MAY_RESTART,
     OFFLINE,
@@ -40,7 +39,6 @@ from clusckpt_model.logs.cluster import (
     Log,
     Resource,
     down,
-    status_of,
 )
 from clusckpt_model.logs.evidence import lines_after
 from clusckpt_model.logs.moments import (
@@ -52,6 +50,7 @@ from clusckpt_model.logs.moments import (
     precedes,
 )
 from clusckpt_model.logs.requests import settled_by
+from clusckpt_model.logs.statuses import ACCEPTED, status_of
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 

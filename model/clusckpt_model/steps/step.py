@@ -47,6 +47,7 @@ _HANDLERS: dict[type[events.Event], Handler] = {
     events.RecreateCheckpoints: quorum.recreate_checkpoints,
     events.CaptureDelayPasses: internal.let_delay_pass,
     events.Observe: _observe,
+    events.Alive: _observe,
     events.Died: lifecycle.die,
     events.FailoverClusterGroup: ownership.fail_over_group,
     events.FailbackClusterGroup: ownership.fail_back_group,

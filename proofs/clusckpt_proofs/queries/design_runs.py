@@ -8,6 +8,7 @@ from itertools import accumulate, groupby, product
 from operator import attrgetter
 from typing import Final, TypeVar
 
+from msgspec import structs
 from msgspec.structs import replace
 
 from clusckpt.design.review.report.descriptions import abbreviated_list
@@ -133,7 +134,9 @@ def accepted_trace(header: Header, lines: tuple[TraceLine, ...], reading: Readin
     policy = Policy((rulebook(reading),), budget=1)
     alternatives = Alternatives(header)
     decision = decide(alternatives.header, BudgetedLines(alternatives.lines(lines)), policy)
-    return Trace(header, lines) if decision.has_passed else None
+    # A counterexample need not test a rule, and `check` should accept it all the same.
+    saved = structs.replace(header, allow_untested=True)
+    return Trace(saved, lines) if decision.has_passed else None
 
 
 def violating_elements(

@@ -10,7 +10,7 @@ applies to a new event.
 
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
-from typing import ClassVar, Literal
+from typing import Annotated, ClassVar, Literal
 
 import msgspec
 
@@ -376,6 +376,18 @@ class Observe(Event, frozen=True):
     traits = Traits("application", "nothing", set(), starts="none", missing=None, risk=None)
 
 
+class Alive(Observe, frozen=True):
+    """The application of a resource is still running on a node. Nothing changes.
+
+    `next` is the number of seconds until the next such line is due.
+    """
+
+    traits = Traits("application", "resource", set(), starts="none", missing=None, risk=None)
+    resource: str
+    node: str
+    next: Annotated[float, msgspec.Meta(ge=0)] | None = None
+
+
 class Died(Event, frozen=True):
     """The application of a resource ends without a save, and stays offline until it is started."""
 
@@ -486,10 +498,15 @@ class Started(OnlineClusterResource, frozen=True):
 
 
 class Stopped(OfflineClusterResource, frozen=True):
-    """The application of a resource ended in order on a node. It implies an offline request."""
+    """The application of a resource ended in order on a node. It implies an offline request.
+
+    `asked` is false if the cluster may not have asked for that, as after Ctrl-C. The line is then
+    usually a stop, and possibly a death.
+    """
 
     traits = Traits("application", "resource", {"states"}, starts="none", missing=None, risk=None)
     node: str
+    asked: bool = True
 
 
 RunEvent = Started | Stopped
@@ -515,7 +532,7 @@ InternalEvent = (
     | StoreSnapshot
     | TakeOffline
 )
-TraceOnly = Observe | Died
+TraceOnly = Observe | Alive | Died
 """The events of the model that an adapter is never sent."""
 AnyEvent = (
     RegistryWrite

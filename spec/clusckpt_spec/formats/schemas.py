@@ -43,6 +43,7 @@ from clusckpt_spec.formats.trace import (
     TRACE_FORMAT,
     UNKNOWN,
     Header,
+    LostLines,
     Moment,
     Observation,
     Pairing,
@@ -91,20 +92,22 @@ def trace_schema() -> Schema:
     [{'$ref': '#/$defs/Header'}, {'$ref': '#/$defs/Line'}]
     """
     lines: tuple[type[msgspec.Struct], ...] = get_args(AnyEvent | RunEvent)
-    _, definitions = _components((Header, Observation, Moment, Pairing, *lines))
+    _, definitions = _components((Header, LostLines, Observation, Moment, Pairing, *lines))
     beside = _beside_event() | definitions.pop("Moment")["properties"]
     pairing = definitions.pop("Pairing")["properties"]
     _allow_value_notations(definitions)
     _allow_short_forms(definitions)
     for event in lines:
         is_call = not issubclass(event, TraceOnly | RunEvent)
-        node = {"node": {"type": ["string", "null"]}} if issubclass(event, TraceOnly) else {}
+        has_own_node = "node" in event.__struct_fields__
+        node = {} if has_own_node else {"node": {"type": ["string", "null"]}}
         definitions[event.__name__]["properties"] |= beside | (pairing if is_call else node)
+    every: list[type[msgspec.Struct]] = [*lines, LostLines]
     definitions["Returned"] = _returned()
     definitions["Line"] = {
         "title": "Line",
         "description": "A line after the header: an event, its return status and an observation.",
-        "anyOf": [{"$ref": f"#/$defs/{event.__name__}"} for event in lines],
+        "anyOf": [{"$ref": f"#/$defs/{event.__name__}"} for event in every],
     }
     description = (
         "One line of a trace. The first line is the header, and each later line is an event."

@@ -142,6 +142,12 @@ class LoggedEvent(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     about: str | None = None
 
 
+class LostLines(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A line by which a logger says that it has lost others. It adds to the header's `missing`."""
+
+    missing: tuple[Missing, ...]
+
+
 class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """The state observed immediately after an event.
 

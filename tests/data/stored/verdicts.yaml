@@ -12,16 +12,16 @@ check:
   trace-reading.jsonl: unspecified CKPT-DELETED-WITH-RESOURCE at 2
   trace-reading.jsonl --reading reading.toml: undecided # was conforms; it needs an assumption
   0.2.0/trace.jsonl: undecided # was conforms; it needs an event that the log omits
-  0.3.0/trace-query.jsonl: conforms
-  0.3.0/trace-query.jsonl --reading mscs-page: conforms
+  0.3.0/trace-query.jsonl: undecided # was conforms; it tests none of the seven rules
+  0.3.0/trace-query.jsonl --reading mscs-page: undecided # was conforms; it tests none of the seven rules
   0.3.0/trace.jsonl: conforms
   0.4.0/trace-failed.jsonl: undecided # was conforms; no line writes or reads data
   0.4.0/trace-failed.jsonl --strict: violates CKPT-ONLINE-STATES at 2
   0.4.0/trace-lost.jsonl: conforms
   0.4.0/trace-lost.jsonl --strict: conforms
   0.4.0/trace-own-choice.jsonl: conforms
-  0.4.0/trace-query.jsonl: conforms
-  0.4.0/trace-query.jsonl --reading mscs-page: conforms
+  0.4.0/trace-query.jsonl: undecided # was conforms; it tests none of the seven rules
+  0.4.0/trace-query.jsonl --reading mscs-page: undecided # was conforms; it tests none of the seven rules
   0.4.0/trace-saved.jsonl: violates CKPT-LOCAL-REGISTRY at 4
   0.4.0/trace.jsonl: conforms
   0.5.0/trace-delay.jsonl: violates CKPT-CAPTURE-ONLINE at 4
@@ -50,7 +50,7 @@ check:
   0.8.0/header.jsonl 0.8.0/N1.jsonl 0.8.0/N2.jsonl --strict: conforms
   0.8.0/trace-instances.jsonl: conforms
   0.8.0/trace-instances.jsonl --strict: conforms
-  0.8.0/trace-query.jsonl: conforms
+  0.8.0/trace-query.jsonl: undecided # was conforms; it tests none of the seven rules
   0.8.0/trace-start.jsonl: conforms
   0.8.0/trace-start.jsonl --strict: conforms
   0.8.0/trace-watched.jsonl: conforms
@@ -63,7 +63,7 @@ check:
   0.9.0/trace-lost.jsonl --strict: violates CKPT-CAPTURE-ONLINE at 6
   0.9.0/trace-no-write.jsonl: violates CKPT-RESTORE-BEFORE-ONLINE at 3
   0.9.0/trace-no-write.jsonl --strict: violates CKPT-RESTORE-BEFORE-ONLINE at 3
-  0.9.0/trace-query.jsonl: conforms
+  0.9.0/trace-query.jsonl: undecided # was conforms; it tests none of the seven rules
   0.9.0/trace-unknown.jsonl: conforms
   0.9.0/trace-unknown.jsonl --strict: conforms
   0.10.0/trace-failure.jsonl: undecided # was conforms; its only write is lost
@@ -74,8 +74,8 @@ check:
   0.10.0/trace-refused.jsonl --strict: conforms
   0.10.0/trace-signed.jsonl: conforms
   0.10.0/trace-signed.jsonl --strict: conforms
-  0.10.0/trace-slow-stop.jsonl: conforms
-  0.10.0/trace-slow-stop.jsonl --strict: conforms
+  0.10.0/trace-slow-stop.jsonl: undecided # was conforms; no line shows that its stop was slow
+  0.10.0/trace-slow-stop.jsonl --strict: undecided # was conforms; no line shows that its stop was slow
   0.11.0/trace-named-error.jsonl: conforms
   0.11.0/trace-named-error.jsonl --strict: conforms
   0.12.0/trace-backup.jsonl: violates CKPT-IN-BACKUP at 11 # was CKPT-RESTORE-BEFORE-ONLINE, a less likely cause
@@ -84,8 +84,8 @@ check:
   0.12.0/trace-watched.jsonl --strict: conforms
   0.13.0/trace-edit.jsonl: violates CKPT-DELETE-REGISTRY at 11 # was CKPT-KB-CAPTURE-AT-ADD, a less likely cause
   0.13.0/trace-edit.jsonl --strict: violates CKPT-DELETE-REGISTRY at 11 # was CKPT-KB-CAPTURE-AT-ADD, a less likely cause
-  0.13.0/trace-refusal.jsonl: conforms
-  0.13.0/trace-refusal.jsonl --strict: conforms
+  0.13.0/trace-refusal.jsonl: undecided # was conforms; it tests none of the seven rules
+  0.13.0/trace-refusal.jsonl --strict: undecided # was conforms; it tests none of the seven rules
   0.13.0/trace-watched.jsonl: conforms
   0.13.0/trace-watched.jsonl --strict: conforms
   0.15.0/trace-reading.jsonl: conforms
@@ -93,7 +93,7 @@ check:
   0.15.0/trace-short-forms.jsonl: conforms
   0.16.0/trace-alternative.jsonl: undecided
   0.16.0/trace-assumption.jsonl: undecided # was conforms; it needs an assumption
-  0.16.0/trace-container.jsonl: conforms
+  0.16.0/trace-container.jsonl: undecided # was conforms; it tests none of the seven rules
   0.16.0/trace-equal-tree.jsonl: undecided # was conforms; no line writes or reads data
   0.16.0/trace-equal-tree.jsonl --strict: undecided # was conforms; no line writes or reads data
   0.16.0/trace-first-copy.jsonl: conforms

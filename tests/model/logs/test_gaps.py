@@ -5,8 +5,8 @@ import re
 import pytest
 
 from clusckpt_model.logs import gaps
-from clusckpt_model.logs.cluster import Gap
 from clusckpt_model.logs.definition import Definition, find_run
+from clusckpt_model.logs.times import Gap
 from tests.support.oracle.histories.tiny_logs import tiny_log
 
 DOCUMENTED = {

@@ -63,6 +63,7 @@ def test_every_fixture_marker_and_option_is_listed(pytester: pytest.Pytester) ->
         "clusckpt_fail_undecided",
         "checkpoint_cluster",
         "checkpoint_oracle",
+        "checkpoint_untested",
         "clusckpt_reading",
         "--clusckpt-reading",
     }

@@ -68,7 +68,7 @@ vars(winreg).update(
     DeleteValue=lambda key, name: (stored[key].pop(existing(stored[key], name)), save()),
     DeleteKey=lambda key, name: (stored.pop(existing(stored, below(key, name))), save()),
 )
-subprocess.check_output = lambda command, text: "Online N1\n" if "Get-" in command[-1] else ""
+subprocess.check_output = lambda command, **_: "Online N1\n" if "Get-" in command[-1] else ""
 
 
 def write(name, value, fault):
@@ -180,13 +180,13 @@ class Application:
         self.registry.write_text(json.dumps(keys))
 
     def run(self, node, *writes, more=""):
-        """Run the example, with more writes and code in place of its minute of waiting.
+        """Run the example, with more writes and code in place of its waiting.
 
         The first run writes the header. Return what the process printed.
         """
         call = "write({!r}, {}, {!r})" if self.is_python else "Write-Value {!r} {} {!r}"
         serve = "\n".join([*(call.format(*write) for write in writes), more])
-        return self.execute(self.start(node), self.instead_of_waiting(serve), self.example)
+        return self.execute(self.start(node), self.serving(serve))
 
     def start(self, node):
         """Return the code that loads the logger, and writes the header if there is none."""
@@ -194,11 +194,14 @@ class Application:
         header = "" if (self.folder / "header.jsonl").exists() else self.header.replace("0.5", "0")
         return f"{self.set_up.replace('N1', node)}\n{header}"
 
-    def instead_of_waiting(self, code):
-        """Return a definition of the function with which the example waits."""
+    def serving(self, code):
+        """Return the example, which runs some code, and is then asked to stop."""
         if self.is_python:
-            return f"def serve_for_a_minute():\n    pass\n{indent(code, '    ')}"
-        return f"function Start-Sleep {{\n{code}\n}}"
+            asks = "signal.raise_signal(signal.SIGTERM)"
+            serve = f"def serve():\n{indent(code, '    ')}\n    {asks}\n"
+            return serve + self.example.replace("stop.get()", "serve(); stop.get()")
+        asks = "[IO.File]::WriteAllText($stop, '')"
+        return f"function Start-Sleep {{\n{code}\n{asks}\n}}\n{self.example}"
 
     def execute(self, *code):
         """Return what a process printed. If it waits inside a write, kill it there."""
@@ -219,9 +222,10 @@ class Application:
         assert (process.returncode == 0) == ("writing" not in printed)
         return printed
 
-    def lines(self, name):
+    def lines(self, name, *, with_beats=False):
         """Return the lines of a log."""
-        return [*map(json.loads, (self.folder / f"{name}.jsonl").read_text().splitlines())]
+        every = map(json.loads, (self.folder / f"{name}.jsonl").read_text().splitlines())
+        return [line for line in every if with_beats or line.get("call") != "Alive"]
 
     def rewrite(self, name, lines):
         """Replace the lines of a log."""

@@ -119,15 +119,31 @@ def plain_verdicts(lines):
     if not any(line["call"] == "Observe" for line in after):
         # The status of a deletion can show that a value was restored.
         deletes = any(write["call"] == "RegDeleteValue" for write in writes)
-        return {"no read", "conforms"} if deletes else {"no read"}
+        return {"untested", "conforms"} if deletes else {"untested"}
     reads = _Reads()
     for line in lines:
         reads.follow(line)
     if any(write["is_saved"] for write in reads.omitted):
         return {"ambiguous"}
     verdict = "only losses" if reads.has_loss and not reads.has_survivor else "conforms"
+    # Without a moved value, a pass depends on the credit for a rule, which is not modelled here.
+    verdicts = (
+        {verdict, "untested"} if verdict == "conforms" and not _has_moved(lines) else {verdict}
+    )
     # A write just before a crash had to survive only if a later one did.
-    return {verdict, "ambiguous"} if reads.omitted and reads.has_survivor else {verdict}
+    return verdicts | {"ambiguous"} if reads.omitted and reads.has_survivor else verdicts
+
+
+def _has_moved(lines):
+    """Return whether a read shows a value that was written on another node."""
+    writers = {line["value"]: line["node"] for line in lines if "value" in line}
+    return any(
+        writers.get(value, node) != node
+        for line in lines
+        for node, tree in line.get("observed", {}).get("registry", {}).items()
+        for values in tree.values()
+        for value in values.values()
+    )
 
 
 class _Reads:

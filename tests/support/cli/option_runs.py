@@ -82,7 +82,7 @@ def write_inputs(folder: Path) -> Path:
     accepted = {"fingerprint": finding.fingerprint, "reason": "known", "until": "2999-01-01"}
     texts = {
         "lost.jsonl": lost,
-        "kept.jsonl": header + _start(port=1),
+        "kept.jsonl": header.replace("{", '{"allow_untested": true, ', 1) + _start(port=1),
         "wrong.jsonl": header + _start(port=2),
         "baseline.json": json.dumps({"format": "clusckpt-baseline/1", "accepted": [accepted]}),
         "one-resource.json": dump_cluster(example_design(r"Software\Acme")),

@@ -61,6 +61,7 @@ SAMPLES: Final[dict[str, dict[str, str]]] = {
         **_REPORT,
         "traces": "in/kept.jsonl",
         "--strict": "",
+        "--allow-untested": "",
         "--require": _RULE,
         "--reading": "kb174070",
         "--diagnose": "",

@@ -20,9 +20,11 @@ from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind, with_open_choices
 from clusckpt.oracle.common import Progress, incomplete_settings
+from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
 from clusckpt.oracle.conclusion import Conclusion, TraceCase, TrackedLines, conclude
 from clusckpt.oracle.decision import BudgetedLines, Decision
 from clusckpt.oracle.preparation import Alternatives, without_refused_writes
+from clusckpt.oracle.verdict import Violation
 from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_spec.formats.events import Observe
 from clusckpt_spec.formats.trace import UNKNOWN, Header, Observation, OwnChoice, TraceLine
@@ -82,8 +84,11 @@ def _with_usual_ends(
         return first
     second = _attempt(timed, options, searching, alternatives)
     verdict = second.conclusion.judgement
+    wrong = found.judgement.deciding_report.violation
     if verdict.has_passed or second.conclusion.shows_nothing:
-        return second
+        # A timed log may infer failures, which can explain almost any data.
+        is_doubtful = wrong and wrong.is_about_data and found.reason is None
+        return _without_end_times(first, wrong) if wrong and is_doubtful else second
     if allowed.kind is not JudgementKind.VIOLATES:
         return first
     if found.judgement.kind is not JudgementKind.VIOLATES:
@@ -91,6 +96,16 @@ def _with_usual_ends(
     # Without a poll, nothing can have happened between two polls.
     may_be_excused = verdict.by_the_rules.has_passed or any(map(_is_poll, timed.lines))
     return second if may_be_excused and verdict.kind is not JudgementKind.VIOLATES else first
+
+
+def _without_end_times(attempt: DecidedTrace, wrong: Violation) -> DecidedTrace:
+    problem = (
+        f"line {wrong.line} shows {wrong.got}, which violates {wrong.rule} unless calls overlapped "
+        "or a resource failed, as it may in a timed log"
+    )
+    advice = 'to decide, add "done" to each request and poll, or use --strict'
+    reason = Reason(ReasonCode.NO_END_TIMES, problem, Remedy.everywhere(advice))
+    return attempt._replace(conclusion=conclude(replace(attempt.conclusion.case, unseen=reason)))
 
 
 def _as_timed_log(trace: TraceFile) -> TraceFile | None:

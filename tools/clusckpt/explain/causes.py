@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.explain.facts import Facts, Then
-from clusckpt_model.logs.cluster import CAPTURE_SECONDS
+from clusckpt_model.logs.times import CAPTURE_SECONDS
 from clusckpt_spec.register import RuleID
 
 

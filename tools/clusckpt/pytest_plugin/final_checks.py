@@ -9,7 +9,8 @@ from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.messages import shell_command
 from clusckpt.pytest_plugin import summary
-from clusckpt.pytest_plugin.oracle import TRACE_SECTION, CheckpointOracle
+from clusckpt.pytest_plugin.descriptions import TRACE_SECTION
+from clusckpt.pytest_plugin.oracle import CheckpointOracle
 from clusckpt.secondary_output import secondary_output
 
 if TYPE_CHECKING:

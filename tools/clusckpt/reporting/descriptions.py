@@ -82,6 +82,7 @@ _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
         f"The recovery tool recreates every stored copy of {event.resource}"
     ),
     events.Observe: lambda _: "The cluster is observed",
+    events.Alive: lambda event: f"{event.resource} is still running on {event.node}",
     events.Died: lambda event: f"The application of {event.resource} dies",
     events.Started: lambda event: f"{event.resource} starts on {event.node}",
     events.Stopped: lambda event: f"{event.resource} stops in order on {event.node}",

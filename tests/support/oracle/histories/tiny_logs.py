@@ -102,6 +102,7 @@ def _list_change(verb):
 _FIELDS = {
     "Started": _run,
     "Stopped": _run,
+    "Alive": lambda name, node, due=None: _run(name, node) | ({"next": int(due)} if due else {}),
     "Died": lambda resource: {"resource": resource},
     "FailClusterResource": lambda resource: {"resource": resource},
     "CaptureDelayPasses": dict,

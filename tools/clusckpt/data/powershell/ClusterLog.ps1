@@ -6,6 +6,9 @@ Logs what a clustered application writes to the registry, for clusckpt check.
 Dot-source this file in Windows PowerShell 5.1 or PowerShell 7. It is no module, because a module
 cannot set the error preference of its caller, and would log a failed write as a success.
 
+A fault of the log, such as a full disk, never reaches the application. The logger warns once on
+standard error, and writes its lines later.
+
 .PARAMETER TraceNode
 The name of this node.
 
@@ -13,7 +16,8 @@ The name of this node.
 The log. Each process that runs at the same time needs its own.
 
 .PARAMETER TraceGroups
-The checkpointed keys of each resource, as @{ GROUP = @{ RESOURCE = KEY, ... } }.
+The checkpointed keys of each resource, as @{ GROUP = @{ RESOURCE = KEY, ... } }. A key in the
+32-bit view is @{ key = KEY; view = '32' }.
 
 .PARAMETER TraceRun
 Only for Invoke-TracedResource.
@@ -44,6 +48,7 @@ if (@($TraceGroups.get_Values()).Where({ $_ -isnot [Collections.IDictionary] }).
 }
 $TraceScript = $PSCommandPath
 $TraceLog = Resolve-TracePath $TraceLog
+$TraceState = @{ Unwritten = [Collections.Generic.Queue[string]]::new(); HasLost = $false; HasWarned = $false; Running = @{} }
 
 # Describes the cluster and the present contents of its keys, in a new file. Call this once, before
 # the first start, on the node that owns the groups. The last two parameters are in seconds.
@@ -58,7 +63,7 @@ function Write-TraceHeader(
     $groups = foreach ($group in $TraceGroups.get_Keys()) { @{ name = $group; owner = $TraceNode } }
     $resources = foreach ($group in $TraceGroups.get_Keys()) {
         foreach ($name in $TraceGroups[$group].get_Keys()) {
-            $roots = foreach ($root in Get-TraceRoot $name) { @{ key = "$root" } }
+            $roots = Get-TraceRoot $name
             @{ name = $name; group = $group; registry_checkpoints = @($roots) }
         }
     }
@@ -68,7 +73,7 @@ function Write-TraceHeader(
             if ($null -ne $key.Value) { $keys[$key.Key] = $key.Value }
         }
     }
-    Write-TraceFile (Resolve-TracePath $Path) CreateNew ([ordered]@{
+    $header = ConvertTo-TraceJson ([ordered]@{
         format = 'clusckpt-trace/1'
         capture_delay = $CaptureDelay
         skew = $Skew
@@ -80,19 +85,26 @@ function Write-TraceHeader(
         }
         registry = @{ $TraceNode = $keys }
     })
+    $Path = Resolve-TracePath $Path
+    $file = Open-TraceFile $Path CreateNew
+    try { try { Add-TraceText $file $header; $file.Flush($true) } finally { $file.Dispose() } }
+    catch { [IO.File]::Delete($Path); throw }  # A cut header would block every retry.
 }
 
-# Logs Started with the keys of a resource, and Stopped if the block ends in order: by reaching its
-# end, by `return` or by `exit 0`. Otherwise the application counts as having died. Only one process
-# of a resource may use this block.
+# Logs Started with the keys of a resource. It logs Stopped at the end of the block, at `return` and
+# at `exit 0`, so leave it in that way only if the cluster has asked for a stop. After `exit 130` and
+# `exit 143`, that line says that the cluster may not have asked. After any other end, the
+# application has died. Only one process of a resource may use this block.
 function Invoke-TracedResource([string] $TraceResource, [scriptblock] $TraceBlock) {
     if (-not $TraceBlock) { throw 'Invoke-TracedResource needs a block. Put its { on the same line.' }
     Write-TraceRead $TraceResource Started
+    $TraceState.Running[$TraceResource] = $true
     # No catch or finally sees the status of `exit`. But `exit` leaves only the innermost script
     # file, so the block runs in this one. Dot-sourcing keeps the meaning of $script: in the block.
     $traceOwnRun = @{ Block = $TraceBlock; HasReturned = $false }
     . $TraceScript $TraceNode $TraceLog $TraceGroups $traceOwnRun
     $traceHasExitedWithZero = $?
+    $TraceState.Running.Remove($TraceResource)
     $traceExitStatus = 0
     if (-not ($traceOwnRun.HasReturned -or $traceHasExitedWithZero)) {
         # An error ends the block too, and leaves the status of an earlier command.
@@ -100,51 +112,205 @@ function Invoke-TracedResource([string] $TraceResource, [scriptblock] $TraceBloc
         if (-not $traceExitStatus) { $traceExitStatus = 1 }
     }
     if ($traceExitStatus -eq 0) { Write-Trace Stopped @{ resource = $TraceResource } }
+    if ($traceExitStatus -in 130, 143) { Write-Trace Stopped @{ resource = $TraceResource; asked = $false } }
     if (-not $traceOwnRun.HasReturned) { exit $traceExitStatus }
 }
 
-# Logs the contents of a resource's keys. Nothing may write to them meanwhile.
+# Logs the contents of a resource's keys. Nothing may write to them meanwhile. Inside
+# Invoke-TracedResource, it also logs that the process is alive.
 function Write-TraceRead([string] $Resource, [string] $Call = 'Observe') {
-    $fields = @{ at = Get-Date }
-    $keys = Read-TraceKey $Resource
-    if ($keys.get_Count()) { $fields.observed = @{ registry = @{ $TraceNode = $keys }; whole_tree = $true } }
+    $null = Get-TraceRoot $Resource  # An unknown resource is a mistake, and no fault of the log.
+    $fields = @{ at = Get-TraceTime }
+    Invoke-TraceSafely "cannot read the keys of $Resource" {
+        $keys = Read-TraceKey $Resource
+        if ((ConvertTo-TraceJson $keys).Length -gt 16000000) { throw 'they are too large for one line' }
+        if ($keys.get_Count()) { $fields.observed = @{ registry = @{ $TraceNode = $keys }; whole_tree = $true } }
+    }
     if ($Call -eq 'Started') { $fields.resource = $Resource }
-    $fields.done = Get-Date
-    Write-Trace $Call $fields
+    $fields.done = Get-TraceTime
+    $null = Add-TraceLine $Call $fields
+    if ($TraceState.Running[$Resource]) { Write-Trace Alive @{ resource = $Resource } }
 }
 
 # Logs any line, such as Died or NodeCrash. By default, `at` is now.
-function Write-Trace([string] $Call, [hashtable] $Fields = @{}, [hashtable] $First = @{}) {
-    $own = if ($Call -match '^(Reg|Crypt|Started|Stopped)') { 'node' } else { 'clock' }
-    $line = [ordered]@{} + $First + [ordered]@{ at = [DateTime]::UtcNow; call = $Call; $own = $TraceNode }
-    foreach ($field in $Fields.GetEnumerator()) {
+function Write-Trace([string] $Call, [hashtable] $Fields = @{}) {
+    $null = Add-TraceLine $Call (ConvertTo-TraceField $Fields)
+}
+
+# Returns the fields of a line in the form that check reads, and without secrets.
+function ConvertTo-TraceField([hashtable] $Given) {
+    $fields = @{}
+    foreach ($field in $Given.GetEnumerator()) {
         # Windows PowerShell can write a string or a list as an object, so both are converted.
-        $line[$field.Key] = $field.Value
-        if ($field.Value -is [string]) { $line[$field.Key] = "$($field.Value)" }
+        $fields[$field.Key] = $field.Value
+        if ($field.Value -is [string]) { $fields[$field.Key] = "$($field.Value)" }
+        if ($field.Key -in 'key', 'name', 'view') { $fields[$field.Key] = ConvertTo-TraceName $field.Value }
     }
+    if ($Given.Contains('value')) { $fields['value'] = ConvertTo-TraceLogged $fields['name'] $Given['value'] }
+    if ($Given['observed']) {
+        $seen = $fields['observed'] = @{} + $Given['observed']
+        if ($seen['registry']) { $seen['registry'] = ConvertTo-TraceTree $seen['registry'] 2 }
+        if ($seen['stored']) { $seen['stored'] = ConvertTo-TraceTree $seen['stored'] 3 }
+    }
+    $fields
+}
+
+# Converts the values that lie some levels below a table.
+function ConvertTo-TraceTree($Table, [int] $Levels) {
+    if ($null -eq $Table) { return $null }
+    $converted = @{}
+    foreach ($entry in $Table.GetEnumerator()) {
+        $name = ConvertTo-TraceName $entry.Key
+        if ($Levels) { $converted[$name] = ConvertTo-TraceTree $entry.Value ($Levels - 1) }
+        else { $converted[$name] = ConvertTo-TraceLogged $name $entry.Value }
+    }
+    $converted
+}
+
+# Half of a surrogate pair is spelled out.
+function ConvertTo-TraceName([string] $Name) {
+    $half = '[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]'
+    [regex]::Replace($Name, $half, { param($found) '\u{0:x4}' -f [int] $found.Value[0] })
+}
+
+# Returns a value as a log has it. A secret, or a very large value, becomes a digest.
+function ConvertTo-TraceLogged([string] $Name, $Value) {
+    if ($Value -is [bool]) { $Value = [int] $Value }
+    $raw = ConvertTo-TraceRaw $Value
+    $isSecret = $Name -match 'passw|passphrase|pwd|secret|token|credential|api.?key|private.?key|connection.?string'
+    if ($isSecret -or $raw.hex.Length -gt 2 * 65536) {
+        $type = ConvertTo-TraceHex ([BitConverter]::GetBytes([uint32] (Get-TraceTypeNumber $raw.type)))
+        $bytes = ConvertFrom-TraceHex "$type$($raw.hex)"
+        $digest = ConvertTo-TraceHex ([Security.Cryptography.SHA256]::Create().ComputeHash($bytes))
+        # A longer digest would identify a password.
+        return 'digest:' + $(if ($isSecret) { $digest.Substring(0, 3) } else { $digest }).ToLower()
+    }
+    if ($Value -is [Collections.IDictionary]) { return $raw }
+    if ($raw.type -eq '4') { return [long] $Value }
+    $text = "$Value".Split([char] 0)[0]
+    if ($raw.type -eq '1' -and (ConvertTo-TraceName $text) -ceq $text) { $text } else { $raw }
+}
+
+# Returns the type and the bytes that Set-ItemProperty would choose for a value.
+function ConvertTo-TraceRaw($Value) {
+    if ($Value -is [Collections.IDictionary]) { return $Value }
+    if ($Value -is [byte[]]) { return ConvertTo-TraceValue $Value Binary }
+    if ($Value -is [Collections.IList]) { return ConvertTo-TraceValue $Value MultiString }
+    $isNumber = $Value -is [ValueType] -and "$Value" -match '^-?[0-9]+$'
+    if (-not $isNumber) { return @{ type = '1'; hex = ConvertTo-TraceHex (Get-TraceUtf16 "$Value".Split([char] 0)[0]) } }
+    if ($Value -lt [int]::MinValue -or $Value -gt [uint32]::MaxValue) { return ConvertTo-TraceValue $Value QWord }
+    @{ type = '4'; hex = ConvertTo-TraceHex ([BitConverter]::GetBytes([long] $Value)[0..3]) }
+}
+
+# Returns the bytes of a string and its final NUL. An Encoding would replace half of a surrogate pair.
+function Get-TraceUtf16([string] $Text) {
+    $bytes = [byte[]]::new(2 * $Text.Length + 2)
+    [Buffer]::BlockCopy($Text.ToCharArray(), 0, $bytes, 0, 2 * $Text.Length)
+    , $bytes
+}
+
+function ConvertTo-TraceHex([byte[]] $Bytes) {
+    if ($Bytes.Length) { [BitConverter]::ToString($Bytes).Replace('-', '') } else { '' }
+}
+
+function ConvertFrom-TraceHex([string] $Hex) {
+    if ($PSVersionTable.PSVersion -ge '7.1') { , [Convert]::FromHexString($Hex) }
+    else { , [Runtime.Remoting.Metadata.W3cXsd2001.SoapHexBinary]::Parse($Hex).Value }
+}
+
+function Get-TraceTypeNumber([string] $Type) {
+    $names = 'NONE SZ EXPAND_SZ BINARY DWORD DWORD_BIG_ENDIAN LINK MULTI_SZ RESOURCE_LIST FULL_RESOURCE_DESCRIPTOR RESOURCE_REQUIREMENTS_LIST QWORD'
+    if ($Type -like 'REG_*') { $names.Split(' ').IndexOf($Type.Substring(4)) } else { $Type }
+}
+
+# Returns the time. If the clock steps back, it almost stands still until that catches up.
+function Get-TraceTime {
+    $process = [AppDomain]::CurrentDomain  # All runspaces share it.
+    $ticks = [Math]::Max([DateTime]::UtcNow.Ticks, [long] $process.GetData('clusckpt time') + 10)
+    $process.SetData('clusckpt time', $ticks)
+    [DateTime]::new($ticks, 'Utc')
+}
+
+# Writes the waiting lines and a new one. Returns false if there is no room to keep it.
+function Add-TraceLine([string] $Call, [hashtable] $Fields, [hashtable] $First = @{}) {
+    $own = if ($Call -match '^(Reg|Crypt|Started|Stopped|Alive)') { 'node' } else { 'clock' }
+    $line = [ordered]@{} + $First + [ordered]@{ at = Get-TraceTime; call = $Call; $own = $TraceNode }
+    foreach ($field in $Fields.GetEnumerator()) { $line[$field.Key] = $field.Value }
     foreach ($time in 'at', 'done') {
         if ($line[$time] -is [DateTime]) { $line[$time] = $line[$time].ToUniversalTime().ToString('o') }
     }
-    if ($line['value'] -is [bool]) { $line['value'] = [int] $line['value'] }
-    elseif ($line['value'] -is [byte[]]) { $line['value'] = ConvertTo-TraceValue $line['value'] Binary }
-    elseif ($line['value'] -is [array] -and -not $line['value'].Where({ $_ -isnot [string] })) {
-        $line['value'] = ConvertTo-TraceValue $line['value'] MultiString
+    $unwritten = $TraceState.Unwritten
+    $lock = [string]::Intern("clusckpt $TraceLog")  # It is the same object in every runspace.
+    [Threading.Monitor]::Enter($lock)
+    try {
+        if ($unwritten.Count -ge 10000) { Write-TraceFile }
+        $hasRoom = $unwritten.Count -lt 10000
+        if ($hasRoom) { $unwritten.Enqueue((ConvertTo-TraceJson $line)) }
+        elseif (-not $TraceState.HasLost) { $unwritten.Enqueue('{"missing": ["registry", "lifecycle", "ownership"]}') }
+        $TraceState.HasLost = -not $hasRoom
+        Write-TraceFile
     }
-    Write-TraceFile $TraceLog Append $line
+    finally { [Threading.Monitor]::Exit($lock) }
+    $hasRoom
 }
 
-function Write-TraceFile([string] $Path, [IO.FileMode] $Mode, $Line) {
-    # Without -Depth, ConvertTo-Json drops the values of a key.
-    $bytes = [Text.Encoding]::UTF8.GetBytes(($Line | ConvertTo-Json -Depth 10 -Compress) + "`n")
-    $file = [IO.File]::Open($Path, $Mode, 'Write', 'Read')
-    try { $file.Write($bytes, 0, $bytes.Length); $file.Flush($true) } finally { $file.Dispose() }
+function ConvertTo-TraceJson($Line) {
+    # Without -Depth, ConvertTo-Json drops the values of a key. Check takes a literal U+FFFD for damage.
+    ($Line | ConvertTo-Json -Depth 10 -Compress).Replace("$([char] 0xFFFD)", '\ufffd')
+}
+
+function Write-TraceFile {
+    $advice = 'if the log never recovers, add "missing": ["registry", "lifecycle", "ownership"] to the header'
+    Invoke-TraceSafely "cannot write $TraceLog, and will try again; $advice" {
+        $file = Open-TraceFile $TraceLog Append  # It is opened each time, so that it can be rotated.
+        try {
+            while ($TraceState.Unwritten.Count) {
+                Add-TraceText $file $TraceState.Unwritten.Peek()
+                $null = $TraceState.Unwritten.Dequeue()
+            }
+            $file.Flush($true)
+        }
+        finally { $file.Dispose() }
+    }
+}
+
+# Opens a file without a buffer. Where files have modes, only its owner can read a new one.
+function Open-TraceFile([string] $Path, [IO.FileMode] $Mode) {
+    $share = [IO.FileShare] 'Read, Delete'
+    if ([Environment]::OSVersion.Platform -ne 'Unix' -or -not ('IO.UnixFileMode' -as [type])) {
+        return [IO.FileStream]::new($Path, $Mode, [IO.FileAccess]::Write, $share, 1)
+    }
+    $options = @{ Mode = $Mode; Access = 'Write'; Share = $share; BufferSize = 0; UnixCreateMode = 'UserRead, UserWrite' }
+    [IO.FileStream]::new($Path, [IO.FileStreamOptions] $options)
+}
+
+# Writes a whole line, or takes back the part that a full disk has accepted.
+function Add-TraceText([IO.FileStream] $File, [string] $Line) {
+    $bytes, $length = [Text.Encoding]::UTF8.GetBytes("$Line`n"), $File.Length
+    try { $File.Write($bytes, 0, $bytes.Length) } catch { $File.SetLength($length); throw }
+}
+
+# Turns a fault into a warning, and leaves nothing in the application's $Error.
+function Invoke-TraceSafely([string] $Problem, [scriptblock] $Block) {
+    $ErrorActionPreference = 'Stop'
+    $earlier = $global:Error | Select-Object -First 1
+    try { & $Block }
+    catch {
+        if (-not $TraceState.HasWarned) {
+            $TraceState.HasWarned = $true
+            $warning = "clusckpt logger: $Problem ($_)"
+            try { [Console]::Error.WriteLine($warning) } catch { }
+        }
+        while ($global:Error.Count -and -not [object]::ReferenceEquals($earlier, $global:Error[0])) { $global:Error.RemoveAt(0) }
+    }
 }
 
 # Logs one line before a write or a request, and one with its status after it. If a request fails,
 # its group is polled. The script block sees these variables, so their names must not hide yours.
 function Invoke-Traced([string] $TraceCall, [hashtable] $TraceFields, [scriptblock] $TraceBlock) {
     $traceId, $traceStatus = [guid]::NewGuid().ToString(), 'unknown'
-    Write-Trace $TraceCall $TraceFields @{ begin = $traceId }
+    $traceLogged = ConvertTo-TraceField $TraceFields  # The block may change a list.
+    $traceHasBegin = Add-TraceLine $TraceCall $traceLogged @{ begin = $traceId }
     $tracePreference, $traceError = $global:ErrorActionPreference, ($global:Error | Select-Object -First 1)
     try {
         # A failure must not be logged as a success. A module sees only the global preference.
@@ -157,10 +323,10 @@ function Invoke-Traced([string] $TraceCall, [hashtable] $TraceFields, [scriptblo
     catch { $traceStatus = Get-TraceStatus $_.Exception $TraceCall; throw }
     finally {
         $global:ErrorActionPreference = $tracePreference
-        Write-Trace $TraceCall ($TraceFields + @{ returned = $traceStatus }) @{ end = $traceId }
+        if ($traceHasBegin) { $null = Add-TraceLine $TraceCall ($traceLogged + @{ returned = $traceStatus }) @{ end = $traceId } }
         foreach ($traceGroup in $TraceGroups.get_Keys()) {
             $traceIsNamed = $TraceFields['group'] -eq $traceGroup -or $TraceFields['resource'] -in $TraceGroups[$traceGroup].get_Keys()
-            if ($traceIsNamed -and $traceStatus -ne 0) { try { Write-TracePoll $traceGroup } catch { } }
+            if ($traceIsNamed -and $traceStatus -ne 0) { Write-TracePoll $traceGroup }
         }
     }
 }
@@ -180,10 +346,14 @@ function Get-TraceStatus($Exception, [string] $Call) {
 
 # Logs the state of each resource of a group, and its owner.
 function Write-TracePoll([string] $Group) {
+    if (-not $TraceGroups.Contains($Group)) { throw "Unknown group $Group. Add it to -Groups." }
     foreach ($name in $TraceGroups[$Group].get_Keys()) {
-        $began, $resource = (Get-Date), (Get-ClusterResource $name -ErrorAction Stop)
-        $seen = @{ states = @{ $name = "$($resource.State)" }; owners = @{ $Group = "$($resource.OwnerNode)" } }
-        Write-Trace Observe @{ at = $began; observed = $seen; done = Get-Date }
+        Invoke-TraceSafely "cannot poll $name" {
+            $began, $resource = (Get-TraceTime), (Get-ClusterResource $name -ErrorAction Stop)
+            $seen = @{ states = @{ $name = "$($resource.State)" } }
+            if ($resource.OwnerNode) { $seen.owners = @{ $Group = "$($resource.OwnerNode)" } }
+            Write-Trace Observe @{ at = $began; observed = $seen; done = Get-TraceTime }
+        }
     }
 }
 
@@ -192,11 +362,11 @@ function ConvertTo-TraceValue($Data, [Microsoft.Win32.RegistryValueKind] $Kind) 
     switch ($Kind) {
         String { return "$Data" }
         DWord { return [long] $Data }
-        QWord { $Data = [BitConverter]::GetBytes([long] $Data) }
-        ExpandString { $Data = [Text.Encoding]::Unicode.GetBytes("$Data`0") }
-        MultiString { $Data = [Text.Encoding]::Unicode.GetBytes((@($Data) + '' -join "`0") + "`0") }
+        QWord { $Data = if ($Data -lt 0) { [BitConverter]::GetBytes([long] $Data) } else { [BitConverter]::GetBytes([uint64] $Data) } }
+        ExpandString { $Data = Get-TraceUtf16 "$Data".Split([char] 0)[0] }
+        MultiString { $Data = Get-TraceUtf16 ([string[]] $Data + '' -join "`0") }
     }
-    @{ type = "$([Math]::Max(0, [int] $Kind))"; hex = [BitConverter]::ToString([byte[]] $Data) -replace '-' }
+    @{ type = "$([Math]::Max(0, [int] $Kind))"; hex = ConvertTo-TraceHex $Data }
 }
 
 function Add-TraceKey([hashtable] $Keys, [string] $Path, $Item) {
@@ -215,17 +385,25 @@ function Read-TraceKey([string] $Resource) {
     $ErrorActionPreference = 'Stop'
     $keys = @{}
     foreach ($root in Get-TraceRoot $Resource) {
-        if (Test-Path -LiteralPath "HKLM:\$root") { Add-TraceKey $keys $root (Get-Item -LiteralPath "HKLM:\$root") }
-        else { $keys["$root"] = $null }
+        $path = $root.key
+        if ($root['view'] -eq '32') { $path = $path -replace '^Software\\(?!WOW6432Node\\)', '$0WOW6432Node\' }
+        if (Test-Path -LiteralPath "HKLM:\$path") { Add-TraceKey $keys $path (Get-Item -LiteralPath "HKLM:\$path") }
+        else { $keys[$path] = $null }
     }
-    $keys
+    ConvertTo-TraceTree $keys 1
 }
 
+# Returns the checkpoints of a resource as a header has them.
 function Get-TraceRoot([string] $Resource) {
     foreach ($resources in $TraceGroups.get_Values()) {
-        if ($resources.Contains($Resource)) {
-            return @($resources[$Resource]) -ne $null -replace '^(HKLM:?|HKEY_LOCAL_MACHINE)\\'
+        if (-not $resources.Contains($Resource)) { continue }
+        foreach ($given in @($resources[$Resource]) -ne $null) {
+            $root = if ($given -is [Collections.IDictionary]) { @{} + $given } else { @{ key = $given } }
+            $root.key = "$($root.key)" -replace '^(HKLM:?|HKEY_LOCAL_MACHINE)\\'
+            if ($root['view']) { $root.view = "$($root.view)" }
+            $root
         }
+        return
     }
     throw "Unknown resource $Resource. Add it to -Groups."
 }

@@ -11,7 +11,7 @@ from clusckpt.design.plans.plan import (
 )
 from clusckpt.messages import escaped
 from clusckpt.reporting.powershell import Placeholder, cluster_command, cmdlet, literal
-from clusckpt_model.logs.cluster import CAPTURE_SECONDS
+from clusckpt_model.logs.times import CAPTURE_SECONDS
 from clusckpt_model.names import SEPARATOR
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View

@@ -97,6 +97,17 @@ def with_state_labels(observed: Observation) -> Observation:
     return replace(observed, states=states, groups=groups)
 
 
+def without_unknown_states(observed: Observation) -> Observation:
+    """Leave out the states that a cmdlet prints if the cluster has given no answer."""
+    states, groups = (
+        {name: label for name, label in part.items() if label.lower() not in _NO_STATES}
+        for part in (observed.states, observed.groups)
+    )
+    return replace(observed, states=states, groups=groups)
+
+
+_NO_STATES: Final = frozenset({"unknown", "inherited"})
+
 _ANY: Final = None
 """In a path, every key of an object."""
 
@@ -165,6 +176,8 @@ def _converted(
         return {"type": RegistryType.REG_MULTI_SZ.name, "hex": data.hex()}
     if not path and isinstance(content, bytes | bytearray | memoryview):
         return {"type": RegistryType.REG_BINARY.name, "hex": content.hex()}
+    if not path and least and isinstance(content, float) and content.is_integer():
+        content = int(content)  # Some languages write every number with a fraction.
     if not path and isinstance(content, int) and least <= content < 0:
         return content + 2**32
     if not path or not isinstance(content, dict):

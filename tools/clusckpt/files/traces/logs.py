@@ -15,6 +15,7 @@ from typing import Final, Literal
 from msgspec.structs import replace
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.cut_json import cut_object, object_in, split_glued
 from clusckpt.files.syntax.locations import FileLine
 from clusckpt.files.syntax.source_text import (
@@ -24,6 +25,7 @@ from clusckpt.files.syntax.source_text import (
     empty_file_error,
     text_lines,
 )
+from clusckpt.files.traces import digests
 from clusckpt.files.traces.call_pairs import cut_half, joined_calls
 from clusckpt.files.traces.logger_fields import is_other_message, logger_mistake
 from clusckpt.files.traces.trace_checks import ClusterNames
@@ -39,7 +41,7 @@ from clusckpt.files.traces.trace_line import CachingLineParser
 from clusckpt.messages import counted
 from clusckpt_spec.formats.check import LogFile, LogWarning
 from clusckpt_spec.formats.events import Started
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import Header, LostLines, Trace, TraceLine
 
 _GAP: Final = re.compile('\0+|\ufeff(?={")')
 _CUT_CHARACTER: Final = re.compile("[\ud800-\udfff]{1,3}$")
@@ -99,6 +101,7 @@ class Log:
                 or text.count("{") != text.count("}")
                 or "\0" in text
                 or "}{" in text
+                or digests.MARK in text
                 or ("{" in text and not _HAS_CALL.search(text))
                 or logger_mistake(text)
                 for _, text in self
@@ -128,10 +131,10 @@ def read_logs(logs: Sequence[Log]) -> TraceFile:
     path = logs[0].path
     if len(logs) == 1 and logs[0].can_be_streamed():
         return streamed_trace(path)
-    number, text = next(content_lines(logs[0]), (0, ""))
+    number, header = next(content_lines(logs[0]), (0, ""))
     if not number:
         raise empty_file_error(path)
-    reader = _Reader(parse_header(check_line(text, path, number), path, number))
+    reader = _Reader(parse_header(check_line(header, path, number), path, number))
     for log in logs:
         reader.read(log, number if log is logs[0] else 0)
     reader.reject_typing_errors()
@@ -141,8 +144,11 @@ def read_logs(logs: Sequence[Log]) -> TraceFile:
         reader.warnings.append(LogWarning("other messages", skipped[0], text))
     reader.warnings += (LogWarning("logger", line, text) for text, line in reader.mistakes.items())
     files = tuple(reader.files) if len(logs) > 1 else ()
+    trace = Trace(reader.header, tuple(reader.lines))
+    if reader.has_digests or digests.MARK in header:
+        trace = digests.with_comparable_digests(trace.header, trace.lines)
     return TraceFile(
-        path, reader.header, tuple(reader.lines), files, tuple(reader.cuts), tuple(reader.warnings)
+        path, trace.header, trace.lines, files, tuple(reader.cuts), tuple(reader.warnings)
     )
 
 
@@ -168,6 +174,7 @@ class _Reader:
         self._doubtful: list[tuple[CutLine, UnusableInput]] = []
         self.messages: list[int] = []
         self.mistakes: dict[str, int] = {}
+        self.has_digests = False
         self._offset = 0
 
     def read(self, log: Log, skipped: int) -> None:
@@ -177,6 +184,7 @@ class _Reader:
         parser = CachingLineParser(path, self._names, is_log=self.header.conform is None)
         try:
             for number, text in islice(log, skipped, None):
+                self.has_digests |= digests.MARK in text
                 if not self.lines and _LARGE_TIME.search(text):
                     self._check_units(offset + number)
                 try:
@@ -216,6 +224,8 @@ class _Reader:
             rest = check_line(_CUT_CHARACTER.sub("", part), error.path, number)
             if (fields := object_in(rest)) is not None and is_other_message(fields):
                 self.messages.append(joined)
+            elif fields is not None and fields.keys() == {"missing"}:
+                self._note_loss(to_struct(fields, LostLines, FileLine(error.path, number)), joined)
             elif fields is not None:
                 self.lines.append(replace(parser.parsed(rest, number), number=joined))
             elif left := cut_object(rest):
@@ -225,6 +235,12 @@ class _Reader:
                     self._doubtful.append((self.cuts[-1], error))
             elif rest or text.endswith("\n"):
                 raise error
+
+    def _note_loss(self, lost: LostLines, number: int) -> None:
+        kinds = dict.fromkeys((*self.header.missing, *lost.missing))
+        self.header = replace(self.header, missing=tuple(kinds))
+        message = 'the logger has lost lines here, so the trace is checked as one with "missing"'
+        self.warnings.append(LogWarning("lost lines", number, message))
 
     def join_calls(self) -> None:
         """Join the calls that have two lines. If one of these is cut, it needs no completion."""

@@ -29,6 +29,7 @@ from clusckpt.files.syntax.source_text import (
     is_comment,
     text_lines,
 )
+from clusckpt.files.traces import digests
 from clusckpt.files.traces.call_pairs import HalfLine, joined_calls
 from clusckpt.files.traces.line_notations import HEADER_VALUES, with_plain_values
 from clusckpt.files.traces.trace_checks import (
@@ -233,7 +234,7 @@ def load_trace(path: str | Path) -> Trace:
     'violates'
     """
     with open_trace(path) as trace:
-        return Trace(trace.header, tuple(trace.lines))
+        return digests.with_comparable_digests(trace.header, trace.lines)
 
 
 def parse_trace(text: str, path: str) -> Trace:

@@ -31,6 +31,7 @@ from clusckpt.files.traces.line_notations import (
     times_of,
     with_plain_values,
     with_state_labels,
+    without_unknown_states,
 )
 from clusckpt.files.traces.logger_fields import required_beside, without_logger_fields
 from clusckpt.files.traces.trace_checks import (
@@ -138,13 +139,14 @@ def line_of(
     moment = to_struct(when, Moment, source) if when else NO_MOMENT
     kind = event_type(fields, source)
     clock = moment.clock
-    if issubclass(kind, TraceOnly) and (node := fields.pop("node", None)) is not None:
+    has_no_node = issubclass(kind, TraceOnly) and "node" not in kind.__struct_fields__
+    if has_no_node and (node := fields.pop("node", None)) is not None:
         # The node that logged the line only names its clock. It is validated as in any event.
         event_of({"node": node}, NodeCrash, source, names)
         clock = clock or str(node)
     event = event_of(fields, kind, source, names)
     names.learn(event)
-    observed = _parse_observation(seen, source, names)
+    observed = _parse_observation(seen, source, names, is_log=is_log)
     if isinstance(event, TraceOnly | RunEvent) and returned not in SUCCESS_OR_OMITTED:
         problem = f"a status in a line of {type(event).__name__}, which is not a call"
         raise source.refusal(("returned",), Fault(problem, "no status", 'remove "returned"'))
@@ -281,12 +283,14 @@ def _parse_status(returned: object, source: FileLine) -> int | str | None:
 
 
 def _parse_observation(
-    observed: object, source: FileLine, names: ClusterNames
+    observed: object, source: FileLine, names: ClusterNames, *, is_log: bool
 ) -> Observation | None:
     if observed is None:
         return None
     inside = FileLine(source.path, source.line, ("observed",))
     observation = _normalized(to_struct(observed, Observation, inside))
+    if is_log:
+        observation = without_unknown_states(observation)
     if located := next(observation_faults(observation, names), None):
         raise inside.refusal(*located)
     return observation

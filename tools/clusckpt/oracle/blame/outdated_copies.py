@@ -13,7 +13,7 @@ from clusckpt.oracle.blame.seen_trees import Slots, TreeVersion, node_slots
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import PossibleCause, Violation
-from clusckpt_model.logs.cluster import capture_seconds
+from clusckpt_model.logs.times import capture_seconds
 from clusckpt_model.names import Folded
 from clusckpt_model.rules import Part
 from clusckpt_spec.formats.trace import TraceLine

@@ -87,11 +87,11 @@ def share_of_budget(share: float) -> Iterator[None]:
 
 
 @contextmanager
-def separate_budget() -> Iterator[None]:
+def separate_budget() -> Iterator[Budget | None]:
     """Allow as much work inside a `with` block as is left, and do not count it outside."""
     budget = _CURRENT.get()
-    with without_budget(), work_budget(budget.left) if budget else nullcontext():
-        yield
+    with without_budget(), work_budget(budget.left) if budget else nullcontext() as separate:
+        yield separate
 
 
 @contextmanager

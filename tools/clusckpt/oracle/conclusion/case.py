@@ -49,7 +49,7 @@ class TraceCase:
             because it has stopped reading there.
         lines: the lines as they were logged. `idle` has noted them all.
         may_be_timed: whether a later line can belong before an earlier one.
-        unseen: a cut line or a missed call, if the route knows that the lines lack one.
+        unseen: a cut line, a missed call or the end times, if the route knows that they matter.
     """
 
     found: Judgement

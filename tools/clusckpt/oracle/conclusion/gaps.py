@@ -15,7 +15,7 @@ from clusckpt.oracle.decision.advice import Gaps
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.passes import Findings
 from clusckpt.oracle.verdict import DATA_PARTS, Report, Violation
-from clusckpt_model.logs.cluster import STOP_SECONDS, Gap
+from clusckpt_model.logs.times import STOP_SECONDS, Gap
 from clusckpt_model.rules import Part
 from clusckpt_spec.formats import events
 
@@ -46,7 +46,7 @@ _GAPS: Final = {
     Gap.LENGTH_OF_STOP: (
         ReasonCode.SLOW_STOP,
         f"a stop went on for more than {STOP_SECONDS} seconds",
-        "poll the state during or after the stop, or log the request with its end",
+        "poll the state just before a write that follows the request or Stopped",
     ),
     Gap.TIME_OF_DEATH: (
         ReasonCode.UNDATED_DEATH,

@@ -15,8 +15,9 @@ from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
 from clusckpt.oracle.conclusion.case import TraceCase
 from clusckpt.oracle.conclusion.writes import Loss, Writes
 from clusckpt.oracle.decision import Decision
-from clusckpt_model.logs.cluster import DETECTION_SECONDS, FAILED, PENDING_SECONDS, capture_seconds
+from clusckpt_model.logs.cluster import FAILED
 from clusckpt_model.logs.moments import Moment
+from clusckpt_model.logs.times import DETECTION_SECONDS, PENDING_SECONDS, capture_seconds
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import UNKNOWN, Observation, TraceLine
@@ -60,7 +61,7 @@ def loss_at_face_value(done: Decision) -> Loss | None:
     log = _InOrder(trace.history.moments)
     writes = Writes(trace.header, is_timed=True).follow_all(log.lines)
     header = trace.header
-    detection = header.pending_timeout or DETECTION_SECONDS
+    detection = min(header.pending_timeout or DETECTION_SECONDS, DETECTION_SECONDS)
     delay = capture_seconds(header) + (header.skew or 0) + detection
     for loss in () if writes.has_faults else writes.losses:
         is_captured = isinstance(loss.change.line.event, events.RegistryWrite)
@@ -80,7 +81,8 @@ class _InOrder:
             for moment in moments
             if moment.line.returned != UNKNOWN or moment.line.event.traits.is_write
         )
-        self._moments = _with_reads_after_starts(sorted(known, key=lambda moment: moment.first))
+        by_time = sorted(known, key=lambda moment: moment.first)
+        self._moments, self._moved = _with_reads_after_starts(by_time)
         self.lines = [moment.line for moment in self._moments]
 
     @cached_property
@@ -122,15 +124,18 @@ class _InOrder:
         return has_ended and change.line.number not in self._racing
 
     def had_to_be_captured(self, loss: Loss, delay: float) -> bool:
-        """Return whether an application's write was old at the first sign of its death."""
+        """Return whether a read before `Started` lacks a write that was old at a death.
+
+        The usual run judges every other read, but can put this one before the restore.
+        """
         change = loss.change
         run = change.run
-        if run.ending != "failure" or run.last is None or not run.has_started_line:
+        if run.ending != "failure" or run.last is None or loss.read.number not in self._moved:
             return False
         written = self._moments[self._places[change.line.number]]
         sign = self._moments[self._places[run.last.number]]
         is_certain = not change.may_be_early and change.line.number not in self._racing
-        return is_certain and _end_of(written) + delay < sign.begin
+        return is_certain and _end_of(written) + delay < min(sign.begin, run.next_beat)
 
 
 def _end_of(moment: Moment) -> float:
@@ -145,10 +150,11 @@ def _shows_failure(line: TraceLine) -> bool:
     )
 
 
-def _with_reads_after_starts(moments: list[Moment]) -> list[Moment]:
+def _with_reads_after_starts(moments: list[Moment]) -> tuple[list[Moment], set[int]]:
     """Move a read behind the `Started` that soon follows on its node, if that start has no other.
 
-    An application often reads its settings first, and only then logs that it has started.
+    An application often reads its settings first, and only then logs that it has started. The set
+    has the numbers of the reads that were moved.
     """
     result = list[Moment]()  # in reverse
     unread: dict[Folded, Moment] = {}
@@ -162,7 +168,9 @@ def _with_reads_after_starts(moments: list[Moment]) -> list[Moment]:
             if moment.node not in has_read | nodes:
                 unread[moment.node] = moment
             has_read.discard(moment.node)
-        elif moment.node in unread:  # A write or a stop lies between the read and the start.
+        elif isinstance(line.event, (*_FAILURES, events.Stopped)):
+            unread.clear()  # An earlier read may be one of a passive node.
+        elif moment.node in unread:  # A write lies between the read and the start.
             del unread[moment.node]
         elif nodes:
             start = next(filter(None, (unread.pop(node, None) for node in sorted(nodes))), None)
@@ -171,4 +179,5 @@ def _with_reads_after_starts(moments: list[Moment]) -> list[Moment]:
                 moved[start].append(moment)
                 continue
         result.append(moment)
-    return [part for moment in reversed(result) for part in (moment, *moved.get(moment, ()))]
+    ordered = [part for moment in reversed(result) for part in (moment, *moved.get(moment, ()))]
+    return ordered, {read.line.number for reads in moved.values() for read in reads}

@@ -12,15 +12,9 @@ from clusckpt.oracle.conclusion.case import TraceCase
 from clusckpt.oracle.coverage import has_existed
 from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt.oracle.verdict import Violation
-from clusckpt_model.logs.cluster import (
-    ONLINE,
-    Group,
-    Log,
-    Poll,
-    container_path,
-    status_of,
-)
+from clusckpt_model.logs.cluster import ONLINE, Group, Log, Poll, container_path
 from clusckpt_model.logs.requests import REQUESTS
+from clusckpt_model.logs.statuses import status_of
 from clusckpt_model.names import FoldedPath, fold
 from clusckpt_model.registry import key_path
 from clusckpt_model.rules import Part

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from math import inf
 from typing import Final, Literal
 
 from clusckpt.oracle.common.calls import call_failed, may_be_pending, resource_of
@@ -30,6 +31,7 @@ class Run:
         is_inferred: whether no line has requested or shown the start.
         is_restored: whether the accepted run has the restore behind it, even if it is pending.
         has_started_line: whether the application has logged `Started`.
+        next_beat: when the application's next `Alive` is due.
         left: the node that the group is leaving, which a poll may still show as the owner.
     """
 
@@ -39,6 +41,7 @@ class Run:
     is_inferred: bool = False
     is_restored: bool = False
     has_started_line: bool = False
+    next_beat: float = inf
     last: TraceLine | None = None
     ending: Ending | None = None
 
@@ -101,7 +104,9 @@ class Runs:
     def follow(self, line: TraceLine) -> list[Resource]:
         """Take the call and the poll of a line, and return the resources that have started."""
         self._started = []
-        if not call_failed(line):
+        if isinstance(line.event, events.Alive):
+            self._alive(line, line.event)
+        elif not call_failed(line):
             self._call(line)
         if line.observed:
             self._poll(line, line.observed)
@@ -168,6 +173,12 @@ class Runs:
             self._stop(line, [own for own in members if resource.name in self._with_providers(own)])
         elif isinstance(event, _FAILURES):
             self._end(line, [resource], "failure")
+
+    def _alive(self, line: TraceLine, event: events.Alive) -> None:
+        resource = self.resources.get(fold(event.resource))
+        is_here = resource and fold(event.node) in self.owners(resource)
+        if resource and resource.run and is_here and line.at is not None:
+            resource.run.next_beat = line.at + (inf if event.next is None else event.next)
 
     def _stop(self, line: TraceLine, resources: list[Resource]) -> None:
         self._end(line, resources, "stop")

@@ -16,6 +16,7 @@ from clusckpt.oracle.conclusion.gaps import unexpected_line, unusual_filling, un
 from clusckpt.oracle.conclusion.lost_writes import lost_write
 from clusckpt.oracle.conclusion.omitted_values import omitted_value
 from clusckpt.oracle.conclusion.polls import between_polls
+from clusckpt.oracle.conclusion.unasked_stops import unasked_stop
 from clusckpt.oracle.conclusion.untested import (
     nothing_read,
     nothing_tested,
@@ -23,7 +24,7 @@ from clusckpt.oracle.conclusion.untested import (
     outside_checkpoints,
 )
 from clusckpt.oracle.decision.judgement import Judgement, JudgementKind
-from clusckpt_model.logs.cluster import Gap
+from clusckpt_model.logs.times import Gap
 
 
 class Row(NamedTuple):
@@ -83,9 +84,11 @@ TABLE: Final = (
     Row(Code.IDLE_ALTERNATIVE, _ANY, _JUDGED, _idle_alternative),
     Row(Code.BETWEEN_POLLS, _VIOLATION, _RECORDED, between_polls),
     Row(Code.UNEXPECTED_LINE, _VIOLATION, TraceSource.LOG, unexpected_line),
+    Row(Code.NO_END_TIMES, _VIOLATION, TraceSource.LOG, partial(_unseen, Code.NO_END_TIMES)),
+    Row(Code.UNASKED_STOP, _VIOLATION, _RECORDED, unasked_stop),
     Row(Code.UNUSUAL_RUN, _PASS, _RECORDED, unusual_run),
-    Row(Code.STOP_OR_DEATH, _PASS, _RECORDED, partial(unusual_filling, Gap.STOP_OR_DEATH)),
     Row(Code.SLOW_STOP, _PASS, _RECORDED, partial(unusual_filling, Gap.LENGTH_OF_STOP)),
+    Row(Code.STOP_OR_DEATH, _PASS, _RECORDED, partial(unusual_filling, Gap.STOP_OR_DEATH)),
     Row(Code.UNDATED_DEATH, _PASS, _RECORDED, partial(unusual_filling, Gap.TIME_OF_DEATH)),
     Row(Code.LOST_WRITE, _PASS, _RECORDED, lost_write),
     Row(Code.OMITTED_VALUE, _PASS, _RECORDED, omitted_value),

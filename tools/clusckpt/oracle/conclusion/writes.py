@@ -491,7 +491,7 @@ class Writes:
             is_edit = value.is_in_first_copy and self.has_write_after_removal
             self.transfers.is_shown |= has_moved or is_edit
         # A write's own line can show a concurrent write that is followed after it.
-        is_newer = self._is_timed and node in value.elsewhere
+        is_newer = self._is_timed and not run.has_started_line and node in value.elsewhere
         is_newer = is_newer and is_same(value.elsewhere[node], shown)
         if not (is_latest or value.is_disturbed or is_newer or changes[kept].line is line):
             loss = Loss(changes[kept], line)

@@ -12,12 +12,8 @@ from clusckpt.oracle.blame.seen_trees import (
     slots_of,
 )
 from clusckpt.oracle.verdict import Violation
-from clusckpt_model.logs.cluster import (
-    ACCEPTED,
-    Log,
-    Write,
-    status_of,
-)
+from clusckpt_model.logs.cluster import Log, Write
+from clusckpt_model.logs.statuses import ACCEPTED, status_of
 from clusckpt_model.names import fold, lies_under
 from clusckpt_model.registry import key_path
 from clusckpt_model.rules import Part

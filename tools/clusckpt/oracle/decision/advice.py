@@ -24,7 +24,7 @@ from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import Report, VerdictKind
-from clusckpt_model.logs.cluster import DETECTION_SECONDS, PENDING_SECONDS
+from clusckpt_model.logs.times import DETECTION_SECONDS, PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Part
 from clusckpt_spec.api.states import ResourceState, state_label

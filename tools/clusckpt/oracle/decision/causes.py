@@ -22,7 +22,7 @@ from clusckpt.oracle.decision.passes import Findings, ordinary_report
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.preparation.resource_failures import is_failure
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
-from clusckpt_model.logs.cluster import capture_seconds
+from clusckpt_model.logs.times import capture_seconds
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.check import AssumptionKind, AssumptionRecord

@@ -43,9 +43,10 @@ from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import DATA_PARTS, Report, VerdictKind, Violation
 from clusckpt_model.logs import gaps
 from clusckpt_model.logs.actions import Action, Guard
-from clusckpt_model.logs.cluster import FAILED, OFFLINE, STOPPING, Gap
+from clusckpt_model.logs.cluster import FAILED, OFFLINE, STOPPING
 from clusckpt_model.logs.lifetimes import logged_death
 from clusckpt_model.logs.moments import Moment, precedes
+from clusckpt_model.logs.times import Gap
 from clusckpt_model.rules import Part
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import LoggedEvent, TraceLine

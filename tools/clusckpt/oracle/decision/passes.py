@@ -17,7 +17,7 @@ from typing import Final, NamedTuple
 
 from clusckpt.oracle.blame.causes import with_causes
 from clusckpt.oracle.blame.violations import report_of
-from clusckpt.oracle.common.budget import OutOfWork, separate_budget
+from clusckpt.oracle.common.budget import OutOfWork, separate_budget, spend
 from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.decision.engines import starts_with_followers
 from clusckpt.oracle.decision.histories import GuardSearch
@@ -33,7 +33,7 @@ from clusckpt.oracle.following.ordinary.unfinished import unfinished_work
 from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
 from clusckpt.oracle.preparation.prepared_trace import Exceptions, PreparedTrace
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation
-from clusckpt_model.logs.cluster import Gap, capture_seconds
+from clusckpt_model.logs.times import Gap, capture_seconds
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import Header, TraceLine
 
@@ -182,10 +182,12 @@ def _with_guards(found: Findings) -> None:
         found.search = found.any_run
         return
     if found.fills_gaps and trace.history and trace.history.is_timed:
-        with separate_budget():
+        with separate_budget() as budget:  # A second search may need all that is left.
             search = _search_ordinary_run(found, frozenset(Gap))
         # Every usual run is an ordinary one, so a pass needs no second search.
         if found.ordinary.passed or not search.deciding_gaps:
+            with suppress(OutOfWork):
+                spend(budget.spent if budget else 0)
             return
         found.unusual = NoUsualRun(found.ordinary, search.deciding_gaps)
     _search_ordinary_run(found, frozenset())

@@ -23,17 +23,9 @@ from clusckpt.oracle.common.calls import call_failed, may_be_pending
 from clusckpt.oracle.coverage.written_data import written_slot
 from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt_model.initial import initial_state
-from clusckpt_model.logs.cluster import (
-    FAILED,
-    OFFLINE,
-    ONLINE,
-    PENDING,
-    PENDING_SECONDS,
-    STARTING,
-    STOPPING,
-    Write,
-)
+from clusckpt_model.logs.cluster import FAILED, OFFLINE, ONLINE, PENDING, STARTING, STOPPING, Write
 from clusckpt_model.logs.moments import Moment, by_end, earliest_from, first_not_before, precedes
+from clusckpt_model.logs.times import PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.steps.dependencies import transitive_dependencies
 from clusckpt_spec.formats import events

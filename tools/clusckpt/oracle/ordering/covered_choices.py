@@ -14,11 +14,7 @@ from typing import Final, NamedTuple
 from clusckpt.files.keys.hive_prefixes import HIVE
 from clusckpt.oracle.common.calls import call_failed, checkpoint_events
 from clusckpt_model.key_filters import effective_excludes, fold_paths
-from clusckpt_model.logs.cluster import (
-    FAILED,
-    PARTLY_ONLINE,
-    Log,
-)
+from clusckpt_model.logs.cluster import FAILED, PARTLY_ONLINE, Log
 from clusckpt_model.logs.definition import shows_copy
 from clusckpt_model.names import SEPARATOR, FoldedPath, fold, lies_under
 from clusckpt_model.registry import key_path

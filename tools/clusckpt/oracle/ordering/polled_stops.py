@@ -4,16 +4,9 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from clusckpt.oracle.ordering.linearizability import Taken
-from clusckpt_model.logs.cluster import (
-    OFFLINE,
-    ONLINE,
-    STARTING,
-    STOPPING,
-    Log,
-    Resource,
-    status_of,
-)
+from clusckpt_model.logs.cluster import OFFLINE, ONLINE, STARTING, STOPPING, Log, Resource
 from clusckpt_model.logs.moments import LinePart, Moment, precedes
+from clusckpt_model.logs.statuses import status_of
 from clusckpt_model.names import Folded, fold, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events

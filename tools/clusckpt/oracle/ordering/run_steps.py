@@ -30,7 +30,6 @@ from clusckpt.oracle.ordering.linearizability import Taken
 from clusckpt.oracle.preparation.history import History
 from clusckpt_model.logs.actions import Action, State
 from clusckpt_model.logs.cluster import (
-    ACCEPTED,
     DELETED,
     FAILED,
     OFFLINE,
@@ -44,12 +43,12 @@ from clusckpt_model.logs.cluster import (
     Resource,
     Write,
     down,
-    status_of,
 )
 from clusckpt_model.logs.definition import Definition
 from clusckpt_model.logs.evidence import has_restore
 from clusckpt_model.logs.moments import LinePart, Moment
 from clusckpt_model.logs.requests import REQUESTS, reports_failure
+from clusckpt_model.logs.statuses import ACCEPTED, status_of
 from clusckpt_model.names import fold, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status

@@ -10,8 +10,8 @@ from clusckpt.files.traces.trace_line import is_extended
 from clusckpt.oracle.preparation.history import History
 from clusckpt.oracle.preparation.refused_writes import without_refused_write
 from clusckpt.oracle.preparation.whole_keys import with_whole_keys
-from clusckpt_model.logs.cluster import capture_seconds
 from clusckpt_model.logs.moments import orders_by_time
+from clusckpt_model.logs.times import capture_seconds
 from clusckpt_model.names import Folded
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine

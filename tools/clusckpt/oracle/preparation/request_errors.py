@@ -29,7 +29,7 @@ from clusckpt.oracle.preparation.request_results import (
     is_followed_by_change,
     polled_result,
 )
-from clusckpt_model.logs.cluster import ACCEPTED, Group, Log, may_report_failure, status_of
+from clusckpt_model.logs.cluster import Group, Log
 from clusckpt_model.logs.moments import (
     FLOAT_TOLERANCE,
     Moment,
@@ -39,6 +39,7 @@ from clusckpt_model.logs.moments import (
 )
 from clusckpt_model.logs.placements import with_distinct_parts
 from clusckpt_model.logs.requests import REQUESTS, is_polled_as_failed
+from clusckpt_model.logs.statuses import ACCEPTED, may_report_failure, status_of
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.api.control_codes import control_code

@@ -5,7 +5,6 @@ from collections.abc import Hashable, Iterator
 from itertools import chain, takewhile
 
 from clusckpt_model.logs.cluster import (
-    ACCEPTED,
     FAILED,
     OFFLINE,
     ONLINE,
@@ -14,10 +13,10 @@ from clusckpt_model.logs.cluster import (
     Group,
     Log,
     Poll,
-    status_of,
 )
 from clusckpt_model.logs.moments import Moment, by_end, first_not_before, precedes
 from clusckpt_model.logs.requests import REQUESTS, is_polled_as_failed, later_lines
+from clusckpt_model.logs.statuses import ACCEPTED, status_of
 from clusckpt_model.names import Folded
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events

@@ -16,7 +16,7 @@ from clusckpt.reporting.powershell import (
     quoted_for_powershell,
 )
 from clusckpt_model.containers import InvalidContainer, parse_container
-from clusckpt_model.logs.cluster import CAPTURE_SECONDS
+from clusckpt_model.logs.times import CAPTURE_SECONDS
 from clusckpt_model.registry import value_of
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.formats import events

@@ -152,7 +152,9 @@ def regression_vector(found: Slice, rules: Rulebook, name: str) -> VectorFile:
         NoVector: if the last event is impossible, or there are too many possible states.
     """
     if any(isinstance(line.event, TraceOnly) for line in found.trace.lines):
-        message = "no vector: an adapter is never sent Observe or Died; use the slice as the test"
+        message = (
+            "no vector: an adapter is never sent Observe, Alive or Died; use the slice as the test"
+        )
         raise NoVector(message)
     header = found.trace.header
     start = Start(header.cluster, watched(found.trace), header.registry, header.containers)

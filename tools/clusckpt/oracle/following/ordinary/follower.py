@@ -18,7 +18,7 @@ from clusckpt.oracle.following.ordinary.restarts import RestartDeadlines
 from clusckpt.oracle.following.rejection import Rejection
 from clusckpt.oracle.preparation.capture_delay import IMPLIED_DELAY
 from clusckpt.oracle.preparation.prepared_trace import NO_EXCEPTIONS, Exceptions, exact_header
-from clusckpt_model.logs.cluster import PENDING_SECONDS
+from clusckpt_model.logs.times import PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats import events

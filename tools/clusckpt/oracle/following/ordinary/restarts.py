@@ -12,8 +12,9 @@ from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.following.factored.outline import Outline
 from clusckpt.oracle.following.factored.restarts import NO_RESTARTS, Restarts
-from clusckpt_model.logs.cluster import ONLINE, PENDING_SECONDS, STARTING, STOPPING
+from clusckpt_model.logs.cluster import ONLINE, STARTING, STOPPING
 from clusckpt_model.logs.restarts import is_local_read
+from clusckpt_model.logs.times import PENDING_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
