@@ -5,8 +5,12 @@ import re
 import pytest
 
 from clusckpt_model.logs import gaps
+from clusckpt_model.logs.actions import Action
+from clusckpt_model.logs.cluster import Log
 from clusckpt_model.logs.definition import Definition, find_run
+from clusckpt_model.logs.moments import moments_of
 from clusckpt_model.logs.times import Gap
+from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from tests.support.oracle.histories.tiny_logs import tiny_log
 
 DOCUMENTED = {
@@ -18,6 +22,8 @@ UNUSUAL = [
     *((gap, DOCUMENTED[guard]) for gap, guard in gaps.GUARDS.items()),
     (Gap.TIME_OF_DEATH, f"{POLLED}, 900 poll A Online N2, 901 read N2 1"),
     (Gap.TIME_OF_DEATH, f"{POLLED}, 900 poll A Failed, 901 poll A Online N1, 902 read N1 1"),
+    (Gap.TIME_OF_DEATH, "1 Started A N1, 2 set N1 5, 60 Alive A N1 5, 600 Started A N2 1"),
+    (Gap.TIME_OF_DEATH, "1 Started A N1, 2 set N1 5, 3 Alive A N1, 600 Started A N2 1"),
     (Gap.STOP_OR_DEATH, "1 Started A N1, 2 set N1 5, 3 offline A 0, 9 Started A N1 1"),
     (
         Gap.LENGTH_OF_STOP,
@@ -30,6 +36,7 @@ UNUSUAL = [
 USUAL = [
     "1 Started A N1, 2 set N1 5, 30 Started A N2 1",
     "1 Started A N1, 2 set N1 5, 600 Started A N2 5",
+    "1 Started A N1, 2 set N1 5, 50 Alive A N1 5, 600 Started A N2 1",
     "1 Started A N1, 2 set N1 5, 3 move G N2 997, 9 Started A N2 5",
     "1 Started A N1, 2 set N1 5, 3 move G N2 5, 9 Started A N2 1",
     "1 Started A N1, 2 set N1 5, 3 move G N2 997, 5 poll A Failed, 9 Started A N2 1",
@@ -52,3 +59,18 @@ def test_a_log_that_needs_an_unusual_filling(gap, log):
 @pytest.mark.parametrize("log", USUAL)
 def test_a_similar_log_has_a_usual_run(log):
     assert has_run(log, *Gap)
+
+
+def test_a_poll_of_another_group_is_no_sign_of_a_death():
+    log = "1 Started A N1, 2 set N1 5, 3 Stopped A N1, 600 poll H N2, 601 Started A N1 5"
+
+    assert has_run(log, *Gap)
+
+
+def test_a_death_that_no_line_has_shown_comes_after_a_control_code():
+    trace = tiny_log("1 Started A N1", "2 remove A")
+    moments = moments_of(trace.header, trace.lines)
+    log = Log(trace.header, moments, WINDOWS_OBSERVED_RULES, 60, usual=frozenset(Gap))
+    expected = Action().needs("late death", log.resources["A"].unlogged_death_node.is_unset)
+
+    assert gaps.has_died_late(log, moments[1]).guards == expected.guards

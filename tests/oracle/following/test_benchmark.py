@@ -35,7 +35,7 @@ def test_check_command_and_replay_agree(
 
 def test_unexpected_verdict_is_not_timed(tmp_path: Path) -> None:
     path = tmp_path / "trace.jsonl"
-    oracle.write_trace(path, 20, 2, later=False)
+    oracle.write_trace(path, 200, 2, later=False)
 
     with pytest.raises(RuntimeError, match="status 0, and the replay says True"):
         oracle.compared(path, path, MSCS_PAGE, 1)
