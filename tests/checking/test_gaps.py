@@ -196,6 +196,12 @@ def test_a_correct_run_without_done_does_not_violate(seed):
     assert verdict(with_one_time(text)) != "violates"
 
 
+def test_an_assumed_failure_excuses_no_lost_data():
+    view = "requests and polls"
+
+    assert verdict(drawn("losing", 14611113, view).text(view)) == "undecided"
+
+
 def test_a_start_keeps_its_place_before_the_writes_of_its_lifetime():
     view = views_of(14610008, 0)[0]
 

@@ -1,5 +1,6 @@
 """A fault of the log never reaches the application, and spoils no log."""
 
+import asyncio
 import errno
 import json
 import os
@@ -7,6 +8,7 @@ import stat
 import subprocess
 import sys
 import time
+from array import array
 from itertools import count
 from random import Random
 from textwrap import dedent
@@ -165,6 +167,28 @@ def test_an_unreadable_key_and_a_failed_poll_only_warn(tmp_path, capfd):
     assert "cannot read the keys of Fax" in capfd.readouterr().err
 
 
+def test_the_exception_of_a_signal_handler_arrives_during_a_read(tmp_path):
+    class ServiceExitError(Exception):
+        pass
+
+    def interrupted(_):
+        raise ServiceExitError
+
+    log = Logger("N1", tmp_path / "N1.jsonl", GROUPS, interrupted, interrupted)
+    with pytest.raises(ServiceExitError):
+        log.read("Fax")
+    with pytest.raises(ServiceExitError):
+        log.poll("FAX")
+
+
+def test_a_cancelled_task_may_have_been_stopped(tmp_path):
+    service = Service(tmp_path)
+    with pytest.raises(asyncio.CancelledError), service.log.running("Fax"):
+        raise asyncio.CancelledError
+
+    assert '"asked": false' in (tmp_path / "N1.jsonl").read_text()
+
+
 HANGS = {
     "a signal handler": """
         def stop(*_):
@@ -235,6 +259,7 @@ VALUES = {
     "None as a QWORD": ("V", typed(None, 11), typed(0, 11)),
     "None as a list": ("V", typed(None, 7), []),
     "a memory view": ("V", memoryview(b"ab"), b"ab"),
+    "an array": ("V", array("B", [1, 2]), b"\1\2"),
     "an unknown type": ("V", typed(b"a", -65519), typed(b"a", 0xFFFF0011)),
     "9 MiB": ("V", bytes(9 * 2**20), bytes(9 * 2**20)),
 }
@@ -308,6 +333,8 @@ def test_a_secret_is_a_digest_that_compares_with_a_clear_value(restored, verdict
 SECRETS = {
     "'né'": "né",
     "7": 7,
+    "[char] '5'": "5",
+    "[DayOfWeek]::Monday": 1,
     "-1": 2**32 - 1,
     "$true": True,
     "5000000000": 5_000_000_000,

@@ -10,7 +10,6 @@ from clusckpt import check, load_trace, oracle
 from clusckpt.checking import html, trace_check
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.traces.trace_file import trace_file as read_trace
 from clusckpt.oracle.decision import causes
 from clusckpt.secondary_output import RAISE_VARIABLE
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
@@ -20,6 +19,7 @@ from tests.support.by_the_rules import check_by_the_rules
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, only, trace_file
 from tests.support.commands import run
 from tests.support.oracle.simulator import simulate
+from tests.support.trace_files import trace_file as read_trace
 
 DATA = Path(__file__).parents[1] / "data" / "ordinary"
 

@@ -11,7 +11,7 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.logs import Log, read_logs
-from clusckpt.files.traces.trace_file import dump_trace, load_trace, parse_trace, trace_file
+from clusckpt.files.traces.trace_file import dump_trace, load_trace, parse_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.trace import TraceLine
@@ -19,6 +19,7 @@ from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 from tests.support.messages import assert_facts
 from tests.support.schemas import validator_for
+from tests.support.trace_files import trace_file
 
 HEADER = (Path(__file__).parents[1] / "data/instances/loggers/header.jsonl").read_text()
 KEY = "Software\\Litware"

@@ -13,7 +13,6 @@ from clusckpt.files.traces.trace_file import (
     load_trace,
     open_trace,
     parse_trace,
-    trace_file,
 )
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
@@ -24,6 +23,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
 from clusckpt_spec.formats.values import RawValue
+from tests.support.trace_files import trace_file
 
 CLUSTER = Cluster(
     "clusckpt-cluster/1",

@@ -22,6 +22,7 @@ import sys
 import threading
 import time
 import uuid
+from array import array
 from collections import deque
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -73,10 +74,6 @@ _PRINT_STATUS = """catch {
             'status ' + ($e.HResult -band 0xFFFF) } }
     throw }"""
 """Prints the Win32 status of an error, which an HRESULT of the form 0x8007xxxx holds too."""
-
-
-class _NoRegistryError(RuntimeError):
-    """A mistake in the use of the logger, and not a fault of the log."""
 
 
 class Logger:
@@ -196,7 +193,7 @@ class Logger:
             _start_thread(lambda: self._beat(resource, has_ended))
             yield
             stop = {}
-        except KeyboardInterrupt:
+        except _interruptions():
             stop = {"asked": False}
             raise
         except SystemExit as request:
@@ -330,7 +327,7 @@ class _LogFile:
             return
         problem = f"cannot write {self._path}, and will try again; {_ADVICE_ON_LOSS}"
         # The file is opened each time, so that it can be rotated.
-        with self.tolerating(problem, OSError), _opened(self._path, os.O_APPEND) as file:
+        with self.tolerating(problem), _opened(self._path, os.O_APPEND) as file:
             while self._unwritten:
                 line = self._unwritten.popleft()  # A signal handler must not write it again.
                 try:
@@ -341,13 +338,12 @@ class _LogFile:
             os.fsync(file)
 
     @contextmanager
-    def tolerating(self, problem: str, kind: type[Exception] = Exception) -> Iterator[None]:
-        """Turn a fault into a warning. The time-out of an application's signal handler is none."""
+    def tolerating(self, problem: str) -> Iterator[None]:
+        """Turn a fault into a warning. Any other exception may come from a signal handler."""
         try:
             yield
-        except kind as error:
-            is_alarm = isinstance(error, TimeoutError) and error.errno is None
-            if is_alarm or isinstance(error, _NoRegistryError):
+        except (OSError, subprocess.SubprocessError, ValueError, LookupError) as error:
+            if isinstance(error, TimeoutError) and error.errno is None:  # the application's alarm
                 raise
             self.warn(f"{problem} ({error})")
 
@@ -413,6 +409,12 @@ def _now() -> float:
     return now
 
 
+def _interruptions() -> tuple[type[BaseException], ...]:
+    """Return the exceptions by which Ctrl-C arrives. Under `asyncio`, it cancels the task."""
+    asyncio = sys.modules.get("asyncio")
+    return (KeyboardInterrupt, asyncio.CancelledError) if asyncio else (KeyboardInterrupt,)
+
+
 def _start_thread(function: Callable[[], None]) -> None:
     """Start a thread that takes no signal from the application, and that it cannot wait for."""
     set_mask: Any = getattr(signal, "pthread_sigmask", None)
@@ -432,7 +434,7 @@ def _root(root: Root) -> dict[str, str]:
 
 def _logged_fields(given: Mapping[str, Any]) -> dict[str, object]:
     """Return the fields of a line in the form that `check` reads, and without secrets."""
-    fields = dict(given)
+    fields = {name: given[name] for name in given if name != "view" or given[name] is not None}
     for name in fields.keys() & {"key", "name", "view"}:
         fields[name] = _logged_name(fields[name])
     if "value" in fields:
@@ -485,7 +487,7 @@ def _kind_and_data(value: Any) -> tuple[int, bytes]:  # noqa: ANN401 - whatever 
     """Return the type and the bytes that `winreg` would read back. It cuts a string at a NUL."""
     if isinstance(value, dict) and value.keys() == {"type", "hex"}:
         return _type_number(value["type"]), bytes.fromhex(value["hex"])
-    if isinstance(value, (bytes, bytearray, memoryview)):
+    if isinstance(value, (bytes, bytearray, memoryview, array)):
         return _REG_BINARY, bytes(value)
     if isinstance(value, (list, tuple)):
         return _REG_MULTI_SZ, _utf16("".join(f"{item}\0" for item in value) + "\0")
@@ -535,7 +537,7 @@ def _read_registry(path: str) -> Tree | None:
         import winreg  # noqa: PLC0415 - only Windows has it
     except ImportError as error:
         message = f"{sys.platform} has no registry; give the Logger a read_tree function"
-        raise _NoRegistryError(message) from error
+        raise RuntimeError(message) from error
     registry: Any = winreg  # On another system, a type checker finds no names in it.
     try:
         key = registry.OpenKey(registry.HKEY_LOCAL_MACHINE, path)

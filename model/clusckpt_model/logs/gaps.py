@@ -23,14 +23,13 @@ deadline:
 """
 
 from collections.abc import Iterable, Iterator
-from math import inf
 from typing import Final
 
-from clusckpt_model.logs.actions import Action
+from clusckpt_model.logs.actions import Action, Option
 from clusckpt_model.logs.cluster import FAILURES, ON_REQUEST, ONLINE, Group, Log, Poll, Resource
 from clusckpt_model.logs.evidence import stop_limit
 from clusckpt_model.logs.moments import Moment, precedes
-from clusckpt_model.logs.times import DETECTION_SECONDS, Gap
+from clusckpt_model.logs.times import BEAT_LATENESS, DETECTION_SECONDS, Gap
 from clusckpt_spec.formats import events
 
 GUARDS: Final = {
@@ -98,8 +97,7 @@ def has_died_late(log: Log, moment: Moment) -> Action:
     for group in _groups_of(log, moment) if Gap.TIME_OF_DEATH in log.usual else ():
         earliest = earliest_failure(log, moment, group)
         for member in (member for member in group.members if member.checkpoints):
-            death = min(earliest, _missed_beat(log, moment, member))
-            is_recent = [~checkpoint.missed.is_below(death) for checkpoint in member.checkpoints]
+            is_recent = [~checkpoint.missed.is_below(earliest) for checkpoint in member.checkpoints]
             if not group.is_logging:
                 is_shown = [
                     group.unpolled_change.is_unset,
@@ -109,18 +107,31 @@ def has_died_late(log: Log, moment: Moment) -> Action:
             elif is_control_code:  # It shows no death, so that can come after it.
                 action.needs("late death", member.unlogged_death_node.is_unset)
             else:
-                action.needs("late death", member.unlogged_death_node.is_unset, is_recent)
+                is_dated = _is_cut_off_by_beat(log, moment, member)
+                action.needs(
+                    "late death", member.unlogged_death_node.is_unset, is_recent, *is_dated
+                )
     return action
 
 
-def _missed_beat(log: Log, sign: Moment, resource: Resource) -> float:
-    """Return when the last `Alive` of the latest lifetime has promised another, if it has."""
-    beat, start = (log.previous(sign, kind, resource) for kind in (events.Alive, events.Started))
+def _is_cut_off_by_beat(log: Log, sign: Moment, resource: Resource) -> list[Option]:
+    """Return the ways in which a death has cut off no capture that was due by its missed `Alive`.
+
+    A write after that time shows that only the beats have ended, as they do if a process forks.
+    """
+    start = log.previous(sign, events.Started, resource)
+    beat = start and log.previous(sign, events.Alive, (resource, start.node))
     event = beat and beat.line.event
-    if not (beat and start and isinstance(event, events.Alive) and event.next is not None):
-        return inf
-    is_of_lifetime = beat.node == start.node and not precedes(beat, start)
-    return beat.end + event.next if is_of_lifetime else inf
+    if not (start and beat and isinstance(event, events.Alive)) or event.next is None:
+        return []
+    due = beat.end + event.next
+    latest = due + BEAT_LATENESS + log.delay + log.skew
+    missed = [checkpoint.missed for checkpoint in resource.checkpoints]
+    if precedes(beat, start):
+        return []
+    # One deadline that fits the beat is enough, because a checkpoint without a change has none.
+    none_due = [~own.is_below(due) for own in missed]
+    return [[*none_due, own.is_below(latest)] for own in missed]
 
 
 def is_after_write(log: Log, write: Moment, group: Group, signs: Iterable[Moment]) -> Action:

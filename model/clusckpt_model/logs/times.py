@@ -11,6 +11,9 @@ PENDING_SECONDS: Final = 180
 STOP_SECONDS: Final = 30
 """How long a stop usually lasts after `Stopped`, if no line shows a longer time."""
 
+BEAT_LATENESS: Final = 2
+"""How long after its next `Alive` was due an application may still finish a write."""
+
 DETECTION_SECONDS: Final = 60
 """How long the cluster may take to notice a crash or a death, if the header states no time."""
 

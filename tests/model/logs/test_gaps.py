@@ -24,6 +24,11 @@ UNUSUAL = [
     (Gap.TIME_OF_DEATH, f"{POLLED}, 900 poll A Failed, 901 poll A Online N1, 902 read N1 1"),
     (Gap.TIME_OF_DEATH, "1 Started A N1, 2 set N1 5, 60 Alive A N1 5, 600 Started A N2 1"),
     (Gap.TIME_OF_DEATH, "1 Started A N1, 2 set N1 5, 3 Alive A N1, 600 Started A N2 1"),
+    (Gap.TIME_OF_DEATH, "1 Started A N1, 2 Alive A N1 5, 99 set N1 5, 600 Started A N2 1"),
+    (
+        Gap.TIME_OF_DEATH,
+        "1 Started A N1, 2 Alive A N1 5, 3 Started A N1, 4 set N1 5, 600 Started A N2 1",
+    ),
     (Gap.STOP_OR_DEATH, "1 Started A N1, 2 set N1 5, 3 offline A 0, 9 Started A N1 1"),
     (
         Gap.LENGTH_OF_STOP,

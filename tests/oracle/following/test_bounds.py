@@ -9,7 +9,6 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
-from clusckpt.files.traces.trace_file import trace_file
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.bounds.one_value import OneValue, is_reducible
@@ -27,6 +26,7 @@ from tests.support.oracle.factored.comparison import random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
 from tests.support.selection import sampled
+from tests.support.trace_files import trace_file
 
 RULES = WINDOWS_OBSERVED_RULES
 TRACES = Path(__file__).parents[2] / "data" / "realistic"

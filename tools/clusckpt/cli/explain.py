@@ -41,7 +41,8 @@ from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.source_text import contains_text
 from clusckpt.files.syntax.source_text import opened as opened_source
-from clusckpt.files.traces.trace_file import TraceFile, trace_file
+from clusckpt.files.traces.logs import Log, read_logs
+from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.importers.reader import describe_fault
 from clusckpt.messages import escaped, quoted
 from clusckpt.oracle.preparation import WithImpliedFailures
@@ -193,7 +194,7 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     others = [path for path in files or () if path not in trace_paths]
     inputs = read_design(others) if others else None
     read = inputs.facts if inputs else ()
-    traces = [*map(trace_file, trace_paths)]
+    traces = [read_logs([Log(path)]) for path in trace_paths]
     about_key = containers.about_key(key, read, traces)
     registry_key = "" if about_key else parse_key_option(key)
     names = Names(setting, registry_key, service, changed_on, running_on, right)

@@ -49,6 +49,7 @@ from clusckpt_model.state import STOPPED, ClusterState
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
+    Alive,
     AnyEvent,
     CaptureDelayPasses,
     Died,
@@ -355,7 +356,7 @@ class _Losses:
         if isinstance(event, RegSetValueEx):
             self._record(event, line)
             self._recent.append((fold(event.node), line.number))
-        elif not event.traits.is_write:
+        elif not (event.traits.is_write or isinstance(event, Alive)):
             self._recent = []
         is_harmless = isinstance(event, RegSetValueEx | CaptureDelayPasses)
         self._before = position.sample() if position.may_restore and not is_harmless else None

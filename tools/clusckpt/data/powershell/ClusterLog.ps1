@@ -47,6 +47,7 @@ if (@($TraceGroups.get_Values()).Where({ $_ -isnot [Collections.IDictionary] }).
     throw '-Groups must have the form @{ GROUP = @{ RESOURCE = KEY } }.'
 }
 $TraceScript = $PSCommandPath
+$TraceSecret = 'passw|passphrase|pwd|secret|token|credential|api.?key|private.?key|connection.?string'
 $TraceLog = Resolve-TracePath $TraceLog
 $TraceState = @{ Unwritten = [Collections.Generic.Queue[string]]::new(); HasLost = $false; HasWarned = $false; Running = @{} }
 
@@ -160,6 +161,13 @@ function ConvertTo-TraceTree($Table, [int] $Levels) {
     if ($null -eq $Table) { return $null }
     $converted = @{}
     foreach ($entry in $Table.GetEnumerator()) {
+        # Most values need no conversion, and calls are slow in PowerShell.
+        $isPlain = ($entry.Value -is [long] -and [Math]::Abs([double] $entry.Value) -le [int]::MaxValue) -or
+            ($entry.Value -is [string] -and $entry.Value -cmatch '^[ -~]{0,1000}\z')
+        if ($isPlain -and $entry.Key -cmatch '^[ -~]*\z' -and $entry.Key -notmatch $TraceSecret) {
+            $converted[$entry.Key] = $entry.Value.PSObject.BaseObject
+            continue
+        }
         $name = ConvertTo-TraceName $entry.Key
         if ($Levels) { $converted[$name] = ConvertTo-TraceTree $entry.Value ($Levels - 1) }
         else { $converted[$name] = ConvertTo-TraceLogged $name $entry.Value }
@@ -175,9 +183,10 @@ function ConvertTo-TraceName([string] $Name) {
 
 # Returns a value as a log has it. A secret, or a very large value, becomes a digest.
 function ConvertTo-TraceLogged([string] $Name, $Value) {
-    if ($Value -is [bool]) { $Value = [int] $Value }
+    if ($Value -is [bool] -or $Value -is [enum]) { $Value = [long] $Value }
+    if ($Value -is [char]) { $Value = "$Value" }
     $raw = ConvertTo-TraceRaw $Value
-    $isSecret = $Name -match 'passw|passphrase|pwd|secret|token|credential|api.?key|private.?key|connection.?string'
+    $isSecret = $Name -match $TraceSecret
     if ($isSecret -or $raw.hex.Length -gt 2 * 65536) {
         $type = ConvertTo-TraceHex ([BitConverter]::GetBytes([uint32] (Get-TraceTypeNumber $raw.type)))
         $bytes = ConvertFrom-TraceHex "$type$($raw.hex)"

@@ -192,28 +192,10 @@ def _is_small(path: str | Path) -> bool:
         return all(size <= MAX_KEPT_CHARACTERS for size in sizes)
 
 
-def trace_file(path: str | Path) -> TraceFile:
-    """Open a trace for several passes. The lines of a pipe or a history are kept in memory.
-
-    Raises:
-        UnusableInput: The header is invalid. An invalid line raises when it is reached.
-    """
-    with open_trace(path) as trace:
-        is_streamed = Path(path).is_file() and not _may_be_extended(path)
-        lines = _RereadableLines(path) if is_streamed else tuple(trace.lines)
-        return TraceFile(str(path), trace.header, lines)
-
-
 def streamed_trace(path: str) -> TraceFile:
     """Open a file of plain lines, which is streamed if it is large."""
     with open_trace(path) as trace:
         return TraceFile(path, trace.header, _RereadableLines(path))
-
-
-def _may_be_extended(path: str | Path) -> bool:
-    """Search the text, which is much faster than parsing it."""
-    with text_lines(path) as every:
-        return any(MAY_BE_EXTENDED.search(line) for _, line in every)
 
 
 def load_trace(path: str | Path) -> Trace:

@@ -100,13 +100,13 @@ def unusual_run(case: TraceCase) -> Reason | None:
     if not case.decision.has_passed:
         return None
     found = case.decision.passing
-    wrong = found.ordinary.violation
+    wrong = found.ordinary.violation or case.decision.excused_data
     if wrong is None:
         return found.ordinary.reason or (found.unusual.report.reason if found.unusual else None)
     gaps = Gaps(found.trace)
 
     def remedy(spelling: Spelling) -> str:
-        if lacking := causes.to_record(gaps, found.ordinary, spelling):
+        if lacking := found.ordinary.violation and causes.to_record(gaps, found.ordinary, spelling):
             return f"to decide, record {lacking}"
         return f"if the log is complete, use {spelling.strict}"
 

@@ -41,7 +41,10 @@ def unasked_stop(case: TraceCase) -> Reason | None:
         'not ask for a stop that has "asked": false, and took it for a death'
     )
     advice = "to decide, log the move or the stop, or exit with status 0 when the cluster asks"
-    return Reason(ReasonCode.UNASKED_STOP, problem, Remedy.everywhere(advice))
+    details = (
+        [f"with deaths, line {still_wrong.line} violates {still_wrong.rule}"] if still_wrong else []
+    )
+    return Reason(ReasonCode.UNASKED_STOP, problem, Remedy.everywhere(advice), tuple(details))
 
 
 def _is_unasked(line: TraceLine) -> bool:

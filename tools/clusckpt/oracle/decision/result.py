@@ -8,7 +8,7 @@ from clusckpt.oracle.decision.judgement import Judgement
 from clusckpt.oracle.decision.passes import (
     Findings,
 )
-from clusckpt.oracle.verdict import VerdictKind
+from clusckpt.oracle.verdict import VerdictKind, Violation
 from clusckpt_spec.formats.check import AssumptionRecord, InferenceRecord
 from clusckpt_spec.formats.trace import TraceLine
 
@@ -24,6 +24,7 @@ class Decision:
         assumptions: what a pass needs beyond the ordinary run. `decide` lists assumed failures,
             and `with_assumptions` adds the rest.
         errors: the requests that are taken as refused, or as carried out despite their error.
+        excused_data: the wrong data that only an assumed failure without a description explains.
     """
 
     lines: Iterable[TraceLine]
@@ -31,6 +32,7 @@ class Decision:
     findings: Mapping[str, Findings]
     assumptions: tuple[AssumptionRecord, ...] = ()
     errors: tuple[InferenceRecord, ...] = ()
+    excused_data: Violation | None = None
 
     @property
     def has_passed(self) -> bool:

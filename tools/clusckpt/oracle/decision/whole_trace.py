@@ -157,7 +157,9 @@ class _Decider:
             return plain
         failures = assumed_failures(implied, plain.judgement.deciding_report)
         # Only a resource's first failure is described, and a later one may be the assumed one.
-        return replace(done, assumptions=tuple(failures) or plain.needed())
+        wrong = None if failures else plain.judgement.deciding_report.violation
+        excused = wrong if wrong and wrong.is_about_data else None
+        return replace(done, assumptions=tuple(failures) or plain.needed(), excused_data=excused)
 
     def decision(self, lines: Iterable[TraceLine]) -> Decision:
         """Check some form of the lines under every reading."""
