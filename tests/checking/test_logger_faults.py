@@ -4,6 +4,7 @@ import asyncio
 import errno
 import json
 import os
+import signal
 import stat
 import subprocess
 import sys
@@ -156,7 +157,7 @@ def test_an_unreadable_key_and_a_failed_poll_only_warn(tmp_path, capfd):
     def denied(_):
         raise PermissionError(errno.EACCES, "Access is denied")
 
-    log = Logger("N1", tmp_path / "N1.jsonl", GROUPS, denied, denied)
+    log = Logger("N1", tmp_path / "N1.jsonl", GROUPS, denied, lambda _: None)
     with log.running("Fax"):
         log.poll("FAX")
     with pytest.raises(ValueError, match="unknown group"):
@@ -168,17 +169,21 @@ def test_an_unreadable_key_and_a_failed_poll_only_warn(tmp_path, capfd):
 
 
 def test_the_exception_of_a_signal_handler_arrives_during_a_read(tmp_path):
-    class ServiceExitError(Exception):
-        pass
+    def handler(*_):
+        raise ValueError
 
     def interrupted(_):
-        raise ServiceExitError
+        signal.raise_signal(signal.SIGTERM)
 
     log = Logger("N1", tmp_path / "N1.jsonl", GROUPS, interrupted, interrupted)
-    with pytest.raises(ServiceExitError):
-        log.read("Fax")
-    with pytest.raises(ServiceExitError):
-        log.poll("FAX")
+    earlier = signal.signal(signal.SIGTERM, handler)
+    try:
+        with pytest.raises(ValueError, match=r"^$"):
+            log.read("Fax")
+        with pytest.raises(ValueError, match=r"^$"):
+            log.poll("FAX")
+    finally:
+        signal.signal(signal.SIGTERM, earlier)
 
 
 def test_a_cancelled_task_may_have_been_stopped(tmp_path):

@@ -38,6 +38,7 @@ def outcome(text, *more):
         ("11 Alive A N2 5, 100 set N2 7, 101 Started A N1 5", "violates"),
         ("11 Alive A N2 5, 100 set N2 7, 900 Started A N1 6", "undated-death"),
         ("11 Alive A N2 5, 100 set N2 7, 899 read N1 6, 900 Started A N1", "undated-death"),
+        ("11 Alive A N2 5, 30 set N2 7, 900 Started A N1 5", "undated-death"),
         ("34 Alive A N2 5, 35 Alive A N1 5, 600 Started A N1 5", "conforms"),
         ("20 Started A N1 6, 21 Alive A N2 5, 30 Stopped A N1", "conforms"),
         ("20 poll A Failed, 90 Alive A N2 5, 600 Started A N1 5", "conforms"),

@@ -21,6 +21,7 @@ import subprocess
 import sys
 import threading
 import time
+import traceback
 import uuid
 from array import array
 from collections import deque
@@ -180,9 +181,9 @@ class Logger:
         """Log `Started` with the keys of a resource, then `Alive` every five seconds, and the end.
 
         The block logs `Stopped` at its end, at `return` and at `sys.exit(0)`, so leave it in that
-        way only if the cluster has asked for a stop. After Ctrl-C and the exit statuses 130 and
-        143, that line says that the cluster may not have asked. After any other exception or
-        status, the application has died. Only one process of a resource may use this block.
+        way only if the cluster has asked for a stop. After Ctrl-C, a cancellation by `asyncio`
+        and the exit statuses 130 and 143, that line says that the cluster may not have asked. After
+        any other end, the application has died. Only one process of a resource may use this block.
         """
         self._log_read("Started", resource, {"resource": resource})
         process = os.getpid()
@@ -339,11 +340,11 @@ class _LogFile:
 
     @contextmanager
     def tolerating(self, problem: str) -> Iterator[None]:
-        """Turn a fault into a warning. Any other exception may come from a signal handler."""
+        """Turn a fault into a warning. What the application's signal handler raises is no fault."""
         try:
             yield
-        except (OSError, subprocess.SubprocessError, ValueError, LookupError) as error:
-            if isinstance(error, TimeoutError) and error.errno is None:  # the application's alarm
+        except Exception as error:
+            if isinstance(error, NotImplementedError) or _is_from_signal_handler(error):
                 raise
             self.warn(f"{problem} ({error})")
 
@@ -407,6 +408,12 @@ def _now() -> float:
     now = max(time.time(), _latest_time + 1e-6)
     _latest_time = now
     return now
+
+
+def _is_from_signal_handler(error: Exception) -> bool:
+    handlers = (signal.getsignal(number) for number in signal.valid_signals())
+    codes = {getattr(getattr(own, "func", own), "__code__", None) for own in handlers}
+    return any(frame.f_code in codes for frame, _ in traceback.walk_tb(error.__traceback__))
 
 
 def _interruptions() -> tuple[type[BaseException], ...]:
@@ -537,7 +544,7 @@ def _read_registry(path: str) -> Tree | None:
         import winreg  # noqa: PLC0415 - only Windows has it
     except ImportError as error:
         message = f"{sys.platform} has no registry; give the Logger a read_tree function"
-        raise RuntimeError(message) from error
+        raise NotImplementedError(message) from error
     registry: Any = winreg  # On another system, a type checker finds no names in it.
     try:
         key = registry.OpenKey(registry.HKEY_LOCAL_MACHINE, path)

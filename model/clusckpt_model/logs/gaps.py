@@ -22,10 +22,12 @@ deadline:
     Example: `1 Started A N1`, `2 Stopped A N1`, `90 set N1 5`, `99 Started A N1 5`
 """
 
+from bisect import bisect
 from collections.abc import Iterable, Iterator
+from math import inf
 from typing import Final
 
-from clusckpt_model.logs.actions import Action, Option
+from clusckpt_model.logs.actions import Action
 from clusckpt_model.logs.cluster import FAILURES, ON_REQUEST, ONLINE, Group, Log, Poll, Resource
 from clusckpt_model.logs.evidence import stop_limit
 from clusckpt_model.logs.moments import Moment, precedes
@@ -97,7 +99,8 @@ def has_died_late(log: Log, moment: Moment) -> Action:
     for group in _groups_of(log, moment) if Gap.TIME_OF_DEATH in log.usual else ():
         earliest = earliest_failure(log, moment, group)
         for member in (member for member in group.members if member.checkpoints):
-            is_recent = [~checkpoint.missed.is_below(earliest) for checkpoint in member.checkpoints]
+            death = min(earliest, _missed_beat(log, moment, member))
+            is_recent = [~checkpoint.missed.is_below(death) for checkpoint in member.checkpoints]
             if not group.is_logging:
                 is_shown = [
                     group.unpolled_change.is_unset,
@@ -107,15 +110,12 @@ def has_died_late(log: Log, moment: Moment) -> Action:
             elif is_control_code:  # It shows no death, so that can come after it.
                 action.needs("late death", member.unlogged_death_node.is_unset)
             else:
-                is_dated = _is_cut_off_by_beat(log, moment, member)
-                action.needs(
-                    "late death", member.unlogged_death_node.is_unset, is_recent, *is_dated
-                )
+                action.needs("late death", member.unlogged_death_node.is_unset, is_recent)
     return action
 
 
-def _is_cut_off_by_beat(log: Log, sign: Moment, resource: Resource) -> list[Option]:
-    """Return the ways in which a death has cut off no capture that was due by its missed `Alive`.
+def _missed_beat(log: Log, sign: Moment, resource: Resource) -> float:
+    """Return when the next `Alive` of the latest lifetime was due, or infinity if none was.
 
     A write after that time shows that only the beats have ended, as they do if a process forks.
     """
@@ -123,15 +123,11 @@ def _is_cut_off_by_beat(log: Log, sign: Moment, resource: Resource) -> list[Opti
     beat = start and log.previous(sign, events.Alive, (resource, start.node))
     event = beat and beat.line.event
     if not (start and beat and isinstance(event, events.Alive)) or event.next is None:
-        return []
+        return inf
     due = beat.end + event.next
-    latest = due + BEAT_LATENESS + log.delay + log.skew
-    missed = [checkpoint.missed for checkpoint in resource.checkpoints]
-    if precedes(beat, start):
-        return []
-    # One deadline that fits the beat is enough, because a checkpoint without a change has none.
-    none_due = [~own.is_below(due) for own in missed]
-    return [[*none_due, own.is_below(latest)] for own in missed]
+    writes = log.write_times[beat.node]
+    has_written = bisect(writes, due + BEAT_LATENESS) < bisect(writes, sign.begin)
+    return inf if has_written or precedes(beat, start) else due
 
 
 def is_after_write(log: Log, write: Moment, group: Group, signs: Iterable[Moment]) -> Action:

@@ -165,7 +165,7 @@ function ConvertTo-TraceTree($Table, [int] $Levels) {
         $isPlain = ($entry.Value -is [long] -and [Math]::Abs([double] $entry.Value) -le [int]::MaxValue) -or
             ($entry.Value -is [string] -and $entry.Value -cmatch '^[ -~]{0,1000}\z')
         if ($isPlain -and $entry.Key -cmatch '^[ -~]*\z' -and $entry.Key -notmatch $TraceSecret) {
-            $converted[$entry.Key] = $entry.Value.PSObject.BaseObject
+            $converted["$($entry.Key)"] = $entry.Value.PSObject.BaseObject
             continue
         }
         $name = ConvertTo-TraceName $entry.Key

@@ -18,7 +18,6 @@ from clusckpt.oracle.decision import Decision
 from clusckpt_model.logs.cluster import FAILED
 from clusckpt_model.logs.moments import Moment
 from clusckpt_model.logs.times import (
-    BEAT_LATENESS,
     DETECTION_SECONDS,
     PENDING_SECONDS,
     capture_seconds,
@@ -140,9 +139,7 @@ class _InOrder:
         written = self._moments[self._places[change.line.number]]
         sign = self._moments[self._places[run.last.number]]
         is_certain = not change.may_be_early and change.line.number not in self._racing
-        has_beats = written.begin <= run.next_beat + BEAT_LATENESS
-        death = min(sign.begin, run.next_beat) if has_beats else sign.begin
-        return is_certain and _end_of(written) + delay < death
+        return is_certain and _end_of(written) + delay < min(sign.begin, run.next_beat)
 
 
 def _end_of(moment: Moment) -> float:

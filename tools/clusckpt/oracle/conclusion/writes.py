@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
+from math import inf
 from typing import Final, NamedTuple
 
 from clusckpt.files.traces.trace_line import is_refused_write
@@ -22,6 +23,7 @@ from clusckpt.oracle.conclusion.runs import Resource, Run, Runs
 from clusckpt.oracle.conclusion.transfers import Data, Keys, Transfers, is_same
 from clusckpt.oracle.coverage.named_roots import added_root, named_root
 from clusckpt_model.logs.cluster import PENDING, Write, container_path
+from clusckpt_model.logs.times import BEAT_LATENESS
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.control_codes import control_code
@@ -352,6 +354,8 @@ class Writes:
             if is_owner and resource.latest is None and not self._first_data(resource):
                 self.has_write_in_first_copy = True
             return
+        if (line.at or 0) > run.next_beat + BEAT_LATENESS:  # Only the beats have ended.
+            run.next_beat = inf
         if value.is_in_first_copy and value.changes:
             value.old = value.changes[0].data
         value.is_in_first_copy = False
