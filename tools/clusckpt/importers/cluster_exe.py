@@ -20,6 +20,7 @@ from dataclasses import replace
 from clusckpt.files.keys.key_checks import CONTROL_CHARACTER
 from clusckpt.importers.aliases import ALIASES
 from clusckpt.importers.backstop import excerpt
+from clusckpt.importers.batch_steps import batch_steps
 from clusckpt.importers.checkpoint_list import parse_checkpoint, resources_after
 from clusckpt.importers.cluster_call import ClusterCall, Switch, parse_call, unquoted
 from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, edit_of_call
@@ -236,7 +237,8 @@ def _read(contents: FileContents) -> Facts:
         contents.understood.update(number for number, line in lines if _REMARK.match(line))
     changes = reader.changes
     unread = reader.unread
-    edits = changes or any(switch["change"] for switch in _switches_in(contents.text))
+    steps = batch_steps(contents.text, _commands, changes) if reader.is_batch else ()
+    edits = changes or steps or any(switch["change"] for switch in _switches_in(contents.text))
     if not edits and not printed.resources:
         first = unread[0] if unread else Unread(None, "", "no checkpoint command found")
         problem = f"no usable data: {first.reason}"
@@ -249,6 +251,7 @@ def _read(contents: FileContents) -> Facts:
         cluster=reader.cluster or printed.cluster,
         resources=(*printed.resources, *resources_after(changes)),
         changes=tuple(changes) if reader.is_batch else (),
+        steps=steps,
         unread=(*printed.unread, *unread),
     )
 

@@ -143,7 +143,8 @@ _SWITCHES = {
     "resource": {
         Effect.HARMLESS: f"{_LISTS} offline off wait checkpoints checkpoint check "
         "cryptocheckpoints cryptocheckpoint cryptocheck listdependencies listdep adddependency "
-        "adddep removedependency removedep maintenance maint node group type separate",
+        "adddep removedependency removedep maintenance maint node group type separate "
+        "registerdns regdns",
         Effect.DEPENDENCIES: "setdependencies setdependency setdep",
         Effect.STARTS: "online on fail",
         Effect.PLACEMENT: "addowner removeowner create delete moveto move",

@@ -234,28 +234,41 @@ class Sighting:
     event: int | None = None
 
 
-class StartOrStop(NamedTuple):
-    """A command for a `resource` or a `group`. Both are empty if its target is unclear."""
+class StepKind(Enum):
+    """What a step of a script does to a resource or a key, or which step comes next."""
 
-    is_start: bool
-    resource: str = ""
-    group: str = ""
+    BEGIN = auto()
+    """A script begins, with every resource as the cluster has it."""
+    STOP = auto()
+    START = auto()
+    EDIT = auto()
+    RECREATE = auto()
+    """A key is deleted, or replaced by an empty one."""
+    ADD_CHECKPOINT = auto()
+    REMOVE_CHECKPOINT = auto()
+    ADD_RESOURCE = auto()
+    REMOVE = auto()
+    """A resource or a group is removed."""
+    MAY_JUMP = auto()
+    JUMP = auto()
+    LABEL = auto()
 
 
-@dataclass(frozen=True, slots=True)
-class EarlyEdit:
-    """A key that a script edits before it starts a `resource` or a `group`; the other is empty.
+class ScriptStep(NamedTuple):
+    """A step that bears on whether a script loses an edit. A jump goes to a later `label`.
 
-    If the script deletes or recreates the key, `recreated` is true and both may be empty.
-    `before` has the script's starts and stops up to the edit, and `after` those up to this start.
+    A step about resources names a `resource`, a `group` or neither. It `is_unclear` if it may
+    concern only some of those. An edit `is_unclear` if `key` is only the beginning of its path.
     """
 
-    key: str
+    kind: StepKind
     resource: str = ""
     group: str = ""
-    recreated: bool = False
-    before: tuple[StartOrStop, ...] = ()
-    after: tuple[StartOrStop, ...] = ()
+    key: str = ""
+    is_unclear: bool = False
+    label: int = 0
+    line: int | None = None
+    text: str = ""
 
 
 class Action(Enum):
@@ -372,7 +385,7 @@ class Facts:
     whole: Kinds = NO_KINDS
     assumed: tuple[str, ...] = ()
     registries: tuple[NodeRegistry, ...] = ()
-    early_edits: tuple[EarlyEdit, ...] = ()
+    steps: tuple[ScriptStep, ...] = field(default=(), compare=False)
     changes: tuple[Change, ...] = field(default=(), compare=False)
     script: ScriptNotes | None = field(default=None, compare=False)
     doubts: tuple[SourceDoubt, ...] = field(default=(), compare=False, kw_only=True)

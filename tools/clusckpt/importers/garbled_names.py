@@ -16,7 +16,15 @@ from clusckpt.files.syntax.source_text import (
     decode,
 )
 from clusckpt.importers.backstop import MAX_REPORTED, with_repeat_count
-from clusckpt.importers.facts import NO_KINDS, Change, Facts, GroupFacts, ResourceFacts, Unread
+from clusckpt.importers.facts import (
+    NO_KINDS,
+    Change,
+    Facts,
+    GroupFacts,
+    ResourceFacts,
+    ScriptStep,
+    Unread,
+)
 from clusckpt.messages import cut
 
 _REASON: Final = f"the line has {LOST_CHARACTER}"
@@ -70,7 +78,7 @@ def without_garbled_names(facts: Facts, raw: bytes = b"") -> Facts:
         keys=tuple(export for export in facts.keys if _whole(export.key) == export.key),
         sightings=_whole_items(facts.sightings),
         owner_lists=_whole_items(facts.owner_lists),
-        early_edits=_whole_items(facts.early_edits),
+        steps=tuple(step for step in facts.steps if _whole(_step_names(step))),
         changes=tuple(change for change in facts.changes if _whole(_change_names(change))),
         created=_whole_items(facts.created),
         queried_groups=_whole_items(facts.queried_groups),
@@ -98,6 +106,10 @@ def _whole(item: _Item) -> _Item | None:
 
 def _whole_items(items: Iterable[_Item]) -> tuple[_Item, ...]:
     return tuple(item for item in items if _whole(item) is not None)
+
+
+def _step_names(step: ScriptStep) -> tuple[str, ...]:
+    return step.key, step.resource, step.group
 
 
 def _whole_group(group: GroupFacts) -> GroupFacts:
@@ -146,8 +158,8 @@ def _names(facts: Facts) -> Iterator[str]:
         yield from resource.crypto_checkpoints
     for change in facts.changes:
         yield from _change_names(change)
-    for edit in facts.early_edits:
-        yield from (edit.key, edit.resource, edit.group)
+    for step in facts.steps:
+        yield from _step_names(step)
     for export in facts.keys:
         yield from export.key or ()
     for sighting in facts.sightings:

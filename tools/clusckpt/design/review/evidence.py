@@ -1,17 +1,14 @@
 """Warnings from evidence about the running cluster: logs, saved checkpoints, registry contents."""
 
-from collections.abc import Iterator, Mapping, Sequence
-from functools import partial
-from itertools import product
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.coverage.gaps import Gap
 from clusckpt.design.review.inputs.review_input import ReviewInput
-from clusckpt.importers.facts import Sighting, SightingKind, StartOrStop
-from clusckpt_model.names import Folded, fold, is_under
-from clusckpt_model.placement import reachable, sets_of_alternatives
-from clusckpt_spec.formats.cluster import Cluster, Resource
+from clusckpt.design.review.lost_edits import LostEdit, Outcome, lost_edits
+from clusckpt.importers.facts import Sighting, SightingKind
+from clusckpt_model.names import fold
 from clusckpt_spec.formats.review import Failover, ReviewDocument
 
 FAILED_RESTORE = AdviceText(
@@ -131,7 +128,7 @@ def losses(given: ReviewInput) -> frozenset[str]:
     An edit before a start is lost only if the resource was stopped. Scripts often start a resource
     that is running already.
     """
-    is_lost = any(_overwritten_edits(given, only_after_stop=True))
+    is_lost = any(_edited(lost_edits(given), Outcome.LOST))
     return _ALWAYS_LOSSES | {EDIT_BEFORE_START.id} if is_lost else _ALWAYS_LOSSES
 
 
@@ -149,13 +146,14 @@ def evidence_warnings(
 ) -> Iterator[tuple[AdviceText, tuple[str, ...]]]:
     """Yield each warning with its places. Places contain no times or file names."""
     sightings = [sighting for facts in given.facts for sighting in facts.sightings]
+    edits = [*lost_edits(given)]
     places = {
         FAILED_RESTORE: [_place(s) for s in sightings if s.kind is SightingKind.NOT_RESTORED],
         FAILED_SAVE: [_place(s) for s in sightings if s.kind is SightingKind.NOT_SAVED],
         PENDING_OVERWRITE: [*_pending_overwrites(given)],
-        EDIT_BEFORE_START: [*_overwritten_edits(given)],
+        EDIT_BEFORE_START: _edited(edits, Outcome.LOST, Outcome.LOST_IF_OFFLINE),
         NAME_WITHOUT_CONTAINER: [*given.without_container],
-        KEY_RECREATED: [*_recreated_roots(given)],
+        KEY_RECREATED: _edited(edits, Outcome.RECREATED),
         TEMPORARY_COLLISION: [
             " and ".join(f"group {name}" for name in pair)
             or "the script has too many steps to check"
@@ -177,58 +175,8 @@ def _place(sighting: Sighting) -> str:
     return f"{sighting.resource or 'a resource'}: {sighting.about or 'a checkpoint'}{node}"
 
 
-def _overwritten_edits(given: ReviewInput, *, only_after_stop: bool = False) -> Iterator[str]:
-    """Yield the checkpoints that a script restores over its own edits."""
-    edits = [edit for facts in given.facts for edit in facts.early_edits if not edit.recreated]
-    needs = _needed_resources(given.cluster) if edits else {}
-    for edit, resource in product(edits, given.cluster.resources):
-        roots = [own.key for own in resource.registry_checkpoints if is_under(own.key, edit.key)]
-        if not roots:
-            continue
-        start = StartOrStop(is_start=True, resource=edit.resource, group=edit.group)
-        affects = partial(_may_affect, resource, needs)
-        before = [*filter(affects, edit.before)]
-        after = [*filter(affects, edit.after)]
-        stop = before[-1] if before and not before[-1].is_start else None
-        if stop and not _is_unclear(stop):
-            is_lost = affects(start)
-        else:
-            # A stop after the edit saves it, and an earlier start has been reported.
-            is_lost = affects(start) and not (_is_unclear(start) or after)
-            is_lost &= bool(stop) or not only_after_stop
-        if is_lost:
-            yield from (f"{resource.name}: {key}" for key in roots)
-
-
-def _needed_resources(cluster: Cluster) -> dict[Folded, set[Folded]]:
-    """Return each resource with those without which it cannot run, including itself."""
-    providers = {
-        fold(own.name): [] if sets_of_alternatives(own) else [*map(fold, own.dependencies)]
-        for own in cluster.resources
-    }
-    return {name: reachable([name], providers) for name in providers}
-
-
-def _is_unclear(step: StartOrStop) -> bool:
-    return not (step.resource or step.group)
-
-
-def _may_affect(resource: Resource, needs: Mapping[Folded, set[Folded]], step: StartOrStop) -> bool:
-    """A start also starts the providers of its resource, and a stop also stops the dependents."""
-    if _is_unclear(step) or fold(step.group) == fold(resource.group):
-        return True
-    if step.is_start:
-        return fold(resource.name) in needs.get(fold(step.resource), ())
-    return fold(step.resource) in needs[fold(resource.name)]
-
-
-def _recreated_roots(given: ReviewInput) -> Iterator[str]:
-    """Yield the checkpoints whose root a script deletes, alone or with a key above it."""
-    keys = dict.fromkeys(e.key for facts in given.facts for e in facts.early_edits if e.recreated)
-    for key in keys:
-        for resource in given.cluster.resources:
-            roots = (entry.key for entry in resource.registry_checkpoints)
-            yield from (f"{resource.name}: {root}" for root in roots if is_under(key, root))
+def _edited(edits: Iterable[LostEdit], *outcomes: Outcome) -> list[str]:
+    return [edit.place for edit in edits if edit.outcome in outcomes]
 
 
 def _pending_overwrites(given: ReviewInput) -> Iterator[str]:

@@ -17,6 +17,7 @@ from clusckpt.importers.powershell.syntax import (
     LOOPS,
     Script,
     ancestors,
+    arguments_of,
     descendants,
     is_inside,
     name_of,
@@ -44,7 +45,7 @@ _MUTATING_TYPES = frozenset(
     | {"post_increment_expression", "post_decrement_expression"}
 )
 _SETS_ANY_VARIABLE = re.compile(
-    r"\.\s|(?:(?:set|new|clear|remove)-variable|set|invoke-expression|tee-object)\s"
+    r"\.\s|(?:(?:set|new|clear|remove)-variable|set|invoke-expression)\s|tee-object\s.*-v"
     r"|.*\s(?:-(?:ov|pv|outv\w*|pipelinev\w*)\b|variable:)",
     re.IGNORECASE,
 )
@@ -76,7 +77,7 @@ class Variables:
             if node.type == "comment":
                 self._unparsed.subtract(map(variable_name, _ASSIGNED.findall(source_of(node))))
             elif node.type == "command" and name_of(node):
-                spellings = source_of(node), f"{name_of(node)} "
+                spellings = source_of(node), f"{name_of(node)} {arguments_of(node)}"
                 self._unknown_writes += (
                     [node] if any(map(_SETS_ANY_VARIABLE.match, spellings)) else []
                 )
@@ -112,6 +113,18 @@ class Variables:
             elif node.type == "assignment_expression" and _is_variable(node.children[0]):
                 sources.append(source_of(parts_of(node)[-1]))
         return sources
+
+    def only_assignment(self, written: str) -> Node | None:
+        """Return the one statement that sets a variable, apart from parameters of functions."""
+        name = variable_name(written)
+        writes = [
+            node
+            for node in self._writes[name]
+            if node.type != "script_parameter" or not is_inside(node, DEFERRED)
+        ]
+        is_only = len(writes) == 1 and not self._unknown_writes and self._unparsed[name] <= 0
+        is_plain = is_only and writes[0].type == "assignment_expression"
+        return writes[0] if is_plain and _block_of(writes[0], name) else None
 
     def definition(self, written: str, use: Node) -> Node:
         """Return the plain assignment or the foreach loop that sets a variable for a use.

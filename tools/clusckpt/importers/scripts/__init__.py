@@ -2,7 +2,7 @@
 
 A transcript shows what ran, and a script only what may run. Start with `script_reader`. `source`
 finds the code in a file, `cmdlet_changes` the changes to resources and owners, `other_code` what
-may change a cluster in other ways, and `early_edits` the registry edits that get lost. `order` has
+may change a cluster in other ways, and `steps` the stops, starts and registry edits. `order` has
 the order of the changes. The parser and the evaluation of arguments are in `powershell`.
 """
 

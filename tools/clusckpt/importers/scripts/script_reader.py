@@ -51,7 +51,6 @@ from clusckpt.importers.powershell.values import Evaluator
 from clusckpt.importers.powershell.variables import VARIABLE, Variables
 from clusckpt.importers.reader import FileContents, Reader, UnclearInput, reject_if
 from clusckpt.importers.scripts.cmdlet_changes import cmdlet_changes, started_by
-from clusckpt.importers.scripts.early_edits import early_edits
 from clusckpt.importers.scripts.order import in_running_order
 from clusckpt.importers.scripts.other_code import (
     command_effect,
@@ -61,6 +60,7 @@ from clusckpt.importers.scripts.other_code import (
     unparsed_lines,
 )
 from clusckpt.importers.scripts.source import Source, is_script, source_in
+from clusckpt.importers.scripts.steps import steps_of
 from clusckpt.messages import quoted
 from clusckpt_model.names import Folded, fold
 
@@ -119,7 +119,7 @@ class _ScriptReader:
             certain only if all of them equal its own.
         _cluster: the short name of the first cluster that a checkpoint addition names, if any.
         _unread: the report with the greatest possible effect for each line, by line number.
-        _changes_of: the changes of each applied command, by syntax node, for `early_edits`.
+        _changes_of: the changes of each applied command, by syntax node, for `steps_of`.
         _without_text: the lines of code without strings, comments and printed text.
         _functions: the names of the functions that the script defines, in lower case and without a
             scope. The names in `CMDLETS` and "cluster" are left out.
@@ -328,7 +328,7 @@ class _ScriptReader:
             platform="x64" if resources and EDIT_CMDLET.search(self._script.text) else None,
             resources=resources,
             unread=tuple(sorted(self._unread.values(), key=lambda part: part.line or 0)),
-            early_edits=tuple(early_edits(self._script, self._variables, self._changes_of)),
+            steps=steps_of(self._script, self._source.fences, self._changes_of),
             changes=changes,
         )
 

@@ -22,7 +22,7 @@ from clusckpt.design.review.inputs.review_input import WITHOUT_FILE, ReviewInput
 from clusckpt.design.review.misread_keys import with_source_doubts
 from clusckpt.design.review.options import ReviewOptions
 from clusckpt.files.pseudonyms import Pseudonyms, UnsuitableMapping, changed_result_error
-from clusckpt.importers.facts import Action, Change, EarlyEdit, NodeRegistry, Sighting, StartOrStop
+from clusckpt.importers.facts import Action, Change, NodeRegistry, ScriptStep, Sighting
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt_model.names import SEPARATOR, Path, fold, join_path
@@ -86,9 +86,9 @@ def with_pseudonyms(
     facts = facts_of_cluster(hidden)
     hide = _Pseudonyms(stand_ins, given, filters)
     sightings = tuple(hide.sighting(seen) for each in given.facts for seen in each.sightings)
-    edits = tuple(hide.early_edit(edit) for each in given.facts for edit in each.early_edits)
+    steps = tuple(hide.step(step) for each in given.facts for step in each.steps)
     return replace(
-        design_of({WITHOUT_FILE: replace(facts, sightings=sightings, early_edits=edits)}),
+        design_of({WITHOUT_FILE: replace(facts, sightings=sightings, steps=steps)}),
         unreadable=tuple(dict.fromkeys(map(hide.unreadable, given.unreadable))),
         hidden_types=tuple(dict.fromkeys(map(hide.unreadable, given.hidden_types))),
         registries=tuple(map(hide.registry, given.registries)),
@@ -235,19 +235,14 @@ class _Pseudonyms:
             about=self.stand_ins.checkpoint(seen.about),
         )
 
-    def early_edit(self, edit: EarlyEdit) -> EarlyEdit:
-        return EarlyEdit(
-            self.stand_ins.key(edit.key),
-            self.stand_ins.of("resources", edit.resource),
-            self.stand_ins.group(edit.group),
-            edit.recreated,
-            tuple(map(self._start_or_stop, edit.before)),
-            tuple(map(self._start_or_stop, edit.after)),
+    def step(self, step: ScriptStep) -> ScriptStep:
+        return step._replace(
+            resource=self.stand_ins.of("resources", step.resource),
+            group=self.stand_ins.group(step.group),
+            key=step.key and self.stand_ins.key(step.key),
+            line=None,
+            text="",
         )
-
-    def _start_or_stop(self, step: StartOrStop) -> StartOrStop:
-        resource = self.stand_ins.of("resources", step.resource)
-        return StartOrStop(step.is_start, resource, self.stand_ins.group(step.group))
 
     def restore(self, restore: Restore) -> Restore:
         changes = tuple(

@@ -108,9 +108,7 @@ class ReviewInput:
         proposals = {path for path, f in files.items() if f.is_design or f.changes} - {WITHOUT_FILE}
         return dataclasses.replace(
             self._of_version(versions.real, proposals),
-            facts=tuple(
-                dataclasses.replace(f, early_edits=()) if f.changes else f for f in self.facts
-            ),
+            facts=tuple(dataclasses.replace(f, steps=()) if f.changes else f for f in self.facts),
             uncounted=(),
             temporary=(),
             without_container=(),

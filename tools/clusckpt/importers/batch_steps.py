@@ -1,0 +1,108 @@
+"""Find the steps of a batch file. Its `goto` may skip lines, and its `call` runs a subroutine."""
+
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Final
+
+from clusckpt.importers.backstop import excerpt
+from clusckpt.importers.facts import Change, ScriptStep, StepKind
+from clusckpt.importers.step_list import END, UNKNOWN, StepList
+
+Commands = Callable[[str], Iterable[tuple[str, str]]]
+"""Returns the name and the arguments of each command in a line."""
+
+_MAX_LINES: Final = 20_000
+"""The most lines that are followed. Each call of a subroutine counts its lines again."""
+_MAX_CALL_DEPTH: Final = 8
+_MAX_VALUE: Final = 8_191
+
+_LABEL = re.compile(r"[\s@]*+:(\w[\w.-]*+)")
+_CALL = re.compile(r"\bcall\s++:(\w[\w.-]*+)(.*)", re.IGNORECASE)
+_SET = re.compile(r'\s*+(?:/\w\s++)?"?(\w++)=(.*?)"?\s*+')
+_VARIABLE = re.compile(r"([%!])(\w++)\1|%~?([1-9])|%[%~]*+[\w*]++")
+_WORD = re.compile(r'(?:"[^"]*+"|[^\s"])++')
+_CONDITIONAL = re.compile(r"(?:^|&)[\s@(]*+(?:if|for)\b|\|\||&&", re.IGNORECASE)
+
+
+def batch_steps(text: str, commands: Commands, changes: Iterable[Change]) -> tuple[ScriptStep, ...]:
+    """Return the steps of a batch file, given its changes of checkpoints and resources."""
+    reader = _BatchReader(text.split("\n"), commands, changes)
+    reader.run(0, END, ())
+    return reader.steps.finished()
+
+
+class _BatchReader:
+    def __init__(self, lines: Sequence[str], commands: Commands, changes: Iterable[Change]) -> None:
+        self.steps = StepList()
+        self._lines = lines
+        self._commands = commands
+        self._changes: dict[int, list[Change]] = {}
+        for change in changes:
+            self._changes.setdefault(change.line, []).append(change)
+        labels = ((_LABEL.match(line), index) for index, line in enumerate(lines))
+        self._places = {label[1].lower(): index for label, index in labels if label}
+        self._values: dict[str, str] = {}
+        self._calls = 0
+        self._followed = 0
+
+    def run(self, first: int, end: int, arguments: Sequence[str]) -> None:
+        """Follow the lines from one on. `exit /b` and `goto :eof` jump to the label `end`."""
+        labels: dict[str, int] = {"eof": end}
+        depth = 0
+        for index in range(first, len(self._lines)):
+            self._followed += 1
+            if self._followed > _MAX_LINES:
+                self.steps.start_or_stop(StepKind.STOP)
+                self.steps.edit(UNKNOWN)
+                return
+            line = self._lines[index].strip()
+            if label := _LABEL.match(line):
+                self.steps.control(StepKind.LABEL, self._label(label[1], labels))
+                continue
+            is_optional = depth > 0 or _CONDITIONAL.search(line) is not None
+            self._line(index, labels, arguments, is_optional=is_optional)
+            code = re.sub('"[^"]*+"', "", line)
+            depth = max(0, depth + code.count("(") - code.count(")"))
+
+    def _label(self, name: str, labels: dict[str, int]) -> int:
+        return labels.setdefault(name.lower(), self.steps.new_label())
+
+    def _line(
+        self, index: int, labels: dict[str, int], arguments: Sequence[str], *, is_optional: bool
+    ) -> None:
+        line = self._lines[index].strip()
+        steps = self.steps
+        for name, text in self._commands(line):
+            steps.line = index + 1
+            steps.text = excerpt(line)
+            words = _words(self._expanded(text, arguments))
+            if name == "set" and (assigned := _SET.fullmatch(text)):
+                is_known = not is_optional and not text.lstrip().startswith("/")
+                value = self._expanded(assigned[2], arguments) if is_known else UNKNOWN
+                self._values[assigned[1].lower()] = value[:_MAX_VALUE]
+            elif name in {"goto", "exit"}:
+                target = "".join(words[:1]).lstrip(":").lower() if name == "goto" else "eof"
+                is_forward = target == "eof" or self._places.get(target, 0) > index
+                kind = StepKind.JUMP if is_forward and not is_optional else StepKind.MAY_JUMP
+                steps.control(kind, self._label(target, labels))
+            else:
+                steps.program(name, words)
+        steps.changes(self._changes.get(index + 1, ()))
+        if (call := _CALL.search(line)) and not line.lower().startswith(("rem", "::")):
+            self._call(call[1].lower(), _words(self._expanded(call[2], arguments)))
+
+    def _call(self, name: str, arguments: Sequence[str]) -> None:
+        if name in self._places and self._calls < _MAX_CALL_DEPTH:
+            end = self.steps.new_label()
+            self._calls += 1
+            self.run(self._places[name], end, arguments)
+            self._calls -= 1
+            self.steps.control(StepKind.LABEL, end)
+
+    def _expanded(self, text: str, arguments: Sequence[str]) -> str:
+        values: Mapping[str, str] = self._values | {str(n): a for n, a in enumerate(arguments, 1)}
+        return _VARIABLE.sub(lambda m: values.get((m[2] or m[3] or "").lower(), UNKNOWN), text)
+
+
+def _words(text: str) -> list[str]:
+    return [word.replace('"', "") for word in _WORD.findall(text)]

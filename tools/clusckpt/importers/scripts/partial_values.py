@@ -1,0 +1,136 @@
+r"""Evaluate an argument as far as a script determines it, inside the functions that it calls.
+
+Unlike `Evaluator`, this goes on after an unknown part, and puts `UNKNOWN` in its place. So
+`"HKLM:\Software\Acme\$name"` is still known to be a key below `Software\Acme`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, NamedTuple
+
+from clusckpt.importers.powershell.syntax import name_of, parts_of, source_of, words_of
+from clusckpt.importers.powershell.values import Argument, Evaluator, Value
+from clusckpt.importers.powershell.variables import VARIABLE, variable_name
+from clusckpt.importers.reader import UnclearInput
+from clusckpt.importers.step_list import UNKNOWN
+
+if TYPE_CHECKING:
+    from tree_sitter import Node
+
+_SWITCH = re.compile(r"force|recurse|passthru|whatif|confirm|verbose|debug|ignorelocked")
+_OTHER_EXPRESSION = re.compile(rf"\$\((?!{VARIABLE}(?:\.\w+)?\))[^)]*+\)++")
+
+
+class Passed(NamedTuple):
+    """An argument, with the evaluator of the place where it is written."""
+
+    argument: Argument
+    evaluator: PartialEvaluator
+
+    @property
+    def texts(self) -> tuple[str, ...]:
+        """Its strings. A cluster object or a table is `UNKNOWN`."""
+        value = self.evaluator.value(self.argument)
+        return (UNKNOWN,) if isinstance(value, Mapping) else self.evaluator.texts(self.argument)
+
+
+@dataclass(slots=True)
+class PartialEvaluator(Evaluator):
+    """`parameters` are those of the function that is running, which `call` has called."""
+
+    parameters: Mapping[str, Passed] = field(default_factory=dict)
+    call: Node | None = None
+    caller: PartialEvaluator | None = None
+
+    def arguments(self, command: Node, positional: Sequence[str]) -> dict[str, Passed]:
+        """Return the arguments by the name that is written, or by one of some `positional` names.
+
+        A name that begins a positional one is taken for it. A switch has the value "true".
+        """
+        named: dict[str, Argument] = {}
+        others: list[Argument] = []
+        words = words_of(command)[::-1]
+        while words:
+            word = words.pop()
+            text = "".join(map(source_of, word))
+            if re.fullmatch(r"@[\w:]+", text):
+                table = self._variable(text, word[0])
+                named |= table if isinstance(table, Mapping) else {"": UNKNOWN}
+            elif word[0].type != "command_parameter":
+                others.append(word)
+            else:
+                name, _, attached = text[1:].lower().partition(":")
+                has_colon = bool(words) and source_of(words[-1][0]) == ":"
+                del words[len(words) - has_colon :]
+                is_switch = not has_colon and (attached or _SWITCH.fullmatch(name))
+                has_value = words and words[-1][0].type != "command_parameter" and not is_switch
+                named[name] = words.pop() if has_value else attached.lstrip("$") or "true"
+        for name in named.keys() - {"", *positional}:
+            if full := next((own for own in positional if own.startswith(name)), None):
+                named[full] = named.pop(name)
+        named |= zip((name for name in positional if name not in named), others, strict=False)
+        return {name: Passed(argument, self) for name, argument in named.items()}
+
+    def words(self, command: Node) -> list[str]:
+        """Return the arguments of a program."""
+        texts = (Passed(word, self).texts for word in words_of(command))
+        return [",".join(items) for items in texts]
+
+    def source(self, written: str, use: Node) -> Passed | None:
+        """Return the expression that a variable has, or None if that is not known."""
+        name = variable_name(written)
+        try:
+            found: Node | None = self.variables.definition(written, use)
+        except UnclearInput:
+            found = None
+        if found and found.type == "foreach_statement":
+            return Passed(self.items[found], self) if found in self.items else None
+        if found is None and name in self.parameters:
+            return self.parameters[name]
+        found = found or self.variables.only_assignment(written)
+        if found:
+            return Passed(parts_of(found)[2:3], self)
+        # A function can use a variable that is set between its definition and its call.
+        return self.caller.source(written, self.call) if self.caller and self.call else None
+
+    def value(self, argument: Argument) -> Value:
+        """Return the value of an argument, or `UNKNOWN`."""
+        try:
+            return Evaluator.value(self, argument)
+        except UnclearInput:
+            return UNKNOWN
+
+    def expand(self, text: str, use: Node) -> str:
+        """Replace the variables in a double-quoted string, and any other expression."""
+        return Evaluator.expand(self, _OTHER_EXPRESSION.sub(UNKNOWN, text), use)
+
+    def _variable(self, written: str, use: Node) -> Value:
+        if written.lower() in {"$true", "$false"}:
+            return written[1:].lower()
+        self.variables.count_steps(1)
+        passed = self.source(written, use)
+        return passed.evaluator.value(passed.argument) if passed else UNKNOWN
+
+    def _member(self, value: Value, name: str) -> Argument:
+        return value.get(name.lower(), UNKNOWN) if isinstance(value, Mapping) else UNKNOWN
+
+    def _selected_resource(self, command: Node) -> Value:
+        name = name_of(command)
+        if name == "join-path":
+            bound = self.arguments(command, ("path", "childpath", "additionalchildpath"))
+            return "\\".join(",".join(passed.texts).strip("\\") for passed in bound.values())
+        if name in {"get-item", "new-item"}:  # The object of a key stands for its path.
+            return next(iter(self.paths(command)), UNKNOWN)
+        return Evaluator._selected_resource(self, command)  # noqa: SLF001 - the base class
+
+    def paths(self, command: Node) -> list[str]:
+        """Return the paths that a cmdlet for items names."""
+        bound = self.arguments(command, ("path",))
+        passed = bound.get("path") or bound.get("literalpath") or bound.get("")
+        paths = [*passed.texts] if passed else []
+        if name_of(command) == "new-item" and "name" in bound:
+            return [f"{path}\\{name}" for path in paths or ["."] for name in bound["name"].texts]
+        return paths
