@@ -68,6 +68,7 @@ TOOLS_LAYERS = (
     "logger",
     "examples",
     "messages",
+    "problems",
     "interrupts",
     "unused_warning",
     "files",

@@ -17,6 +17,7 @@ from typing import Final
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.messages import cut, escaped
+from clusckpt.problems import described, hides_names
 
 TRACEBACK_VARIABLE: Final = "CLUSCKPT_TRACEBACK"
 """The environment variable that turns on tracebacks for internal errors."""
@@ -57,7 +58,8 @@ def secondary_output(
         if is_internal and os.environ.get(RAISE_VARIABLE):
             raise
         attempt.failed = True
-        attempt.error = escaped(f"could not {action}: {_cause(error)}")
+        failure = f"could not {action}"
+        attempt.error = escaped(described(f"{failure}: {_cause(error)}", failure))
         _FAILED.get([]).append(attempt.error)
         if requested:
             _MISSING.get([]).append(action)
@@ -104,9 +106,9 @@ def describe_internal_error(error: Exception) -> str:
     import traceback  # noqa: PLC0415 - slow to import, and rarely needed
     from importlib import metadata  # noqa: PLC0415 - as above
 
-    if os.environ.get(TRACEBACK_VARIABLE):
+    if os.environ.get(TRACEBACK_VARIABLE) and not hides_names():
         traceback.print_exception(error)
-    detail = f" ({cut(str(error))})" if str(error) else ""
+    detail = f" ({described(cut(str(error)), 'its text is hidden')})" if str(error) else ""
     return (
         f"internal error: {type(error).__name__}{detail} at "
         f"{_innermost_project_line(error.__traceback__)}, version {metadata.version('clusckpt')}; "

@@ -245,7 +245,8 @@ class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     Advice is not a collision and is not based on a proof. It describes a reported problem and cites
     the source. A `note` never fails a review, and a warning with `is_loss` does.
     `scope` has a sentence for the places that only the
-    cluster has, or only the design.
+    cluster has, or only the design. A loss has one of the `place_fingerprints` for each place, with
+    which a baseline accepts that place alone.
     """
 
     fingerprint: str
@@ -259,6 +260,7 @@ class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     level: AdviceLevel = "warning"
     scope: tuple[str, ...] = ()
     is_loss: bool = False
+    place_fingerprints: tuple[str, ...] = ()
 
 
 class Move(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
@@ -412,6 +414,18 @@ class Earlier(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     reason: str = ""
 
 
+class ChangedLoss(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """One place of a loss that only one of two reviews has.
+
+    It is `not-known` if only the earlier one has it, and the new files could not have shown it.
+    """
+
+    id: str
+    title: str
+    place: str
+    became: Literal["new", "ended", "not-known"]
+
+
 class Since(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """A comparison with an earlier review: the `new` fingerprints and all `earlier` findings.
 
@@ -422,6 +436,7 @@ class Since(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
     new: tuple[str, ...] = ()
     earlier: tuple[Earlier, ...] = ()
     removed: tuple[Root, ...] = ()
+    losses: tuple[ChangedLoss, ...] = ()
 
 
 class ReviewDocument(Result, frozen=True):

@@ -54,11 +54,10 @@ LOST_EDITS = {
         "Start-ClusterGroup G1",
     ],
     "an unknown start": [f"{STOP} Payroll", EDIT, f"{START} $args[0]"],
-    "an unknown stop": [f"{STOP} $args[0]", EDIT, f"{START} Payroll"],
+    "whatever is stopped starts some day": [f"{STOP} Payroll", EDIT, f"{START} Disk"],
     "the members of its group": [MEMBERS("G1", STOP), EDIT, MEMBERS("G1", START)],
 }
 KEPT_EDITS = {
-    "only its provider starts": [f"{STOP} Payroll", EDIT, f"{START} Disk"],
     "only a dependent stops": [f"{STOP} Web", EDIT, f"{START} Web"],
     "a dependent has started it": [f"{STOP} Payroll", f"{START} Web", EDIT, f"{START} Payroll"],
     "its group has started it": [
@@ -82,6 +81,14 @@ def test_any_other_edit_is_no_loss(name, review):
     assert losses(review, KEPT_EDITS[name]) == []
 
 
+def test_an_edit_after_the_stop_of_an_unknown_resource_is_not_known(review):
+    done = review([f"{STOP} $args[0]", EDIT, f"{START} Payroll"])
+
+    assert done.returncode == 3
+    assert "edit the key while the resource is online" in unwrapped(done.stdout)
+    assert "harmless" not in done.stdout
+
+
 def test_pseudonyms_keep_the_starts_and_stops(review, tmp_path):
     hidden = "--stand-ins", tmp_path / "names.json"
 
@@ -90,7 +97,7 @@ def test_pseudonyms_keep_the_starts_and_stops(review, tmp_path):
 
 
 def test_the_headline_counts_a_loss_once(review):
-    headline = unwrapped(review(LOST_EDITS["an unknown stop"]).stdout.partition("\n\n")[0])
+    headline = unwrapped(review(LOST_EDITS["an unknown start"]).stdout.partition("\n\n")[0])
 
     assert "1 loss" in headline
     assert "note" not in headline
@@ -99,9 +106,8 @@ def test_the_headline_counts_a_loss_once(review):
 
 RECREATIONS = {
     "a test of a folder": rf"if (-not (Test-Path C:\Logs)) {{ {CREATE} }}",
-    "a test of another key": rf"if (-not (Test-Path HKLM:\Software\Other)) {{ {CREATE} }}",
     "an unused test": f"Test-Path {KEY}\n{CREATE}",
-    "a test that finds the key": f"if (Test-Path {KEY}) {{ {CREATE} }}",
+    "an unrelated exit": f"if (-not $args) {{ throw 'no argument' }}\n{CREATE}",
     "no dry run": f"{CREATE} -WhatIf:$false",
 }
 CREATIONS = {
@@ -111,6 +117,7 @@ CREATIONS = {
     "an else": f"if (Test-Path {KEY}) {{ 'exists' }} else {{ {CREATE} }}",
     "an exclamation mark": f"if (!(Test-Path {KEY})) {{ {CREATE} }}",
     "a comparison": f"if ((Test-Path {KEY}) -eq $false) {{ {CREATE} }}",
+    "an early return": f"if (Test-Path {KEY}) {{ return }}\n{CREATE}",
     "a dry run": f"{CREATE} -WhatIf",
 }
 

@@ -62,7 +62,7 @@ def check_with_pseudonyms(
 def without_names(error: UnusableInput, pseudonyms: Pseudonyms) -> UnusableInput:
     """Return an error that has only the pseudonym of the file and the line."""
     path = _file_name(error.path, pseudonyms)
-    advice = "see standard error for the cause, which may quote real names"
+    advice = "run again without --stand-ins for the cause"
     return UnusableInput(path, error.line, "a file that cannot be checked", "a valid trace", advice)
 
 

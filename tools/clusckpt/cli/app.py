@@ -4,7 +4,7 @@ import atexit
 import gc
 import re
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from importlib import import_module
 from pathlib import Path
@@ -30,6 +30,7 @@ from clusckpt.cli.unused_options import warn_of_unused_options
 from clusckpt.files.errors import UnusableInput
 from clusckpt.interrupts import interruptible
 from clusckpt.messages import printable
+from clusckpt.problems import hiding_names
 from clusckpt.secondary_output import describe_internal_error, failed_outputs, missing_outputs
 from clusckpt_spec.register import UnknownRule
 
@@ -171,6 +172,17 @@ class Command(_HelpMixin, TyperCommand):
         """Run the command. If a requested output is missing, only a violation keeps its status."""
         reject_path_conflicts(ctx.params)
         reject_unwritable_files(self.name, ctx.params)
+        if not ctx.params.get("stand_ins"):
+            return self._run(ctx)
+        with hiding_names(_typed_paths(ctx.params.values())):
+            try:
+                return self._run(ctx)
+            except (typer.Exit, USAGE_ERROR, OutputClosed):
+                raise
+            except Exception as error:  # noqa: BLE001 - it must be printed within this block
+                raise typer.Exit(_print_failure(error)) from None
+
+    def _run(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
         with failed_outputs(), missing_outputs() as missing:
             try:
                 return super().invoke(ctx)
@@ -178,6 +190,13 @@ class Command(_HelpMixin, TyperCommand):
                 if missing and ending.exit_code in {0, UNDECIDED}:
                     raise typer.Exit(UNUSABLE) from None
                 raise
+
+
+def _typed_paths(values: Iterable[object]) -> Iterator[str | Path]:
+    for value in values:
+        for item in value if isinstance(value, list | tuple) else (value,):
+            if isinstance(item, str | Path):
+                yield item
 
 
 def _load_command(name: str) -> Any:  # noqa: ANN401 - typer's own type
@@ -264,15 +283,22 @@ def _run_app() -> str | int | None:
         return INTERRUPTED
     except OutputClosed:
         return BROKEN_PIPE
-    except UnknownRule as error:
-        print_error(str(error))
-    except UnusableInput as error:
-        print_error(*error.lines)
     except Exception as error:  # noqa: BLE001 - the last resort
+        return _print_failure(error)
+    return UNUSABLE
+
+
+def _print_failure(error: Exception) -> int:
+    """Print the error that has ended a command, and return the exit status."""
+    if isinstance(error, UnknownRule):
+        print_error(str(error))
+    elif isinstance(error, UnusableInput):
+        print_error(*error.printed)
+    elif is_out_of_memory(error):
         # Checked first: describing an internal error imports modules, which needs memory too.
-        if is_out_of_memory(error):
-            jobs = " or use a smaller --jobs" if WITH_JOBS.intersection(sys.argv[1:2]) else ""
-            print_error(f"out of memory; free some memory{jobs}")
-            return UNDECIDED
+        jobs = " or use a smaller --jobs" if WITH_JOBS.intersection(sys.argv[1:2]) else ""
+        print_error(f"out of memory; free some memory{jobs}")
+        return UNDECIDED
+    else:
         print_error(describe_internal_error(error))
     return UNUSABLE

@@ -216,7 +216,7 @@ def check(  # noqa: PLR0913 - each parameter is an option
         _write_report(output, form, report, checked, diagnose=diagnose)
     if output is not None or form is not CheckFormat.TEXT or not checked or pseudonyms:
         for problem in errors:
-            print_error(*problem.lines)
+            print_error(*problem.printed)
     if slices is not None:
         for line in slice_files.write_slices(checked, slices):
             stderr_console().print(line)

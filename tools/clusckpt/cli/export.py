@@ -23,6 +23,7 @@ from clusckpt.files.traces.trace_checks import header_faults
 from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.importers.logs.trace import DEFAULT_SKEW, trace_from_logs
 from clusckpt.messages import escaped
+from clusckpt.problems import print_problem
 from clusckpt_spec.formats.trace import Trace
 
 
@@ -118,15 +119,18 @@ def _logger(output: Path | None) -> str:
 
 def _read(inputs: Sequence[Path], mapping: Path | None) -> ReviewInput:
     """Read the files, and print notes on input that was not read."""
-    console = stderr_console()
-    with console.status("reading"):  # Shown on a terminal only. A log can be gigabytes long.
+    with stderr_console().status("reading"):  # Shown on a terminal only. A log can be gigabytes.
         given = read_design(inputs, mapping)
     for entry in given.unreadable:
-        console.print(f"{_location(entry.path, entry.line)}: not read: {escaped(entry.reason)}")
-    for assumed in (entry for facts in given.facts for entry in facts.assumed):
-        console.print(f"assumed: {assumed}")
-    for doubt in (doubt for facts in given.facts for doubt in facts.doubts if doubt.is_likely):
-        console.print(f"warning: {doubt.sentence}")
+        details = f"{_location(entry.path, entry.line)}: not read: {entry.reason}"
+        print_problem(details, "not read", entry.path, entry.line)
+    for path, facts in zip(given.files, given.facts, strict=True):
+        for assumed in facts.assumed:
+            print_problem(f"assumed: {assumed}", "something was assumed", path)
+        for doubt in facts.doubts:
+            if doubt.is_likely:
+                kind = "warning: YAML has probably split or joined a key"
+                print_problem(f"warning: {doubt.sentence}", kind, path)
     return given
 
 
@@ -137,8 +141,8 @@ def _convert(given: ReviewInput, to: Target, skew: float, pseudonyms: Pseudonyms
         if pseudonyms:
             cluster = pseudonyms.consistently(partial(pseudonyms.cluster, cluster))
         if reason := doubt_lost_in_export(given, cluster):
-            text = f"the lists are marked as not known, because the files do not pass: {reason}"
-            stderr_console().print(f"warning: {escaped(text)}")
+            kind = "warning: the lists are marked as not known, because the files do not pass"
+            print_problem(f"{kind}: {reason}", kind)
             cluster = with_unknown_lists(cluster)
         return dump_cluster(cluster)
     trace = _trace_from_logs(given, skew, stderr_console())
@@ -165,7 +169,8 @@ def _trace_from_logs(given: ReviewInput, skew: float, console: Console) -> Trace
     trace, left_out = trace_from_logs(cluster, logs, skew)
     for entry in left_out:
         location = _location(entry.log, entry.sighting.line)
-        console.print(f'{location}: skipped "{entry.sighting.kind}" entry: {entry.reason}')
+        kind = f'skipped "{entry.sighting.kind}" entry'
+        print_problem(f"{location}: {kind}: {entry.reason}", kind, entry.log, entry.sighting.line)
     if not trace.lines:
         problem = "no log entries about this cluster's checkpoints"
         allowed = "a cluster design, and a log with a save or restore of one of its checkpoints"

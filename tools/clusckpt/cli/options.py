@@ -7,6 +7,7 @@ from typing import Annotated
 import typer
 
 from clusckpt.files.atomic_write import atomic_writer
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
 from clusckpt.files.reading_file import READING_SUFFIX, is_reading_path, load_reading
 from clusckpt.messages import quoted
@@ -94,7 +95,15 @@ def open_pseudonyms(path: Path | None) -> Pseudonyms | None:
     Raises:
         UnusableInput: The file exists but is not a pseudonym mapping.
     """
-    return None if path is None else load_pseudonyms(path)
+    try:
+        return None if path is None else load_pseudonyms(path)
+    except UnusableInput as error:
+        # The cause may quote a name, and a run without the option would not read this file.
+        problem = "a file that is not a valid mapping"
+        allowed = "a file that --stand-ins has written, or the name of a new file"
+        refusal = UnusableInput(error.path, error.line, problem, allowed, "")
+        refusal.quotes_input = False
+        raise refusal from error
 
 
 def save_pseudonyms(pseudonyms: Pseudonyms | None, path: Path | None) -> None:

@@ -75,10 +75,19 @@ class Answer:
 _MAX_NAMES: Final = 10
 _CAPTURING: Final = (CaptureDelayPasses, ClusterResourceControl)
 _WHICH_KEY: Final = "Which registry key holds the setting? (--key)"
+_EDITED_DATABASE: Final = (
+    "The key is inside the cluster database, and no checkpoint covers it. The cluster service "
+    "replicates only the changes that are made through it, so a direct edit stays on one node."
+)
 _SHOW_LISTS: Final = Instruction(
     "Check which resource lists the key, or a parent key. It may be another resource in the "
     "group, such as the network name of SQL Server.",
     ("Get-ClusterCheckpoint | Format-List | Out-String -Width 4096",),
+)
+_RULE_OUT_OVERLAP: Final = Instruction(
+    "List the checkpoints of all resources. Stop here if one lies at, above or below the key, "
+    "because a new one could collide with it. Then save the list and pass it with --file.",
+    _SHOW_LISTS.commands,
 )
 _SHOW_EVENTS: Final = Instruction(
     "Check whether a restore failed. Run this on each node.",
@@ -119,7 +128,9 @@ def explain(incident: Incident) -> Answer:
         lookalike = lookalike or OTHER_WRITER
     if is_in_cluster_database(incident.topology.key) and not incident.facts.listed:
         # Only the checkpoint list can rule out that somebody checkpointed it all the same.
-        lookalike = replace(CLUSTER_DATABASE, may_be_checkpoint=incident.facts.listed is None)
+        lookalike = replace(CLUSTER_DATABASE, may_be_checkpoint=True)
+        if incident.facts.listed is False:
+            lookalike = replace(CLUSTER_DATABASE, happened=_EDITED_DATABASE)
     understood = (*_understood(incident, diagnosis.facts), *incident.notes)
     if lookalike is not None:
         return _outside_model(incident, lookalike, understood, confirmed=confirmed)
@@ -244,7 +255,8 @@ def _next_checks(incident: Incident, diagnosis: Diagnosis) -> Iterator[Instructi
     """Yield what can still decide an open cause. A command that adds no fact cannot."""
     setting = diagnosis.setting
     yield _instruction(export_step(setting))
-    if setting.can_be_restored or incident.topology.listed is None:
+    is_answered = incident.topology.listed is not None or incident.facts.listed is not None
+    if setting.can_be_restored or not is_answered:
         yield _SHOW_LISTS
     if setting.can_be_restored and diagnosis.facts.restore_failed is None:
         yield _SHOW_EVENTS
@@ -377,6 +389,11 @@ def _repair(
         return (*_read_only(setting), Instruction(f"No repair is printed. {plan.reason}"))
     first, *rest = map(_instruction, plan)
     checks = [] if setting.topology.listed is not None else [_SHOW_LISTS]
+    opening = [first]
+    is_new = cause is Cause.NOT_LISTED and any(map(_adds_checkpoint, plan))
+    if is_new and not setting.topology.shows_no_overlap():
+        opening = [_RULE_OUT_OVERLAP, first]
+        checks = []
     if twin := setting.topology.twin:
         path = literal(f"HKLM:\\{twin}")
         text = (
@@ -393,7 +410,12 @@ def _repair(
             "owner together with the setting."
         )
         checks.append(Instruction(text))
-    return (first, *checks, *rest)
+    return (*opening, *checks, *rest)
+
+
+def _adds_checkpoint(step: PlanStep) -> bool:
+    """A plan for a key without a checkpoint has no other control code."""
+    return isinstance(step.action, ClusterResourceControl)
 
 
 def _abridged(names: tuple[str, ...]) -> str:

@@ -43,7 +43,7 @@ class NoRepair:
 
 def export_step(setting: Setting) -> PlanStep:
     """Return the step that comes before any change. It changes nothing in the cluster."""
-    reason = "First export the key on every node, and keep the files."
+    reason = "Export the key on every node, and keep the files."
     ban = "Do not start, stop or move the service yet: that can overwrite the last good value."
     return PlanStep(
         ExportKey(setting.topology.root), f"{ban} {reason}" if setting.can_be_restored else reason
@@ -217,10 +217,7 @@ def _preparations(cause: Cause, facts: Facts, setting: Setting) -> Iterator[Plan
     """Yield the steps that remove what would undo the repair."""
     topology = setting.topology
     if cause is Cause.NOT_LISTED and isinstance(topology.key, Placeholder):
-        reason = (
-            "Continue only if no checkpoint lies at, above or below the key, and it is the "
-            f"application's own: {OWN_KEYS}."
-        )
+        reason = f"Continue only if the key is the application's own: {OWN_KEYS}."
         manual = "For any other key, set the value on each node, with no move and no checkpoint."
         yield PlanStep(None, reason, manual=manual)
     if cause is Cause.RECREATED and facts.then in {None, Then.NOTHING}:
@@ -271,7 +268,7 @@ def _add_new(setting: Setting) -> PlanStep:
 def _import(setting: Setting) -> PlanStep:
     topology = setting.topology
     reason = (
-        f"Copy the export from {setting.first}, made in step 1, to the node that owns the service, "
+        f"Copy the export from {setting.first} to the node that owns the service, "
         "and import it there, so that no stale value is captured. An import only merges, so delete "
         "any value that should be gone."
     )

@@ -78,6 +78,16 @@ class Topology:
                     return entry.key
         return ""
 
+    def shows_no_overlap(self) -> bool:
+        """Return whether the files list every checkpoint, and none at, above or below the key."""
+        design = self.design
+        if design is None or isinstance(self.key, Placeholder) or "resources" in design.not_known:
+            return False
+        if any("registry_checkpoints" in resource.not_known for resource in design.resources):
+            return False
+        roots = (root for r in design.resources for _, root in _possible_roots(r, self.platform))
+        return not any(overlap(root, key_path(self.key)) for root in roots)
+
     def roots_of_group(self) -> set[FoldedPath]:
         """Return the roots that the files list for the members."""
         members = {fold(member.name) for member in self.members}

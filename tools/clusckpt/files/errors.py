@@ -1,6 +1,7 @@
 """The exception for input that cannot be used."""
 
 from clusckpt.messages import describe, escaped
+from clusckpt.problems import described, hides_names
 
 
 class UnusableInput(Exception):
@@ -21,6 +22,9 @@ class UnusableInput(Exception):
     >>> print(error.message)
     a.json:3: the number 7; expected text (put it in quotes)
     """
+
+    quotes_input = True
+    """False if the message has no name from a file, so that `--stand-ins` can print it."""
 
     def __init__(
         self, path: str, line: int | None, came: str, allowed: str, advice: str, summary: str = ""
@@ -58,6 +62,13 @@ class UnusableInput(Exception):
         details = (f"  {label}: {text}" for label, text in parts.items() if text)
         notes = (line for note in getattr(self, "__notes__", ()) for line in note.split("\n"))
         return (f"{self.place}: {self.came}", *details, *notes)
+
+    @property
+    def printed(self) -> tuple[str, ...]:
+        """The `lines`, or only the place while `--stand-ins` hides names."""
+        if self.quotes_input and hides_names():
+            return (described("", "unusable input", self.path, self.line),)
+        return self.lines
 
     @property
     def labelled(self) -> str:

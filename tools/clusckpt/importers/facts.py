@@ -70,6 +70,7 @@ class Unread:
     full can make up for it. `effect` is what a command can change, or what a row would have shown.
     If the type of a resource is lost with it, `type_start` is the beginning that is still visible.
     For a damaged row of dependencies, `lost_expression` has its resource, if known, and its text.
+    If one value of a `.reg` file has lost a character, `garbled_data_of` is the path of its key.
     """
 
     line: int | None
@@ -84,6 +85,7 @@ class Unread:
     dependency_edits: tuple[DependencyEdit, ...] = field(default=(), compare=False)
     type_start: str | None = field(default=None, compare=False)
     lost_expression: tuple[str, str] | None = field(default=None, compare=False)
+    garbled_data_of: Path | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, slots=True)

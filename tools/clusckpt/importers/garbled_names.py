@@ -32,6 +32,10 @@ _NOT_A_COMMAND: Final = f"this reads as a string or a comment, but the file has 
 _COMMAND: Final = re.compile(
     r"\s*(?:[^#\s].*;\s*)?(?:Add-ClusterCheckpoint|Set-ClusterOwnerNode)\s", re.IGNORECASE
 )
+_COMMENT_OR_LOST_QUOTE: Final = re.compile(
+    r"<#(?s:.*?)(?:#>|\Z)|(?<!\S)#.*|\w\ufffd++(?=\w)|(?P<quote>\ufffd)"
+)
+"""A lost character is no quote if it is in a comment, or within a word."""
 _Item = TypeVar("_Item")
 
 
@@ -46,9 +50,14 @@ def with_encoding_as_cause(part: Unread, lines: Sequence[str] = ()) -> Unread:
     return replace(part, reason=reason, next_step=next_step)
 
 
-def _hidden_commands(lines: Sequence[str], known: Container[int | None]) -> Iterator[Unread]:
+def _hidden_commands(text: str, known: Container[int | None]) -> Iterator[Unread]:
     """PowerShell accepts typographic quotes. If one is lost, a command can look like a string."""
-    for number, line in enumerate(lines, 1):
+    quotes = (match for match in _COMMENT_OR_LOST_QUOTE.finditer(text) if match["quote"])
+    first = next(quotes, None)
+    if first is None:
+        return
+    start = text.count("\n", 0, first.start())
+    for number, line in enumerate(text.split("\n")[start:], start + 1):
         if number not in known and _COMMAND.match(line):
             yield Unread(number, cut(line.strip()), _NOT_A_COMMAND, next_step=ENCODING_ADVICE)
 
@@ -58,9 +67,9 @@ def without_garbled_names(facts: Facts, raw: bytes = b"") -> Facts:
     text = decode(raw)
     lines = text.split("\n") if REPLACEMENT_CHARACTER in text else []
     unread = tuple(with_encoding_as_cause(part, lines) for part in facts.unread)
-    if facts.script:
+    if facts.script and lines:
         known = {part.line for part in unread} | {change.line for change in facts.changes}
-        unread += tuple(_hidden_commands(lines, known))
+        unread += tuple(_hidden_commands(text, known))
     names = [*dict.fromkeys(name for name in _names(facts) if REPLACEMENT_CHARACTER in name)]
     if not names:
         return replace(facts, unread=unread)

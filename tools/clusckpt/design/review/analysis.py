@@ -25,7 +25,7 @@ from clusckpt.design.review.drift.attribution import Attribution
 from clusckpt.design.review.drift.version_collisions import pair_id
 from clusckpt.design.review.drift.version_notes import version_notes
 from clusckpt.design.review.drift.versions import Versions
-from clusckpt.design.review.evidence import losses
+from clusckpt.design.review.evidence import certainly_lost
 from clusckpt.design.review.findings import (
     Finding,
     FoundAdvice,
@@ -268,7 +268,7 @@ def _with_advice(review: Review, real: ReviewInput, designed: ReviewInput | None
         planned = advice_places(designed, options, moves)
     return replace(
         review,
-        advice=tuple(find_advice(today, planned, options, losses(designed or real))),
+        advice=tuple(find_advice(today, planned, options, certainly_lost(designed or real))),
         failovers=failovers,
         assumptions=(*review.assumptions, *assumed),
     )
@@ -389,6 +389,9 @@ def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
     """Yield a note for each baseline entry that has expired or matches no finding."""
     findings = (*(review.real or review).every_finding(), *review.every_finding())
     by_fingerprint = {finding.fingerprint: finding for finding in findings}
+    by_fingerprint |= {
+        fingerprint: loss for loss in review.advice for fingerprint in loss.place_fingerprints
+    }
     for entry in baseline.accepted:
         if entry.fingerprint not in by_fingerprint:
             yield f"{entry.fingerprint} is accepted but was not found: remove it from the baseline"

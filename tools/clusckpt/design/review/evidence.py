@@ -117,26 +117,28 @@ ALERTS: Final[dict[str, str]] = {
 """The warnings that belong in the headline, by advice ID, most urgent first."""
 
 
-_ALWAYS_LOSSES: Final = frozenset(
+ALWAYS_LOSSES: Final = frozenset(
     {Gap.MISSING, "uncovered-key", Gap.OTHER_GROUP, FAILOVER_CHANGE.id, KEY_RECREATED.id}
 )
+"""The IDs of the warnings that fail a review, because they announce a loss."""
+
+SCRIPT_LOSSES: Final = frozenset({EDIT_BEFORE_START.id, KEY_RECREATED.id})
 
 
-def losses(given: ReviewInput) -> frozenset[str]:
-    """Return the IDs of the warnings that fail a review, because they announce a loss.
+def certainly_lost(given: ReviewInput) -> frozenset[str]:
+    """Return the places of `EDIT_BEFORE_START` at which the script has stopped the resource.
 
-    An edit before a start is lost only if the resource was stopped. Scripts often start a resource
-    that is running already.
+    The others stay warnings, because scripts often start a resource that is running already.
     """
-    is_lost = any(_edited(lost_edits(given), Outcome.LOST))
-    return _ALWAYS_LOSSES | {EDIT_BEFORE_START.id} if is_lost else _ALWAYS_LOSSES
+    return frozenset(_edited(lost_edits(given), Outcome.LOST))
 
 
 def alerts(review: ReviewDocument) -> tuple[str, ...]:
     """Return the headline phrases for the warnings that no baseline accepts."""
-    found = {advice.id: advice for advice in review.advice if advice.accepted is None}
+    found = {advice.id for advice in review.advice if advice.accepted is None}
+    lost = {advice.id for advice in review.advice if advice.accepted is None and advice.is_loss}
     phrases = dict(ALERTS)
-    if EDIT_BEFORE_START.id in found and not found[EDIT_BEFORE_START.id].is_loss:
+    if EDIT_BEFORE_START.id not in lost:
         phrases[EDIT_BEFORE_START.id] = "a start overwrites an edit if the resource is offline"
     return tuple(dict.fromkeys(phrase for name, phrase in phrases.items() if name in found))
 

@@ -19,7 +19,12 @@ from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.collisions.roots import CheckpointedRoot
 from clusckpt.design.repairs import Repair, repair_design
-from clusckpt.design.review.evidence import EVIDENCE_ADVICE, evidence_warnings
+from clusckpt.design.review.evidence import (
+    ALWAYS_LOSSES,
+    EDIT_BEFORE_START,
+    EVIDENCE_ADVICE,
+    evidence_warnings,
+)
 from clusckpt.design.review.inputs.merging import ListedKey
 from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.design.review.misread_keys import reasons_not_to_repair, with_source_doubts
@@ -94,6 +99,7 @@ class FoundAdvice:
     accepted: Acceptance | None = None
     scope: tuple[str, ...] = ()
     is_loss: bool = False
+    place_fingerprints: tuple[str, ...] = ()
 
     @property
     def severity(self) -> Literal["loss", "advice", "note"]:
@@ -177,8 +183,11 @@ def _sort_key(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
     return SEVERITIES.index(finding.severity), natural_key(finding.cause.resources[0])
 
 
-AdvicePlaces = Mapping[str, Sequence[tuple[Folded | tuple[Folded, Folded], str]]]
-"""The places of each piece of advice, by its ID: what the fingerprint has of each, and its text."""
+_Place = tuple[Folded | tuple[Folded, Folded], str]
+"""What a fingerprint has of one place, and its text."""
+
+AdvicePlaces = Mapping[str, Sequence[_Place]]
+"""The places of each piece of advice, by its ID."""
 
 
 def advice_places(
@@ -214,28 +223,71 @@ def _places_of_hidden_keys(cluster: Cluster, keys: Container[ListedKey]) -> Iter
 
 
 def find_advice(
-    real: AdvicePlaces, designed: AdvicePlaces, options: ReviewOptions, losses: Container[str]
+    real: AdvicePlaces, designed: AdvicePlaces, options: ReviewOptions, lost: Container[str]
 ) -> Iterator[FoundAdvice]:
-    """Yield the advice for either cluster, first that from evidence. One source is both."""
+    """Yield the advice for either cluster, first that from evidence. One source is both.
+
+    `lost` has the places of `EDIT_BEFORE_START` that are losses. Its others are warnings.
+    """
     for advice in (*EVIDENCE_ADVICE, *ALL_ADVICE):
-        today = real.get(advice.id, ())
-        planned = designed.get(advice.id, ())
-        in_both = dict(today).keys() & dict(planned).keys()
-        added = [(name, text) for name, text in planned if name not in in_both]
-        if not (places := [*today, *added]):
-            continue
-        ending = [text for name, text in today if name not in in_both]
-        coming = [text for _, text in added]
-        scope = (
-            *_scope("This applies to the cluster, but not to the design", ending, len(places)),
-            *_scope(
-                "This applies to the design, and was not found in the cluster", coming, len(places)
-            ),
-        )
-        fingerprint = fingerprint_of(advice.id, sorted(name for name, _ in places))
-        where = tuple(text for _, text in places)
-        accepted = options.accepted.get(fingerprint)
-        yield FoundAdvice(fingerprint, advice, where, accepted, scope, advice.id in losses)
+        today = dict(real.get(advice.id, ()))
+        planned = dict(designed.get(advice.id, ()))
+        added = (place for place in designed.get(advice.id, ()) if place[0] not in today)
+        places = [*real.get(advice.id, ()), *added]
+        losses = places if advice.id in ALWAYS_LOSSES else []
+        if advice is EDIT_BEFORE_START:
+            losses = [place for place in places if place[1] in lost]
+        for part in _accepted_apart(advice, losses, options):
+            fingerprint = _loss_fingerprint(advice, part)
+            yield FoundAdvice(
+                fingerprint,
+                advice,
+                tuple(text for _, text in part),
+                options.accepted.get(fingerprint),
+                _scopes(part, today, planned),
+                is_loss=True,
+                place_fingerprints=tuple(_loss_fingerprint(advice, [place]) for place in part),
+            )
+        is_lost = set(losses)
+        if others := [place for place in places if place not in is_lost]:
+            fingerprint = fingerprint_of(advice.id, sorted(name for name, _ in others))
+            where = tuple(text for _, text in others)
+            accepted = options.accepted.get(fingerprint)
+            yield FoundAdvice(fingerprint, advice, where, accepted, _scopes(others, today, planned))
+
+
+def _loss_fingerprint(advice: AdviceText, places: Iterable[_Place]) -> str:
+    """An edit can be a warning or a loss, and an entry for the warning must not accept the loss."""
+    name = f"{advice.id} loss" if advice is EDIT_BEFORE_START else advice.id
+    return fingerprint_of(name, sorted(name for name, _ in places))
+
+
+def _accepted_apart(
+    advice: AdviceText, places: Sequence[_Place], options: ReviewOptions
+) -> Iterator[Sequence[_Place]]:
+    """Yield each place of a loss that has a baseline entry of its own, and then the others."""
+    rest = [*places]
+    if _loss_fingerprint(advice, places) not in options.accepted:
+        rest = []
+        for place in places:
+            if _loss_fingerprint(advice, [place]) in options.accepted:
+                yield [place]
+            else:
+                rest.append(place)
+    if rest:
+        yield rest
+
+
+def _scopes(
+    places: Sequence[_Place], today: Container[object], planned: Container[object]
+) -> tuple[str, ...]:
+    ending = [text for name, text in places if name not in planned]
+    coming = [text for name, text in places if name not in today]
+    total = len(places)
+    return (
+        *_scope("This applies to the cluster, but not to the design", ending, total),
+        *_scope("This applies to the design, and was not found in the cluster", coming, total),
+    )
 
 
 def _scope(sentence: str, places: Sequence[str], total: int) -> Iterator[str]:

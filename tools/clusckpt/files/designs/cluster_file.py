@@ -1,6 +1,5 @@
 """Read and write `clusckpt-cluster/1` files: a cluster design in JSON or YAML."""
 
-import sys
 from contextlib import suppress
 from pathlib import Path
 
@@ -18,7 +17,8 @@ from clusckpt.files.keys.written_keys import are_plain, read_key
 from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.locations import Fault, Location, Source
 from clusckpt.files.syntax.source_text import reject_lost_characters
-from clusckpt.messages import escaped, format_value, quoted
+from clusckpt.messages import format_value, quoted
+from clusckpt.problems import print_problem
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource
 
 
@@ -45,7 +45,8 @@ def load_cluster(path: str | Path) -> Cluster:
     cluster, doubts = parse_design(load_document(path))
     for doubt in doubts:
         if doubt.is_likely:
-            sys.stderr.write(f"clusckpt: warning: {escaped(str(path))}: {doubt.sentence}\n")
+            details = f"clusckpt: warning: {path}: {doubt.sentence}"
+            print_problem(details, "warning: YAML has probably split or joined a key", str(path))
     return cluster
 
 

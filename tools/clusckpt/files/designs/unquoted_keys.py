@@ -65,13 +65,25 @@ def source_doubts(document: Document) -> Iterator[SourceDoubt]:
     for location, token in scalars(yaml_tokens(text, document.path)):
         if location[:-1] in lists and _is_unquoted(text, token):
             lists[location[:-1]].append(token)
+        elif location[:-2] in lists and location[-1] == "key" and _is_unquoted(text, token):
+            for doubt in _joined(_key_list(document, location[:-2]), token):
+                yield doubt._replace(view=_view(document, location))
     for location, tokens in lists.items():
-        resource = value_at(document.content, (*location[:-1], "name"))
-        key_list = _KeyList(text, str(resource), str(location[-1]))
+        key_list = _key_list(document, location)
         for index, token in enumerate(tokens):
             yield from _joined(key_list, token)
             yield from _without_comma(key_list, token)
             yield from _split(key_list, tokens[index : index + _MAX_BREAKS + 1])
+
+
+def _key_list(document: Document, location: Location) -> _KeyList:
+    resource = value_at(document.content, (*location[:-1], "name"))
+    return _KeyList(document.text, str(resource), str(location[-1]))
+
+
+def _view(document: Document, key: Location) -> View:
+    view = value_at(document.content, (*key[:-1], "view"))
+    return "32" if str(view) == "32" else "native"
 
 
 def _is_unquoted(text: str, token: Token) -> bool:
@@ -84,10 +96,8 @@ def _cut_by_comments(document: Document) -> Iterator[SourceDoubt]:
         match location:
             case ("resources", index, field, _) | ("resources", index, field, _, "key"):
                 if field in KEY_LISTS and _is_unquoted(document.text, token):
-                    resource = value_at(document.content, ("resources", index, "name"))
-                    key_list = _KeyList(document.text, str(resource), str(field))
-                    view = value_at(document.content, (*location[:-1], "view"))
-                    yield from _cut(key_list, token, "32" if str(view) == "32" else "native")
+                    key_list = _key_list(document, ("resources", index, field))
+                    yield from _cut(key_list, token, _view(document, location))
 
 
 def _cut(key_list: _KeyList, token: Token, view: View) -> Iterator[SourceDoubt]:
@@ -128,7 +138,9 @@ def _suspect_lists(content: object) -> Iterator[Location]:
     for index in range(len(items_at(content, ("resources",)))):
         for field in KEY_LISTS:
             location = ("resources", index, field)
-            keys = (item for item in items_at(content, location) if isinstance(item, str))
+            items = items_at(content, location)
+            written = (item.get("key") if isinstance(item, dict) else item for item in items)
+            keys = (key for key in written if isinstance(key, str))
             if any(len(key.split()) > 1 or not is_rooted(key) for key in keys):
                 yield location
 
@@ -189,7 +201,7 @@ def _joined(key_list: _KeyList, token: Token) -> Iterator[SourceDoubt]:
     if not lines:
         return
     before = text[max(0, token.start - FOLD_COLUMN) : token.start]
-    is_block = before.rstrip().endswith("-")
+    is_block = before.rstrip().endswith(("-", "- key:"))
     column = len(_LINE_BREAK.split(before)[-1] + first.rstrip())
     keys = [first.strip()]
     remedies = []
@@ -201,10 +213,12 @@ def _joined(key_list: _KeyList, token: Token) -> Iterator[SourceDoubt]:
         has_dash = key != rest
         # Some writers fold before a word that would not fit, so such a break needs more evidence.
         had_room = column + len(" ") + len(rest.split()[0]) <= FOLD_COLUMN
-        if column > FOLD_COLUMN or not (had_room or looks_rooted(key)):
+        if not (had_room or looks_rooted(key)):
             keys[-1] += f" {rest}"
         else:
-            is_likely |= _is_likely_join(keys[-1], key, had_room=had_room, has_dash=has_dash)
+            # Any writer folds a line of this length, also in `Software\Acme Software\App`.
+            if column <= FOLD_COLUMN:
+                is_likely |= _is_likely_join(keys[-1], key, had_room=had_room, has_dash=has_dash)
             keys.append(key)
             remedies.append(_remedy(number, is_block=is_block, has_dash=has_dash))
         column = len(line.rstrip())

@@ -35,11 +35,12 @@ REPLACEMENT_CHARACTER = "\N{REPLACEMENT CHARACTER}"
 LOST_CHARACTER = "a character that was lost because of the file's encoding"
 ENCODING_ADVICE = (
     "convert the original file to UTF-8 in PowerShell, with full paths: "
-    "[IO.File]::WriteAllText(NEW, [IO.File]::ReadAllText(OLD, [Text.Encoding]::GetEncoding(1252)))"
-    "; console output needs the OEM code page, such as 850, in place of 1252; if the file is "
-    "UTF-8 already, retype the damaged characters instead"
+    "[IO.File]::WriteAllText(NEW, [IO.File]::ReadAllText(OLD, [Text.Encoding]::GetEncoding(1252)), "
+    "[Text.Encoding]::UTF8); console output needs the OEM code page, such as 850, in place of "
+    "1252; if the file is UTF-8 already, retype the damaged characters instead"
 )
-"""It names the source encoding. Without one, PowerShell 7 writes U+FFFD for every bad byte."""
+"""It names both encodings. Without the first, PowerShell 7 writes U+FFFD for every bad byte. The
+second adds the byte order mark, without which Windows PowerShell 5.1 reads a script as ANSI."""
 
 _OUTSIDE_COMMENT = re.compile(r"^[^#\n]*?(?:\ufffd|\\u[fF]{3}[dD])", re.MULTILINE)
 _ANYWHERE = re.compile(r"\ufffd|\\u[fF]{3}[dD]")

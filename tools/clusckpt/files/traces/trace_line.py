@@ -333,14 +333,25 @@ def _has_repeated_field(text: str, decoded: object) -> bool:
     return _encode(decoded).count(b'"') != text.count('"') or "\\u0022" in text
 
 
-_GARBLED_NAME: Final = re.compile(
-    r'\ufffd[^"\ufffd]*+"\s*+:|"(?:node|group|resource|key|name|container)"\s*+:\s*+"[^"\ufffd]*+\ufffd'
-)
+_NAME_FIELDS: Final = ("node", "group", "resource", "key", "name", "container", "cluster")
 
 
 def reject_garbled_names(text: str, path: str, number: int) -> None:
     """Raise `UnusableInput` if a wrong conversion has damaged a name in a line of a log."""
-    if REPLACEMENT_CHARACTER in text and _GARBLED_NAME.search(text):
+    if REPLACEMENT_CHARACTER not in text:
+        return
+    try:
+        fields = msgspec.json.decode(text, type=dict[str, object])
+    except (msgspec.MsgspecError, RecursionError):
+        return  # The caller reports the syntax.
+    fields.pop("extra", None)
+    names = [fields.get(name) for name in _NAME_FIELDS]
+    parts: list[object] = [fields]
+    for part in parts:  # The keys of nested objects are nodes, registry keys and value names.
+        if isinstance(part, dict):
+            names += part
+            parts += part.values()
+    if REPLACEMENT_CHARACTER in repr(names):
         raise encoding_error(path, number, LOST_CHARACTER)
 
 

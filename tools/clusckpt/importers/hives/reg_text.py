@@ -198,6 +198,10 @@ def _input_error(path: str, line: int | None, problem: str) -> UnusableInput:
     )
 
 
+class _GarbledData(UnclearValue):
+    """One value of a readable key has lost a character."""
+
+
 @dataclass(slots=True)
 class _RegParser:
     """A line-by-line parser that builds the tree and tracks the current key."""
@@ -207,6 +211,7 @@ class _RegParser:
     line: int = 2
     top: KeyBuilder = field(default_factory=lambda: KeyBuilder(""))
     key: KeyBuilder | None = None
+    path: Path = ()
     listed: set[KeyBuilder] = field(default_factory=set)
     unread: list[Unread] = field(default_factory=list)
 
@@ -216,7 +221,9 @@ class _RegParser:
             self._read(line)
         except UnclearValue as reason:
             shown = cut(line[0].strip().split("\n", 1)[0].rstrip())
-            self.unread.append(Unread(self.line, shown, str(reason)))
+            is_data = isinstance(reason, _GarbledData)
+            key = self.path if is_data else None
+            self.unread.append(Unread(self.line, shown, str(reason), garbled_data_of=key))
             if "\n" in line[0].rstrip():
                 # A missing quote may have hidden a key, so the next values could be of any key.
                 self.key = None
@@ -234,7 +241,8 @@ class _RegParser:
         checked = line[0] if self.has_bad_bytes else line["key"] or line["name"] or ""
         if REPLACEMENT_CHARACTER in checked:
             message = f"the line has {LOST_CHARACTER}; {ENCODING_ADVICE}"
-            raise UnclearValue(message)
+            is_one_value = self.key is not None and "\n" not in line[0].rstrip()
+            raise (_GarbledData if is_one_value else UnclearValue)(message)
         if line["key"] is not None:
             self.key = self._open_key(line["key"])
         elif self.key is not None:
@@ -255,6 +263,7 @@ class _RegParser:
             message = f"the line is not a bracketed key of at most {MAX_LEVELS} levels"
             raise UnclearValue(message)
         key = self.top.opened(path)
+        self.path = tuple(path)
         self.listed.add(key)
         return key
 

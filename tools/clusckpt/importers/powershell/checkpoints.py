@@ -16,7 +16,7 @@ from typing import Final
 from clusckpt.importers.checkpoint_list import Checkpoint, CheckpointList, parse_checkpoint
 from clusckpt.importers.facts import NO_KINDS, Kinds, ResourceFacts
 from clusckpt.importers.powershell.commands import ParsedCommand
-from clusckpt.importers.powershell.objects import CmdletObject, text_of, texts_of
+from clusckpt.importers.powershell.objects import CmdletObject, LostValue, text_of, texts_of
 from clusckpt.importers.powershell.outputs import ShownObjects
 from clusckpt.importers.reader import UnclearInput, reject_if
 from clusckpt.messages import quoted
@@ -51,6 +51,12 @@ _PROVIDER_TYPES = {fold(provider): number for number, provider in DEFAULT_PROVID
 
 Source: win32 SecCrypto, "Microsoft Cryptographic Service Providers".
 """
+CUT_MARK: Final = "\N{HORIZONTAL ELLIPSIS}"
+"""Ends the name of a container of which only the beginning is known."""
+SHORTEST_CUT: Final = 4
+_CUT_GUID = re.compile(
+    rf"([0-9a-f]{{{SHORTEST_CUT}}}[0-9a-f-]*+)(?:\.\.\.|{CUT_MARK})", re.IGNORECASE
+)
 _DECIMAL = re.compile(r"([0-9]+)(?:\.0+)?")
 """An integer. Some programs append ".0" when they rewrite a numeric column that has gaps."""
 
@@ -68,7 +74,9 @@ def checkpoint_of(obj: CmdletObject) -> Checkpoint:
     >>> checkpoint_of(CmdletObject({"resource": "R", "name": "P", "type": 1, "key": "K"}))
     '1\\P\\K'
     """
-    name, provider_type, key = (text_of(obj, column) for column in ("Name", "Type", "Key"))
+    name = text_of(obj, "Name")
+    provider_type = text_of(obj, "Type")
+    key = _cut_guid(obj) or text_of(obj, "Key")
     if provider_type or key:
         return _crypto_checkpoint(name, provider_type, key)
     reject_if(not name, "the object has no Name")
@@ -83,6 +91,13 @@ def checkpoint_of(obj: CmdletObject) -> Checkpoint:
     several = _has_second_checkpoint(_JOINED, name, CheckpointKind.REGISTRY)
     reject_if(several, f"the Name may be several keys: {quoted(name)}")
     return parse_checkpoint(name, CheckpointKind.REGISTRY)
+
+
+def _cut_guid(obj: CmdletObject) -> str:
+    """Return what is visible of a Key that is a truncated GUID, with `CUT_MARK`, or else ""."""
+    value = obj.properties.get("key")
+    match = _CUT_GUID.fullmatch(value.shown) if isinstance(value, LostValue) else None
+    return match[1] + CUT_MARK if match else ""
 
 
 def is_checkpoint(written: str) -> bool:

@@ -86,10 +86,28 @@ def find_differences(files: Mapping[str, Facts], merger: DesignMerger) -> Iterat
             output.has_every_resource = output.has_every_resource or path
     names = {folded: resource.name for folded, resource in merger.resources.items()}
     yield from _checkpoints_only_in(design, output, names)
-    yield from map(_reversed, _checkpoints_only_in(output, design, names))
+    sketched = _sketched(files.values(), merger)
+    for difference in _checkpoints_only_in(output, design, names):
+        if fold(difference.subject) not in sketched:
+            yield _reversed(difference)
     yield from _resources_only_in(design, output, names)
     yield from map(_reversed, _resources_only_in(output, design, names))
     yield from _properties([*merger.resources.values(), *merger.groups.values(), merger.cluster])
+
+
+def _sketched(files: Iterable[Facts], merger: DesignMerger) -> set[Folded]:
+    """Return the designed resources whose group has no checkpoint in any design.
+
+    Such a design is about something else, such as `required_keys` or owners. It does not propose
+    to remove the checkpoints that the group has.
+    """
+    designed = [resource for facts in files if facts.is_design for resource in facts.resources]
+    groups = {
+        fold(resource.group or "")
+        for resource in designed
+        if resource.registry_checkpoints or resource.crypto_checkpoints
+    }
+    return {fold(merger.name_of(r)) for r in designed if fold(r.group or "") not in groups}
 
 
 def find_disagreements(files: Mapping[str, Facts], merger: DesignMerger) -> Iterator[Difference]:

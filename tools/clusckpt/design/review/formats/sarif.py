@@ -304,7 +304,7 @@ def _rules(review: ReviewDocument) -> Iterator[JsonObject]:
         "clusckpt export --to script"
     )
     yield _rule("note", NOT_KNOWN, title, sentence, more, "very-high")
-    for advice in review.advice:
+    for advice in {advice.id: advice for advice in review.advice}.values():
         more = f"{advice.advice} Source: {advice.source}"
         yield _rule(advice.level, advice.id, advice.title, advice.reason, more, "high")
 

@@ -19,6 +19,10 @@ from clusckpt.design.review.drift.versions import Versions, has_conflict, split_
 from clusckpt.design.review.inputs.changes import Uncounted
 from clusckpt.design.review.inputs.damaged_rows import ClusterOutput
 from clusckpt.design.review.inputs.dependency_edits import with_open_alternatives
+from clusckpt.design.review.inputs.harmless_damage import (
+    with_cut_containers,
+    without_unrelated_data,
+)
 from clusckpt.design.review.inputs.hidden_types import hiding_a_type
 from clusckpt.design.review.inputs.lost_groups import possible_groups, without_doubted_owners
 from clusckpt.design.review.inputs.merging import DesignMerger, ListedKey, Unreadable
@@ -261,9 +265,12 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     if not files:
         message = "no files to review; expected one or more files that describe one cluster"
         raise ValueError(message)
-    files = with_one_name_per_node(with_roles(files))
+    files = with_cut_containers(with_one_name_per_node(with_roles(files)))
     _check_same_cluster(files)
     merging = DesignMerger(files)
+    if any(part.garbled_data_of for facts in files.values() for part in facts.unread):
+        files = without_unrelated_data(files, with_links_resolved(merging.design()))
+        merging = DesignMerger(files)
     cluster, differences, versions = split_versions(files, merging)
     cluster = with_links_resolved(cluster)
     keys = [key for facts in files.values() for key in facts.keys]

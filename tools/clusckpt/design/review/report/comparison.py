@@ -8,10 +8,11 @@ that remains of earlier findings, as after a repair, is not new either.
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Final
+from typing import Final, Literal
 
 from clusckpt.design.repairs.alternatives import names_or_count
 from clusckpt.design.review.analysis import Review, review_design
+from clusckpt.design.review.evidence import FAILOVER_CHANGE, SCRIPT_LOSSES
 from clusckpt.design.review.inputs.review_input import read_design
 from clusckpt.design.review.missing_input import UNREAD_PARTS
 from clusckpt.design.review.report.descriptions import SEVERITY_TEXT
@@ -21,12 +22,15 @@ from clusckpt.files.documents import document_in
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.source_text import contains_text, read_source
+from clusckpt.importers.powershell.checkpoints import CUT_MARK
 from clusckpt.messages import listed
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import (
     REVIEW_FORMAT,
+    Advice,
+    ChangedLoss,
     Earlier,
     Finding,
     PairOfRoots,
@@ -75,7 +79,40 @@ def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -
         ),
         tuple(_outcomes(before.findings, review.given.cluster, document)),
         tuple(_removed(before.checkpoints, review.given.with_open_lists())),
+        tuple(_changed_losses(before, review, document)),
     )
+
+
+def _changed_losses(
+    before: ReviewDocument, review: Review, document: ReviewDocument
+) -> Iterator[ChangedLoss]:
+    earlier = _losses(before)
+    now = _losses(document)
+    for key, (loss, place) in now.items():
+        if key not in earlier:
+            yield ChangedLoss(loss.id, loss.title, place, "new")
+    for key, (loss, place) in earlier.items():
+        if key not in now:
+            became: Literal["ended", "not-known"] = "not-known"
+            if _would_show(loss, review, document):
+                became = "ended"
+            yield ChangedLoss(loss.id, loss.title, place, became)
+
+
+def _losses(document: ReviewDocument) -> dict[tuple[str, Folded], tuple[Advice, str]]:
+    losses = (advice for advice in document.advice if advice.is_loss)
+    return {(loss.id, fold(place)): (loss, place) for loss in losses for place in loss.places}
+
+
+def _would_show(loss: Advice, review: Review, document: ReviewDocument) -> bool:
+    """Return whether the new files are complete, and of the kind that showed an earlier loss."""
+    if document.not_known or any(part.decides for part in review.given.unreadable):
+        return False
+    if loss.id in SCRIPT_LOSSES:
+        return any(facts.steps for facts in review.given.facts)
+    if loss.id == FAILOVER_CHANGE.id:
+        return bool(document.failovers) and not any(move.unknown for move in document.failovers)
+    return True
 
 
 def _load_earlier(path: Path, review: Review) -> ReviewDocument:
@@ -86,11 +123,16 @@ def _load_earlier(path: Path, review: Review) -> ReviewDocument:
     return to_struct(document.content, ReviewDocument, document)
 
 
-def _removed(before: Iterable[Root], cluster: Cluster) -> Iterator[Root]:
+def _removed(before: Sequence[Root], cluster: Cluster) -> Iterator[Root]:
     """Yield the earlier checkpoints that a complete list of the new files lacks."""
     resources = {fold(resource.name): resource for resource in cluster.resources}
     present = set(map(_identity, checkpoints_in(cluster)))
+    # A name that was cut cannot be compared with the whole one.
+    roots = (*before, *checkpoints_in(cluster))
+    with_cut_name = {fold(root.resource) for root in roots if root.given.endswith(CUT_MARK)}
     for root in before:
+        if root.kind == "crypto" and fold(root.resource) in with_cut_name:
+            continue
         resource = resources.get(fold(root.resource))
         is_complete = "resources" not in cluster.not_known
         if resource is not None:
@@ -225,7 +267,8 @@ def comparison_sections(review: ReviewDocument) -> Iterator[tuple[str, list[str]
     new = [finding for finding in review.findings if finding.fingerprint in review.since.new]
     yield (
         f"New since {file}",
-        [f"{_describe(finding)}: {risk_text(finding)}" for finding in new],
+        [f"{_describe(finding)}: {risk_text(finding)}" for finding in new]
+        + _loss_lines(review.since, "new"),
     )
     removed = [f"{root.resource}: {root.given}" for root in review.since.removed]
     yield (
@@ -236,8 +279,13 @@ def comparison_sections(review: ReviewDocument) -> Iterator[tuple[str, list[str]
         findings = [finding for finding in review.since.earlier if finding.became == became]
         yield (
             title.format(file),
-            [f"{_describe(finding)}{_current_status(finding, review)}" for finding in findings],
+            [f"{_describe(finding)}{_current_status(finding, review)}" for finding in findings]
+            + _loss_lines(review.since, became),
         )
+
+
+def _loss_lines(since: Since, became: str) -> list[str]:
+    return [f"LOSS  {loss.title}: {loss.place}" for loss in since.losses if loss.became == became]
 
 
 def _describe(finding: Finding | Earlier) -> str:

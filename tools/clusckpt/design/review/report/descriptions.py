@@ -9,7 +9,7 @@ import msgspec
 
 from clusckpt.design.collisions import Conflict
 from clusckpt.importers.backstop import mentions_checkpoint
-from clusckpt.messages import KEEP_KEY_ADVICE, counted
+from clusckpt.messages import KEEP_KEY_ADVICE, counted, escaped
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -105,11 +105,17 @@ def baseline_entries(review: ReviewDocument) -> list[str]:
         for f in review.findings
         if f.conflicts and not f.accepted
     ]
-    failing += ((own.fingerprint, "") for own in review.advice if own.is_loss and not own.accepted)
-    return [
-        f'- {{fingerprint: "{fingerprint}"{severity}, reason: WHY, until: "YYYY-MM-DD"}}'
-        for fingerprint, severity in failing
-    ]
+    entries = [_entry(*fields) for fields in failing]
+    for loss in review.advice:
+        if loss.is_loss and not loss.accepted:
+            for fingerprint, place in zip(loss.place_fingerprints, loss.places, strict=True):
+                comment = f"  # {escaped(place)}" if len(loss.places) > 1 else ""
+                entries.append(_entry(fingerprint) + comment)
+    return entries
+
+
+def _entry(fingerprint: str, severity: str = "") -> str:
+    return f'- {{fingerprint: "{fingerprint}"{severity}, reason: WHY, until: "YYYY-MM-DD"}}'
 
 
 def is_about_container(finding: Finding) -> bool:

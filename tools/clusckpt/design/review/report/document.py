@@ -321,7 +321,13 @@ def _advice(match: FoundAdvice) -> written.Advice:
     places = match.places
     fields = advice.id, advice.title, places, advice.reason, advice.advice, advice.source
     return written.Advice(
-        match.fingerprint, *fields, match.accepted, advice.level, match.scope, match.is_loss
+        match.fingerprint,
+        *fields,
+        match.accepted,
+        advice.level,
+        match.scope,
+        match.is_loss,
+        match.place_fingerprints,
     )
 
 

@@ -1,0 +1,108 @@
+"""A review fails each script that loses an edit, and passes the correct ones."""
+
+import random
+from itertools import product
+
+import pytest
+
+from clusckpt import review
+from clusckpt.design.review import lost_edits
+from tests.support.commands import run
+from tests.support.installations import REPOSITORY
+
+DATA = REPOSITORY / "tests" / "data" / "edits"
+DESIGN = DATA / "scripts" / "design.yaml"
+
+
+def scripts(pattern):
+    return pytest.mark.parametrize("script", sorted(DATA.glob(pattern)), ids=lambda path: path.stem)
+
+
+@scripts("scripts/lose-*")
+def test_a_losing_script_fails_or_is_not_known(script):
+    assert run("review", DESIGN, script).returncode in {1, 3}
+
+
+@scripts("scripts/[on]*")
+def test_a_correct_script_passes(script):
+    assert run("review", DESIGN, script).returncode == 0
+
+
+@scripts("guards/*.ps1")
+def test_a_guarded_script_passes(script):
+    assert run("review", DATA / "guards" / "base.yaml", script).returncode == 0
+
+
+COMMANDS = {
+    "stop": ["Stop-ClusterResource Payroll", "Stop-ClusterGroup PayrollRole", "Stop-Role"],
+    "start": ["Start-ClusterResource $name", "cluster.exe res Payroll /online", "Start-Role"],
+    "edit": ["Set-ItemProperty $key -Name Port -Value 1", "Set-Port"],
+    "nothing": [
+        "Stop-ClusterResource Billing",
+        "Start-ClusterResource 'Payroll Disk'",
+        "Stop-ClusterResource Payroll -WhatIf",
+        "Start-ClusterResource Payroll -WhatIf",
+        "Set-ItemProperty $key -Name Port -Value 1 -WhatIf",
+        r"Set-ItemProperty HKLM:\Software\Other -Name Port -Value 1",
+    ],
+}
+OPENING = r"""
+param([switch]$First, [switch]$Second)
+$name = 'Payroll'
+$key = 'HKLM:\Software\Acme\Payroll\Network'
+function Stop-Role { Stop-ClusterResource -Name $name }
+function Set-Port { Set-ItemProperty -Path $key -Name Port -Value 2 }
+function Start-Role { Start-ClusterGroup PayrollRole }
+"""
+
+
+def random_script(rng):
+    """Return the text of a script, and the actions of each of its runs."""
+
+    def block():
+        actions = rng.choices([*COMMANDS], k=rng.randint(1, 3))
+        return "\n".join(rng.choice(COMMANDS[action]) for action in actions), actions
+
+    text = [OPENING]
+    parts = []
+    for switch in rng.sample(["First", "Second", "", "", ""], rng.randint(1, 3)):
+        one, actions = block()
+        if switch:
+            other, other_actions = block()
+            text.append(f"if (${switch}) {{\n{one}\n}} else {{\n{other}\n}}")
+            parts.append([actions, other_actions])
+        else:
+            text.append(one)
+            parts.append([actions])
+    runs = [[action for actions in choice for action in actions] for choice in product(*parts)]
+    return "\n".join(text), runs
+
+
+def loses(actions):
+    is_stopped = False
+    for action in actions:
+        if action == "edit" and is_stopped:
+            return True
+        is_stopped = {"stop": True, "start": False}.get(action, is_stopped)
+    return False
+
+
+def disagreements(folder, count):
+    """Compare the review with a list of all runs. If only some runs lose, it may pass or fail."""
+    script = folder / "change.ps1"
+    for seed in range(count):
+        text, runs = random_script(random.Random(seed))  # noqa: S311 - test data
+        script.write_text(text, "utf-8")
+        results = {loses(actions) for actions in runs}
+        if review([DESIGN, script]).status not in set(map(int, results)):
+            yield text
+
+
+def test_generated_scripts_agree_with_a_list_of_their_runs(tmp_path):
+    assert [*disagreements(tmp_path, 100)] == []
+
+
+def test_the_comparison_notices_a_review_that_stops_after_a_branch(tmp_path, monkeypatch):
+    monkeypatch.setattr(lost_edits, "reduce", lambda *_: None)
+
+    assert any(disagreements(tmp_path, 100))
