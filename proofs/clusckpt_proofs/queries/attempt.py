@@ -39,7 +39,7 @@ from clusckpt_spec.system.symbols import Scope
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term, mentioned
 
-_NEVER_MET: Final = "its premise is never met, so it holds vacuously"
+NEVER_MET: Final = "its premise is never met, so it holds vacuously"
 
 MAX_REPLAYS: Final = 20
 
@@ -123,7 +123,6 @@ class Attempt:
     subject = "No cluster of any size"
     extent = "It holds for any number of nodes, resources and keys."
     advice = " To search another size, use --scope."
-    needs_premise = True
 
     def __init__(self, task: Task) -> None:
         """Prepare the proof. The solver is not called until `result` is."""
@@ -236,14 +235,7 @@ class Attempt:
     def _proved(self) -> QueryResult:
         if self._query.asks_reachable:
             return self._result(QueryVerdict.UNREACHABLE, f"{self.subject} reaches such a state.")
-        warnings = (*self._vacuity(),)
-        if _NEVER_MET in warnings and self.needs_premise:
-            reason = (
-                "Its premise is never met in any cluster, so the claim says nothing. Check it for "
-                "conditions that contradict each other, such as And in place of Or."
-            )
-            return self._result(QueryVerdict.UNKNOWN, reason)
-        return self._result(QueryVerdict.PROVED, self.extent, warnings=warnings)
+        return self._result(QueryVerdict.PROVED, self.extent, warnings=(*self._vacuity(),))
 
     def _vacuity(self) -> Iterable[str]:
         never = premise_never_met(self.task.formula)
@@ -254,7 +246,7 @@ class Attempt:
         if not self._induction.assuming(
             self._for_proof(never, self._query), proved, is_step=is_step
         ):
-            return (_NEVER_MET,)
+            return (NEVER_MET,)
         if next(self._runs_violating(never, 1), None):
             return ()
         searched = "; ".join(map(str, self._searched())) or "none"

@@ -168,7 +168,6 @@ class DesignAttempt(Attempt):
     subject = "No run of this design"
     extent = "It holds in every run of this design, with any registry contents."
     advice = ""
-    needs_premise = False  # It is usual that one design never meets a premise.
     _places: list[_PartPlace]
 
     def __init__(

@@ -24,9 +24,14 @@ class Effort:
 
     def __init__(self, timeout: float | None) -> None:
         """Start the clock."""
+        self._timeout = timeout
         self._counts_work = timeout is None
         self._worked = 0.0
         self.deadline = self.now() + (DEFAULT_SECONDS if timeout is None else timeout)
+
+    def renewed(self) -> "Effort":
+        """Return a new clock with the same limit, for a further question about one query."""
+        return Effort(self._timeout)
 
     def now(self) -> float:
         """Return the time in seconds."""

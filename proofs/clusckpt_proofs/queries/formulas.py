@@ -71,9 +71,25 @@ def premise_never_met(formula: Term) -> Term | None:
     return None
 
 
+def with_premises_met(term: Term) -> Term:
+    """Turn each implication that a false premise would satisfy into a conjunction."""
+    if z3.is_quantifier(term) and term.is_exists():
+        bound, body = opened(term)
+        met = with_premises_met(body)
+        return term if met.eq(body) else z3.Exists(bound, met)
+    if z3.is_implies(term):
+        return z3.And(term.arg(0), with_premises_met(term.arg(1)))
+    if (z3.is_or(term) or z3.is_and(term)) and term.children():
+        return term.decl()(*map(with_premises_met, term.children()))
+    return term
+
+
 def opened(quantifier: Term) -> tuple[list[Term], Term]:
     """Return new constants for the variables of a quantifier, and its body with them."""
-    fresh = [z3.FreshConst(quantifier.var_sort(index)) for index in range(quantifier.num_vars())]
+    fresh = [
+        z3.FreshConst(quantifier.var_sort(index), quantifier.var_name(index))
+        for index in range(quantifier.num_vars())
+    ]
     return fresh, z3.substitute_vars(quantifier.body(), *reversed(fresh))
 
 

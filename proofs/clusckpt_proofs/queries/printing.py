@@ -6,6 +6,7 @@ from typing import Final
 import z3
 
 from clusckpt_proofs.queries.building import NEXT, SYMBOLS
+from clusckpt_proofs.queries.names import names_in
 from clusckpt_spec.prose.formula import (
     AND,
     AT_LEAST,
@@ -64,6 +65,12 @@ def _question(denial: Term) -> Term:
     return z3.Exists(bound, z3.substitute_vars(denial.body().arg(0), *reversed(bound)))
 
 
+def _without_mark(constant: Term) -> Term:
+    """Return a variable that is free in a part of a formula under its user's name."""
+    name, mark, _ = constant.decl().name().partition("!")
+    return z3.Const(name, constant.sort()) if mark and not names_in(constant) else constant
+
+
 class _Renamer:
     """Gives symbols their primes and variables distinct plain names, and shortens the formula."""
 
@@ -95,7 +102,7 @@ class _Renamer:
         if name.endswith(NEXT):
             sorts = [part.sort() for part in (*parts, term)]
             return z3.Function(name.removesuffix(NEXT) + PRIME, *sorts)(*parts)
-        return term.decl()(*parts) if parts else term
+        return term.decl()(*parts) if parts else _without_mark(term)
 
     def _quantified(self, term: Term, scope: tuple[Term, ...]) -> Term:
         if term.is_lambda():

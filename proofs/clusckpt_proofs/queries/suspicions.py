@@ -1,13 +1,17 @@
-"""Signs that a formula is not the one which its author meant. Valid code can have them too."""
+"""Signs that a formula is not the one which its author meant. A few valid ones have them too."""
 
 import re
-from collections.abc import Callable, Iterator
+from collections import Counter
+from collections.abc import Callable, Container, Iterator
 from contextlib import suppress
+from itertools import chain
 from typing import Final
 
 import z3
 
-from clusckpt_proofs.queries.building import Evaluation, constants
+from clusckpt_proofs.queries.building import Evaluation, equivalent
+from clusckpt_proofs.queries.formulas import opened
+from clusckpt_proofs.queries.printing import formula_text, printable
 from clusckpt_spec.signatures import signature
 from clusckpt_spec.system.terms import Term, memoized
 
@@ -18,52 +22,85 @@ _TIMES: Final = {
 }
 """The words in the name of a state that suggest an earlier or a later one."""
 
+_ADVICE: Final = {
+    True: "Check it for Or in place of And, Implies in place of And, or the same state or "
+    "variable on both sides.",
+    False: "Check it for And in place of Or, or the same state or variable on both sides.",
+}
 
-def evident_mistake(formula: Term, evaluation: Evaluation, *, asks_reachable: bool) -> str:
+
+def evident_mistake(evaluation: Evaluation) -> str:
     """Return why the truth of a formula says nothing about what its author meant, or ""."""
-    if asks_reachable and _is_implication(evaluation.term):
-        return (
-            "An implication is true wherever its premise is false. To reach both parts, use And. "
-            "If either is enough, use Or and Not."
-        )
-    if evaluation.dropped and (values := constants(formula)):
-        return (
-            f"The formula has the constant {' and '.join(sorted(values))} in place of "
-            f"{', '.join(evaluation.dropped)}. A Python test, such as `is not None`, cannot see a "
-            "term's value. Use the term itself, or compare it with ==."
-        )
-    return ""
+    swapped = _swapped_states(evaluation.function) if evaluation.arguments.states[1:] else ()
+    return next(chain(_unused_terms(evaluation), _fixed_parts(evaluation), swapped), "")
 
 
-def formula_warnings(formula: Term, evaluation: Evaluation) -> Iterator[str]:
-    """Yield a warning for each sign."""
-    if len(evaluation.arguments.states) > 1:
-        yield from _swapped_states(evaluation.function)
-    for name in sorted(_rebound(formula, frozenset())):
-        yield (
-            f"a quantifier binds {name} again, so it may capture the outer {name}; "
-            "use for_all or there_exists, which make new variables"
-        )
-    if _compares_with_itself(formula):
-        yield "the formula compares a term with itself"
-    if evaluation.unused:
-        yield f"the function uses {', '.join(evaluation.unused)}, but the formula does not"
-    if tested := evaluation.tested_in_python([*evaluation.calls, *evaluation.arguments.variables]):
-        yield (
-            f"the formula may depend on a Python test of {tested}, such as is, in or a dictionary "
-            "lookup, which cannot see a term's value"
-        )
-    if values := constants(formula):
-        yield (
-            f"the formula has the constant {' and '.join(sorted(values))}; check that Python did "
-            "not compute it from a term, as with is or in, or from a list that is empty by mistake"
-        )
+def _unused_terms(evaluation: Evaluation) -> Iterator[str]:
+    """Count the terms, because a dropped `s.status(r) == ONLINE` may share a part with others."""
+    for call in filter(None, (evaluation, evaluation.first)):
+        applications = call.used.applications
+        unused = Counter(_shape(term, ()) for term in applications) - _shapes(call.term, ())
+        for term in applications:
+            if _shape(term, ()) in unused:
+                yield (
+                    f"The function builds a term with {_text(term)} that its formula lacks. Use "
+                    "that term, or remove it. A Python test, such as `is` or `in`, cannot see the "
+                    "value of a term: compare it with ==."
+                )
 
 
-def _is_implication(term: Term) -> bool:
-    if z3.is_or(term) or z3.is_and(term) or (z3.is_quantifier(term) and term.is_exists()):
-        return any(map(_is_implication, term.children()))
-    return bool(z3.is_implies(term))
+@memoized
+def _shape(term: Term, scope: tuple[str, ...]) -> int:
+    """Return a hash of a term that is the same before and after its variables are bound."""
+    if z3.is_var(term):
+        return hash((scope[-1 - z3.get_var_index(term)],))
+    inner = _scope_within(term, scope)
+    name = "" if z3.is_quantifier(term) else term.decl().name().partition("!")[0]
+    return hash((name, *(_shape(part, inner) for part in term.children())))
+
+
+@memoized
+def _shapes(term: Term, scope: tuple[str, ...]) -> Counter[int]:
+    """Count the subterms of each shape."""
+    counts = Counter([_shape(term, scope)])
+    for part in term.children():
+        counts.update(_shapes(part, _scope_within(term, scope)))
+    return counts
+
+
+def _scope_within(term: Term, scope: tuple[str, ...]) -> tuple[str, ...]:
+    count = term.num_vars() if z3.is_quantifier(term) else 0
+    return *scope, *(term.var_name(index).partition("!")[0] for index in range(count))
+
+
+def _fixed_parts(evaluation: Evaluation) -> Iterator[str]:
+    predicates = {_shape(term, ()) for term in evaluation.used.predicates}
+    for part in _parts(evaluation.term, predicates, {}):
+        # A written constant, as in If(a, b, True), is deliberate. So it stands for any formula.
+        general = z3.substitute(part, *((z3.BoolVal(val), z3.FreshBool()) for val in _ADVICE))
+        for value, advice in _ADVICE.items():
+            if equivalent(general, z3.BoolVal(value)):
+                yield (
+                    f"The part {_text(part)} is {str(value).lower()} by logic alone, whatever the "
+                    f"cluster does. {advice} If the part is intended, remove it or write {value}."
+                )
+
+
+def _parts(term: Term, predicates: Container[int], seen: dict[int, Term]) -> Iterator[Term]:
+    """Yield the compound formulas that the user has written, each after its own parts."""
+    if term.get_id() in seen:
+        return
+    seen[term.get_id()] = term  # An ID is unique only while its term exists.
+    if _shape(term, ()) not in predicates:
+        for part in [opened(term)[1]] if z3.is_quantifier(term) else term.children():
+            yield from _parts(part, predicates, seen)
+    is_atom = z3.is_true(term) or z3.is_false(term) or z3.is_app_of(term, z3.Z3_OP_UNINTERPRETED)
+    if z3.is_bool(term) and not is_atom:
+        yield term
+
+
+def _text(term: Term) -> str:
+    return "`" + printable(" ".join(formula_text(term).split())) + "`"
 
 
 def _swapped_states(function: Callable[..., Term]) -> Iterator[str]:
@@ -71,8 +108,8 @@ def _swapped_states(function: Callable[..., Term]) -> Iterator[str]:
         first, second, *_ = signature(function).parameters
         if _time(first) > _time(second):
             yield (
-                f"the parameters are ({first}, {second}), so {first} is the state before the step "
-                f"and {second} is the state after it; swap them if you meant the opposite"
+                f"The parameters are ({first}, {second}), so {first} is the state before the step "
+                f"and {second} is the state after it. Swap them, or name them (s, t)."
             )
 
 
@@ -85,24 +122,3 @@ def _time(name: str) -> tuple[int, list[int]]:
     words = re.findall("[A-Z]?[a-z]+|[A-Z]+", name)
     numbers = [int(number) for number in re.findall("[0-9]+", name)]
     return sum(_TIMES.get(word.lower(), 0) for word in words), numbers
-
-
-@memoized
-def _rebound(formula: Term, outer: frozenset[tuple[str, str]]) -> frozenset[str]:
-    """Return the variables that a quantifier binds inside another that binds the same one."""
-    own = frozenset(
-        (formula.var_name(index), formula.var_sort(index).name())
-        for index in range(formula.num_vars() if z3.is_quantifier(formula) else 0)
-    )
-    again = frozenset(name.partition("!")[0] for name, _ in own & outer)
-    return again.union(*(_rebound(part, outer | own) for part in formula.children()))
-
-
-@memoized
-def _compares_with_itself(formula: Term) -> bool:
-    parts = formula.children()
-    is_comparison = z3.is_eq(formula) or z3.is_distinct(formula)
-    # A loop over pairs of variables or statuses validly compares each with itself.
-    if is_comparison and len(parts) > 1 and parts[0].eq(parts[1]) and parts[0].children():
-        return True
-    return any(map(_compares_with_itself, parts))

@@ -1,0 +1,39 @@
+"""Suggest what to write for an unknown symbol.
+
+The most similar name is often the opposite one: `online` for `offline`, or `inconsistent` for
+`consistent`. So the opposites are candidates too, each with its own advice.
+"""
+
+from collections.abc import Collection
+from typing import Final
+
+from clusckpt.messages import closest, quoted
+
+_STATUSES: Final = {
+    "offline": "OFFLINE",
+    "stopped": "OFFLINE",
+    "offline_pending": "OFFLINE_PENDING",
+    "online_pending": "ONLINE_PENDING",
+    "starting": "ONLINE_PENDING",
+    "failed": "FAILED",
+    "deleted": "DELETED",
+}
+_NEGATIONS: Final = ("not_", "no_", "non", "un", "in", "im", "dis")
+
+
+def hint_for(name: str, known: Collection[str], prefix: str = "") -> str:
+    """Return advice for an unknown name, or "". A known name is suggested with `prefix`.
+
+    >>> hint_for("offline", ["online"]), hint_for("consistent", ["inconsistent"])
+    ('write s.status(r) == OFFLINE', 'write Not(s.inconsistent(...))')
+    """
+    hints: dict[str, str] = {}
+    for symbol in known:
+        opposites = [negation + symbol for negation in _NEGATIONS]
+        opposites += [symbol.replace("inconsistent", "consistent")]
+        opposites += ["down"] if symbol == "up" else []
+        hints |= dict.fromkeys(opposites, f"write Not(s.{symbol}(...))")
+        hints[symbol.replace("online", "offline")] = ""
+    hints |= {word: f"write s.status(r) == {status}" for word, status in _STATUSES.items()}
+    hints |= {symbol: f"did you mean {quoted(prefix + symbol)}?" for symbol in known}
+    return hints.get(closest(name.removeprefix("is_"), hints) or "", "")
