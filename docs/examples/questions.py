@@ -2,7 +2,14 @@
 
 from z3 import And, Implies, Not
 
-from clusckpt_proofs.queries import DELETED, ONLINE, invariant, reachable, step_property
+from clusckpt_proofs.queries import (
+    DELETED,
+    ONLINE,
+    invariant,
+    reachable,
+    step_property,
+    there_exists,
+)
 
 
 @invariant(r="resource", p="key")
@@ -24,10 +31,11 @@ def no_change_waits_for_capture(s, r, p):
     return Not(s.dirty(r, p))
 
 
-@invariant(r="resource", p="key", k="key")
-def copy_stays_inside_its_root(s, r, p, k):
-    """Can a key outside the root reach the quorum? Not inductive without a lemma."""
-    return Implies(s.copy(r, p, k) != s.absent(), s.under(p, k))
+@invariant(r="resource", other="resource", p="key", k="key")
+def copy_origin_shares_node(s, r, other, p, k):
+    """Can data reach a copy from a resource with no common node? Not inductive without a lemma."""
+    meet = there_exists(lambda n: And(s.possible(r, n), s.possible(other, n)), n="node")
+    return Implies(And(s.copy_origin(r, p, k, other), other != r), meet)
 
 
 @reachable(r="resource", other="resource", p="key")

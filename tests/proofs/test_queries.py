@@ -48,7 +48,7 @@ def test_example_queries_have_the_expected_verdicts(name, reading, verdict, step
 
 def test_documented_lemma_makes_the_query_provable():
     """The counterexample to induction names the symbol that needs it."""
-    query, names = QUESTIONS["copy_stays_inside_its_root"], {}
+    query, names = QUESTIONS["copy_origin_shares_node"], {}
     exec(  # noqa: S102
         re.findall(
             r"## Adding a lemma.*?```python\n(.*?)```",
@@ -59,10 +59,9 @@ def test_documented_lemma_makes_the_query_provable():
     )
     alone = check_invariant(query, bounds=SHORT)
 
-    assert (alone.verdict, alone.status, alone.steps) == ("not inductive", 3, ("restore_database",))
-    assert "backup_copy(" in str(alone)
-    assert "registry(" not in str(alone)
-    assert check_invariant(query, lemmas=[names["others_stay_inside"]]).verdict == "proved"
+    assert (alone.verdict, alone.status) == ("not inductive", 3)
+    assert re.search(r"(snapshot|backup_copy)_origin\(", str(alone))
+    assert check_invariant(query, lemmas=[names["others_share_a_node"]]).verdict == "proved"
 
 
 def test_a_false_lemma_proves_nothing():
@@ -85,7 +84,7 @@ def test_impossible_premise_leaves_a_query_unknown():
     result = check_invariant(vacuous)
 
     assert result.verdict == "unknown"
-    assert "never met" in result.summary
+    assert "meets its premise" in result.summary
     assert check_invariant(reachable(premise, r="resource", p="key")).verdict == "unreachable"
 
 

@@ -1,4 +1,4 @@
-"""A formula that Python partly evaluates gets an error or a warning, and no query is dropped."""
+"""A formula that Python partly evaluates gets an error or is unknown, and no query is dropped."""
 
 import json
 import runpy
@@ -32,8 +32,8 @@ def up(s, r, n=None): return s.up(s.owner(r) if n is None else n)
 def mine(s, t, r, n):
     helpers = online, up
 """
-QUERY_LINE, BODY_LINE = 6, 9
-TEST, CONSTANT = "a Python test", "has the constant"
+BODY_LINE = 9
+UNUSED = "that its formula lacks"
 
 
 def write(folder, text):
@@ -59,39 +59,23 @@ def formula_of(request, tmp_path):
 @pytest.mark.parametrize(
     ("body", "message"),
     [
-        ("return And(s.status(r) in {ONLINE, FAILED})", TEST),
-        ("return And(s.status(r) not in frozenset([ONLINE]))", TEST),
-        ("return And(ONLINE in {s.status(r)})", TEST),
-        ("return And({ONLINE: True}.get(s.status(r), False))", TEST),
-        ("d = {s.status(r): 1}; return And(ONLINE in d)", TEST),
-        ("import operator; return And(operator.is_(s.status(r), ONLINE))", TEST),
         ("return And(s.status(r) in [ONLINE])", "use z3's And"),
         ("return And(s.status(r) in ['Online'])", "compare terms of one sort"),
-        ("return And(s.status(r) is ONLINE)", TEST),
-        ("return And(s.status(r) is not t.status(r))", TEST),
-        ("return And(s.owner(r) is n)", TEST),
-        ("return Or([s.status(r) is x for x in (ONLINE, FAILED)])", TEST),
-        ("return And((lambda x: x is ONLINE)(s.status(r)))", TEST),
         ("return And(s.backed_up == True)", "not called"),
         ("return And(s.up != t.up)", "not called"),
         ("return And(not s.backed_up)", "not called"),
         ("return BoolVal(s.backed_up)", "not called"),
         ("return And(s.reading == 'mscs-page')", "s.reading.name"),
-        ("return And(s.status(r).decl().name() == 'online')", TEST),
         ("return And(s == t)", "whole state"),
         ("return s.status(r) == 'Online'", "compare terms of one sort"),
         ("return And(any(s.status(r) == x for x in (ONLINE, FAILED)))", "any or all"),
         ("return And(all([s.up(n), t.up(n)]))", "any or all"),
         ("return And(s.owner(r) == t.owner(r) == n)", "use z3's And"),
         ("return And((s.owner(r), r) == (n, r))", "use z3's And"),
-        ("return And(s.status(r).eq(ONLINE))", TEST),
-        ("return And(is_true(s.up(n)))", TEST),
         ("return BoolVal(s.status(r) == ONLINE)", "any or all"),
-        ("return And(str(s.status(r)) == 'online')", TEST),
         ("return Implies(s.up(n), t.up(n), online(s, r))", "too many arguments"),
         ("return Implies(s.up(n), t.up(n), [online(s, r)])", "too many arguments"),
         ("return Not(s.up(n), t.up(n))", "too many arguments"),
-        ("return Implies(len({n, s.owner(r)}) == 1, Not(s.up(n)))", TEST),
         ("return for_all(lambda m: s.up(m))", "has no variable"),
         ("return for_all(lambda m: s.up(m), m='nod')", "unknown sort"),
         ("return there_exists(lambda m: m is None, m='node')", "returned False"),
@@ -102,50 +86,58 @@ def formula_of(request, tmp_path):
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
 def test_python_evaluation_is_rejected(formula_of, body, message):
     """The error has the file and line, for the command and for the library call."""
-    line = QUERY_LINE if message == TEST else BODY_LINE
-
-    with pytest.raises(UnusableInput, match=f"mine.py:{line}: .*{message}"):
+    with pytest.raises(UnusableInput, match=f"mine.py:{BODY_LINE}: .*{message}"):
         formula_of(body)
 
 
-def warnings_of(folder, text):
-    """Return the warnings about the first query of a file, which need not be decided."""
-    return " ".join(check_invariant(load_queries(write(folder, text))[0], timeout=0).warnings)
+def mistake_in(folder, text):
+    """Return the summary of the first query of a file, which need not be decided."""
+    result = check_invariant(load_queries(write(folder, text))[0], timeout=0)
+
+    assert result.verdict == "unknown"
+    return result.summary
 
 
 @pytest.mark.parametrize(
-    ("body", "message"),
+    "body",
     [
-        ("return s.up(n) if s.status(r) is ONLINE else t.up(n)", TEST),
-        ("return s.up(n) if s.owner(r) is n else t.up(n)", TEST),
-        ("return s.up(n) if s.owner(r) in {n} else t.up(n)", TEST),
-        ("return t.up(n) if t.owner(r) is s.owner(r) else s.up(n)", TEST),
-        ("return And(s.status(r) != FAILED, s.status(r) is ONLINE)", TEST),
-        ("return And(not online)", CONSTANT),
-        ("return And(s.up(n) is True)", CONSTANT),
-        ("return And(s.owner(r) is None)", CONSTANT),
-        ("return And(s.backed_up is True)", CONSTANT),
-        ("return And(online == True)", CONSTANT),
-        ("return And(s.owner(r) != None)", CONSTANT),
-        ("return And(s.sorts.node == n)", CONSTANT),
-        ("d = s.owner(r); return Implies(s.up(n), d is not None)", CONSTANT),
-        ("known = s.owner(r) is not None; return Implies(s.up(n), known)", CONSTANT),
-        ("has = lambda d: d is not None; return Implies(s.up(n), has(s.owner(r)))", CONSTANT),
-        ("return Implies(s.up(n), all(x is not None for x in [s.owner(r)]))", CONSTANT),
-        ("return Implies(s.up(n), isinstance(s.owner(r), ExprRef))", CONSTANT),
-        ("return Implies(n is not None, s.owner(r) is not None)", CONSTANT),
-        ("return Implies(s.up(n), True if s.owner(r) is not None else False)", CONSTANT),
-        ("f = lambda d: False if d is None else True; return Implies(s.up(n), f(n))", CONSTANT),
-        ("name = str(n); first = name == 'N1'; return Implies(first, s.up(n))", CONSTANT),
-        ("name = str(n); return Implies(name == 'N1', s.up(n))", CONSTANT),
-        ("return And([x for x in [s.up(n)] if isinstance(x, bool)])", CONSTANT),
-        ("return for_all(lambda m: Implies(s.up(m), m is not None), m='node')", CONSTANT),
-        ("return BoolVal(online)", CONSTANT),
+        "return And(s.status(r) in {ONLINE, FAILED})",
+        "return And(s.status(r) not in frozenset([ONLINE]))",
+        "return And(ONLINE in {s.status(r)})",
+        "return And({ONLINE: True}.get(s.status(r), False))",
+        "d = {s.status(r): 1}; return And(ONLINE in d)",
+        "import operator; return And(operator.is_(s.status(r), ONLINE))",
+        "return And(s.status(r) is ONLINE)",
+        "return And(s.status(r) is not t.status(r))",
+        "return And(s.owner(r) is n)",
+        "return Or([s.status(r) is x for x in (ONLINE, FAILED)])",
+        "return And((lambda x: x is ONLINE)(s.status(r)))",
+        "return And(s.status(r).decl().name() == 'online')",
+        "return And(s.status(r).eq(ONLINE))",
+        "return And(is_true(s.up(n)))",
+        "return And(str(s.status(r)) == 'online')",
+        "return Implies(len({n, s.owner(r)}) == 1, Not(s.up(n)))",
+        "return s.up(n) if s.status(r) is ONLINE else t.up(n)",
+        "return s.up(n) if s.owner(r) is n else t.up(n)",
+        "return s.up(n) if s.owner(r) in {n} else t.up(n)",
+        "return t.up(n) if t.owner(r) is s.owner(r) else s.up(n)",
+        "return And(s.status(r) != FAILED, s.status(r) is ONLINE)",
+        "return And(s.up(n) is True)",
+        "return And(s.owner(r) is None)",
+        "return And(s.owner(r) != None)",
+        "d = s.owner(r); return Implies(s.up(n), d is not None)",
+        "known = s.owner(r) is not None; return Implies(s.up(n), known)",
+        "has = lambda d: d is not None; return Implies(s.up(n), has(s.owner(r)))",
+        "return Implies(s.up(n), all(x is not None for x in [s.owner(r)]))",
+        "return Implies(s.up(n), isinstance(s.owner(r), ExprRef))",
+        "return Implies(n is not None, s.owner(r) is not None)",
+        "return Implies(s.up(n), True if s.owner(r) is not None else False)",
+        "return And([x for x in [s.up(n)] if isinstance(x, bool)])",
     ],
 )
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
-def test_python_evaluation_that_could_be_meant_gets_a_warning(tmp_path, body, message):
-    assert message in warnings_of(tmp_path, f"{HELPERS}    {body}\n")
+def test_a_python_test_of_a_term_makes_a_query_unknown(tmp_path, body):
+    assert UNUSED in mistake_in(tmp_path, f"{HELPERS}    {body}\n")
 
 
 @pytest.mark.parametrize(
@@ -221,8 +213,7 @@ def test_a_function_without_source_code_is_checked_like_any_other():
     )
 
     assert check_invariant(invariant(right, r="resource")).verdict == "proved"
-    with pytest.raises(UnusableInput, match=TEST):
-        check_invariant(invariant(wrong, r="resource"))
+    assert UNUSED in check_invariant(invariant(wrong, r="resource")).summary
 
 
 @pytest.mark.parametrize(
@@ -238,7 +229,7 @@ def test_a_function_without_source_code_is_checked_like_any_other():
         "assert is_expr(n); start = True; return Implies(online(s, r), And(start, up(s, r)))",
         "xs = [n, n]; return Or(len(xs) == 2, s.up(n))",
         "import functools as f; g = f.cache(up); g(s, r); return Or(True, g(s, r))",
-        "return And([s.up(n) for _ in range(0)])",
+        "return Implies(online(s, r), And(And([]), up(s, r)))",
         "return Or(s.reading.name != 'other', s.up(n))",
     ],
 )
@@ -254,19 +245,15 @@ def test_a_constant_premise_that_is_false_leaves_a_query_unknown(tmp_path, premi
     (query,) = load_queries(write(tmp_path, f"{HELPERS}    return Implies({premise}, s.up(n))\n"))
     result = check_invariant(query)
 
-    assert (result.verdict, "never met" in result.summary) == ("unknown", True)
+    assert (result.verdict, "meets its premise" in result.summary) == ("unknown", True)
 
 
-def test_python_booleans_in_formulas_are_rejected():
-    """Each of the three queries is rejected at its line."""
-    path = DATA / "python_booleans.py"
-    done = run("prove", "--invariant", path)
+def test_python_booleans_in_formulas_decide_nothing():
+    *tested, uncalled = load_queries(DATA / "python_booleans.py")
 
-    assert (done.returncode, done.stdout) == (2, "")
-    assert "python_booleans.py:5: " in done.stderr
-    for query, line in zip(load_queries(path), (5, 9, 15), strict=True):
-        with pytest.raises(UnusableInput, match=f"python_booleans.py:{line}: "):
-            check_invariant(query)
+    assert [UNUSED in check_invariant(query).summary for query in tested] == [True, True]
+    with pytest.raises(UnusableInput, match=r"python_booleans.py:15: "):
+        check_invariant(uncalled)
 
 
 def test_no_query_is_silently_dropped(tmp_path):
@@ -327,32 +314,32 @@ def test_a_formula_that_changes_after_its_definition_is_rejected(tmp_path, text)
         check_invariant(query)
 
 
-def test_an_iterator_that_was_exhausted_earlier_gets_a_warning(tmp_path):
+def test_an_iterator_that_was_exhausted_earlier_makes_a_query_unknown(tmp_path):
     """The function builds the same formula each time, but from nothing."""
     text = "xs = iter([False])\nlist(xs)\ninvariant(lambda s: And([x for x in xs]))"
 
-    assert CONSTANT in warnings_of(tmp_path, text)
+    assert "true by logic alone" in mistake_in(tmp_path, text)
 
 
 def test_a_cache_does_not_hide_a_mistake(tmp_path):
     """Only the first call runs the helper."""
     text = (
         "memo = {}\n@invariant(n='node')\ndef f(s, n):\n"
-        " if 0 not in memo: memo[0] = Implies(s.up(n), n is not None)\n return memo[0]"
+        " if 0 not in memo: memo[0] = Implies(s.up(n), s.up(n) is not None)\n return memo[0]"
     )
 
-    assert CONSTANT in warnings_of(tmp_path, text)
+    assert UNUSED in mistake_in(tmp_path, text)
 
 
 @pytest.mark.parametrize(
     ("earlier", "later"),
     [("s", "t"), ("before", "after"), ("old", "new"), ("s0", "s1"), ("s", "s_next"), ("prev", "s")],
 )
-def test_swapped_states_get_a_warning(tmp_path, earlier, later):
+def test_swapped_states_make_a_query_unknown(tmp_path, earlier, later):
     text = f"step_property(lambda {{}}, {{}}: Implies({earlier}.backed_up(), {later}.backed_up()))"
 
-    assert "swap them" in warnings_of(tmp_path, text.format(later, earlier))
-    assert not warnings_of(tmp_path, text.format(earlier, later))
+    assert "Swap them" in mistake_in(tmp_path, text.format(later, earlier))
+    assert "Swap them" not in mistake_in(tmp_path, text.format(earlier, later))
 
 
 def hosted(status, s, r):

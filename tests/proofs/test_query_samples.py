@@ -5,6 +5,7 @@ The files in `tests/data/queries/unseen` are model-written and model-labelled.
 """
 
 import io
+import re
 import sys
 from functools import reduce
 from pathlib import Path
@@ -27,21 +28,8 @@ from clusckpt_proofs.queries import (
 DATA = Path(__file__).parents[1] / "data/queries"
 VALID = [*sorted(DATA.glob("ok_*.py")), *sorted(DATA.glob("unseen/valid_*.py"))]
 MISTAKES = [*sorted(DATA.glob("slip_*.py")), *sorted(DATA.glob("unseen/mistake_*.py"))]
-WARNED = {
-    "slip_capture": "binds k again",
-    "slip_is_not_none": "has the constant true",
-    "slip_t_first": "the parameters are (t, s)",
-    "mistake_counting_owners": "has the constant true",
-    "mistake_owner_identity": "has the constant true",
-    "mistake_table_lookup": "a Python test of status",
-    "mistake_captured_variable": "binds r again",
-    "mistake_cache_without_state": "compares a term with itself",
-    "mistake_class_attribute": "compares a term with itself",
-    "mistake_same_constant_twice": "compares a term with itself",
-    "mistake_dropped_result": "uses backup_stored, dirty, but",
-    "mistake_spent_generator": "uses backup_stored, dirty, but",
-}
-"""The mistakes whose formula could be meant, so they get a warning instead of an error."""
+STOPPED = {"ok_plain_constant", "valid_memo_dictionary", "valid_set_of_terms"}
+"""The valid files that have a part which logic alone decides, or that build a term twice."""
 
 
 def formula(query):
@@ -54,20 +42,23 @@ def formula(query):
 )
 @pytest.mark.parametrize("path", VALID, ids=lambda path: path.stem)
 def test_valid_python_is_proved(path):
-    """Every query of the file is proved, and no helper is reported as a forgotten query."""
-    assert {check_invariant(query).verdict for query in load_queries(path)} == {"proved"}
+    """No helper is reported as a forgotten query."""
+    expected = "unknown" if path.stem in STOPPED else "proved"
+
+    assert {check_invariant(query).verdict for query in load_queries(path)} == {expected}
 
 
 @pytest.mark.parametrize("path", MISTAKES, ids=lambda path: path.stem)
 def test_a_mistake_is_never_a_silent_proof(path):
-    """It is rejected at a line of its file, or gets a warning."""
+    """It is rejected at a line of its file, or is unknown."""
     query, *_ = load_queries(path)
 
-    if path.stem in WARNED:
-        assert WARNED[path.stem] in " ".join(check_invariant(query, timeout=0).warnings)
-    else:
-        with pytest.raises(UnusableInput, match=rf"{path.name}:\d+: "):
-            check_invariant(query)
+    try:
+        outcome = check_invariant(query).summary
+    except UnusableInput as error:
+        outcome = str(error)
+
+    assert re.search(rf"{path.name}:\d+: |by logic alone|its formula lacks|Swap them", outcome)
 
 
 def test_quantifier_helpers_do_not_capture():

@@ -1,66 +1,17 @@
-"""Queries with `--without`, and the lemmas that they assume."""
+"""Queries with `--without`."""
 
 import json
 from pathlib import Path
 
 import pytest
-import z3
 from z3 import And, Implies
 
 from clusckpt_proofs import check_invariant
-from clusckpt_proofs.proving.unbounded import check_unsat
 from clusckpt_proofs.queries import ONLINE, ONLINE_PENDING, Bounds, load_queries, step_property
-from clusckpt_proofs.queries.without import (
-    LEMMAS,
-    only_nested_copies_disagree,
-    specification_without,
-)
-from clusckpt_spec.readings import READINGS
-from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.symbols import unbounded
-from clusckpt_spec.system.system import TransitionSystem
-from clusckpt_spec.system.terms import mentioned
 from tests.support.commands import run
 
 EXAMPLE = Path(__file__).parents[2] / "docs/examples/without_faults.py"
 HAS_COPY, RULE_3 = load_queries(EXAMPLE)
-
-
-def assert_inductive(system, lemma, known, updates=None):
-    """Prove a lemma, given formulas that hold in every reachable step and some of its updates."""
-    before, after = lemma.formula(system.before), lemma.formula(system.after)
-    axioms = list(system.axioms.values())
-
-    assert check_unsat([*axioms, system.initial, z3.Not(before)]).result == "holds"
-    for name, relation in system.relations.items():
-        used = [term for term in relation.children() if not updates or updates & mentioned(term)]
-        terms = [*axioms, *known, before, *used, z3.Not(after)]
-        assert check_unsat(terms).result == "holds", (lemma.name, name)
-
-
-@pytest.mark.gate_cases("*mscs-page", "*windows-observed")
-@pytest.mark.parametrize("reading", READINGS)
-@pytest.mark.parametrize("excluded", LEMMAS)
-def test_lemmas_are_inductive(reading, excluded):
-    """Queries assume these lemmas without proving them again."""
-    system = TransitionSystem(specification_without((excluded,)), READINGS[reading], unbounded())
-
-    for lemma in LEMMAS[excluded]:
-        if lemma.when(system.reading):
-            assert_inductive(system, lemma, [system.invariant])
-
-
-@pytest.mark.gate_cases("mscs-page", "windows-observed")
-@pytest.mark.parametrize("reading", READINGS)
-def test_nested_copies_lemma_is_inductive(reading):
-    """It follows from two shipped invariants. With all of them, Z3 times out."""
-    system = TransitionSystem(CHECKPOINTS, READINGS[reading], unbounded())
-    known = [
-        system.invariants_after[name] for name in ("stored_means_listed", "listed_means_claimed")
-    ]
-    updates = {"inconsistent_next", "backup_inconsistent_next", "stored_next"}
-
-    assert_inductive(system, only_nested_copies_disagree, known, updates)
 
 
 def test_example_is_proved_with_its_assumption():

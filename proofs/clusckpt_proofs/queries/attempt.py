@@ -11,6 +11,7 @@ from itertools import islice
 from typing import Final
 
 import z3
+from msgspec import structs
 
 from clusckpt_proofs.proving.stratification import sort_cycle
 from clusckpt_proofs.queries.bounded import Bounds, Constraints, FiniteRun, Search, encoding_for
@@ -230,6 +231,10 @@ class Attempt:
             "so there is no trace"
         )
         warnings = () if trace else (warning,)
+        if trace:  # It shows a run, and need not test a rule.
+            trace = structs.replace(
+                trace, header=structs.replace(trace.header, allow_untested=True)
+            )
         return self._result(self._verdict_of_run, heading, actions, lines, trace, warnings)
 
     def _proved(self) -> QueryResult:

@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Callable, Container, Iterator
 from contextlib import suppress
 from itertools import chain
-from typing import Final
+from typing import Final, cast
 
 import z3
 
@@ -13,6 +13,7 @@ from clusckpt_proofs.queries.building import Evaluation, equivalent
 from clusckpt_proofs.queries.formulas import opened
 from clusckpt_proofs.queries.printing import formula_text, printable
 from clusckpt_spec.signatures import signature
+from clusckpt_spec.system.state import State
 from clusckpt_spec.system.terms import Term, memoized
 
 _TIMES: Final = {
@@ -75,11 +76,15 @@ def _scope_within(term: Term, scope: tuple[str, ...]) -> tuple[str, ...]:
 
 def _fixed_parts(evaluation: Evaluation) -> Iterator[str]:
     predicates = {_shape(term, ()) for term in evaluation.used.predicates}
+    state = cast("State", evaluation.arguments.states[0])
+    differ = state.absent() != state.empty()  # To a reader, these are constants like the statuses.
     for part in _parts(evaluation.term, predicates, {}):
+        if not part.children() and not part.eq(evaluation.term):
+            continue  # An empty And or Or, such as a list of exceptions, counts by its effect.
         # A written constant, as in If(a, b, True), is deliberate. So it stands for any formula.
         general = z3.substitute(part, *((z3.BoolVal(val), z3.FreshBool()) for val in _ADVICE))
         for value, advice in _ADVICE.items():
-            if equivalent(general, z3.BoolVal(value)):
+            if equivalent(z3.And(differ, general), z3.And(differ, value)):
                 yield (
                     f"The part {_text(part)} is {str(value).lower()} by logic alone, whatever the "
                     f"cluster does. {advice} If the part is intended, remove it or write {value}."

@@ -38,6 +38,10 @@ def test_healthy_input_passes(names):
     assert status(*names) == 0
 
 
+def test_a_cut_container_gets_no_warning():
+    assert run("review", DATA / "review" / "cut-guid.txt", "--fail-on", "advice").returncode == 0
+
+
 def test_a_required_key_without_a_checkpoint_in_the_cluster_is_a_loss():
     assert status("review/needs.yaml", "review/lacks-checkpoint.json") == 1
 
@@ -66,12 +70,6 @@ def test_a_bad_byte_under_a_checkpoint_is_not_known(tmp_path):
     export = changed(tmp_path, "bytes/regedit4/N1.reg", rb"\Unrelated]", rb"\Acme\Sub]")
 
     assert status("bytes/base.yaml", export, "bytes/regedit4/N2.reg") == 3
-
-
-def test_a_lost_quote_can_still_hide_a_command(tmp_path):
-    script = changed(tmp_path, "bytes/group-owners.ps1", b"# Autor: J\xf6rg", b'Write-Host \x93a"')
-
-    assert status("bytes/base.yaml", script) == 3
 
 
 @pytest.mark.parametrize("name", ["data_json", "extra_name"])

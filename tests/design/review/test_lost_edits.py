@@ -28,6 +28,11 @@ def test_a_correct_script_passes(script):
     assert run("review", DESIGN, script).returncode == 0
 
 
+@scripts("scripts/unclear-*")
+def test_a_correct_script_whose_conditions_matter_is_not_known(script):
+    assert run("review", DESIGN, script).returncode == 3
+
+
 @scripts("guards/*.ps1")
 def test_a_guarded_script_passes(script):
     assert run("review", DATA / "guards" / "base.yaml", script).returncode == 0
@@ -88,13 +93,14 @@ def loses(actions):
 
 
 def disagreements(folder, count):
-    """Compare the review with a list of all runs. If only some runs lose, it may pass or fail."""
+    """Compare the review with a list of all runs. If only some runs lose, any result is right."""
     script = folder / "change.ps1"
     for seed in range(count):
         text, runs = random_script(random.Random(seed))  # noqa: S311 - test data
         script.write_text(text, "utf-8")
         results = {loses(actions) for actions in runs}
-        if review([DESIGN, script]).status not in set(map(int, results)):
+        allowed = {0, 1, 3} if len(results) > 1 else set(map(int, results))
+        if review([DESIGN, script]).status not in allowed:
             yield text
 
 

@@ -85,8 +85,9 @@ class Topology:
             return False
         if any("registry_checkpoints" in resource.not_known for resource in design.resources):
             return False
-        roots = (root for r in design.resources for _, root in _possible_roots(r, self.platform))
-        return not any(overlap(root, key_path(self.key)) for root in roots)
+        roots = [root for r in design.resources for _, root in _possible_roots(r, self.platform)]
+        # A design without any checkpoint may be about something else, such as `required_keys`.
+        return bool(roots) and not any(overlap(root, key_path(self.key)) for root in roots)
 
     def roots_of_group(self) -> set[FoldedPath]:
         """Return the roots that the files list for the members."""

@@ -22,13 +22,27 @@ _SET = re.compile(r'\s*+(?:/\w\s++)?"?(\w++)=(.*?)"?\s*+')
 _VARIABLE = re.compile(r"([%!])(\w++)\1|%~?([1-9])|%[%~]*+[\w*]++")
 _WORD = re.compile(r'(?:"[^"]*+"|[^\s"])++')
 _CONDITIONAL = re.compile(r"(?:^|&)[\s@(]*+(?:if|for)\b|\|\||&&", re.IGNORECASE)
+_ONE_BRANCH = re.compile(r"@?if\b(?!.*\belse\b).*[^(]", re.IGNORECASE)
+_OPENS_BLOCK = re.compile(r"@?(?:(?:if|for)\b.*|.*(?:\|\||&&)\s*+)?\(", re.IGNORECASE)
 
 
 def batch_steps(text: str, commands: Commands, changes: Iterable[Change]) -> tuple[ScriptStep, ...]:
     """Return the steps of a batch file, given its changes of checkpoints and resources."""
-    reader = _BatchReader(text.split("\n"), commands, changes)
+    reader = _BatchReader(_joined(text.split("\n")), commands, changes)
     reader.run(0, END, ())
     return reader.steps.finished()
+
+
+def _joined(lines: Iterable[str]) -> list[str]:
+    """Move what follows a caret to the line of its command. The numbers of the lines stay."""
+    joined: list[str] = []
+    parts: list[str] = []
+    for line in lines:
+        parts.append(line.rstrip().removesuffix("^"))
+        if not line.rstrip().endswith("^"):
+            joined += [" ".join(parts), *[""] * (len(parts) - 1)]
+            parts = []
+    return [*joined, " ".join(parts)]
 
 
 class _BatchReader:
@@ -48,7 +62,7 @@ class _BatchReader:
     def run(self, first: int, end: int, arguments: Sequence[str]) -> None:
         """Follow the lines from one on. `exit /b` and `goto :eof` jump to the label `end`."""
         labels: dict[str, int] = {"eof": end}
-        depth = 0
+        blocks: list[tuple[int, int]] = []
         for index in range(first, len(self._lines)):
             self._followed += 1
             if self._followed > _MAX_LINES:
@@ -59,25 +73,55 @@ class _BatchReader:
             if label := _LABEL.match(line):
                 self.steps.control(StepKind.LABEL, self._label(label[1], labels))
                 continue
-            is_optional = depth > 0 or _CONDITIONAL.search(line) is not None
-            self._line(index, labels, arguments, is_optional=is_optional)
-            code = re.sub('"[^"]*+"', "", line)
-            depth = max(0, depth + code.count("(") - code.count(")"))
+            if blocks and line.startswith(")"):
+                self._close(blocks, has_else=line.endswith("("))
+            is_one_branch = _ONE_BRANCH.fullmatch(line) is not None
+            if is_one_branch:
+                self._open(blocks)
+            is_optional = not is_one_branch and _CONDITIONAL.search(line) is not None
+            self._line(index, labels, arguments, is_optional=is_optional, in_block=bool(blocks))
+            if is_one_branch:
+                self._close(blocks, has_else=False)
+            elif _OPENS_BLOCK.fullmatch(line):
+                self._open(blocks)
+        while blocks:
+            self._close(blocks, has_else=False)
+
+    def _open(self, blocks: list[tuple[int, int]]) -> None:
+        """Begin a block. It has a label for skipping it, and one for the end of its `else`."""
+        blocks.append((self.steps.new_label(), self.steps.new_label()))
+        self.steps.control(StepKind.MAY_JUMP, blocks[-1][0])
+
+    def _close(self, blocks: list[tuple[int, int]], *, has_else: bool) -> None:
+        skipped, end = blocks.pop()
+        self.steps.control(StepKind.JUMP, end)
+        self.steps.control(StepKind.LABEL, skipped)
+        if has_else:
+            blocks.append((self.steps.new_label(), end))
+        else:
+            self.steps.control(StepKind.LABEL, end)
 
     def _label(self, name: str, labels: dict[str, int]) -> int:
         return labels.setdefault(name.lower(), self.steps.new_label())
 
     def _line(
-        self, index: int, labels: dict[str, int], arguments: Sequence[str], *, is_optional: bool
+        self,
+        index: int,
+        labels: dict[str, int],
+        arguments: Sequence[str],
+        *,
+        is_optional: bool,
+        in_block: bool,
     ) -> None:
         line = self._lines[index].strip()
         steps = self.steps
         for name, text in self._commands(line):
             steps.line = index + 1
             steps.text = excerpt(line)
+            steps.statement = text
             words = _words(self._expanded(text, arguments))
             if name == "set" and (assigned := _SET.fullmatch(text)):
-                is_known = not is_optional and not text.lstrip().startswith("/")
+                is_known = not (is_optional or in_block or text.lstrip().startswith("/"))
                 value = self._expanded(assigned[2], arguments) if is_known else UNKNOWN
                 self._values[assigned[1].lower()] = value[:_MAX_VALUE]
             elif name in {"goto", "exit"}:

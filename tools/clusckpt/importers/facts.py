@@ -261,6 +261,7 @@ class ScriptStep(NamedTuple):
 
     A step about resources names a `resource`, a `group` or neither. It `is_unclear` if it may
     concern only some of those. An edit `is_unclear` if `key` is only the beginning of its path.
+    An unclear start `undoes_stop` if it names its target as the last unclear stop did.
     """
 
     kind: StepKind
@@ -271,6 +272,7 @@ class ScriptStep(NamedTuple):
     label: int = 0
     line: int | None = None
     text: str = ""
+    undoes_stop: bool = False
 
 
 class Action(Enum):

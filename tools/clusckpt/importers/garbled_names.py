@@ -30,7 +30,8 @@ from clusckpt.messages import cut
 _REASON: Final = f"the line has {LOST_CHARACTER}"
 _NOT_A_COMMAND: Final = f"this reads as a string or a comment, but the file has {LOST_CHARACTER}"
 _COMMAND: Final = re.compile(
-    r"\s*(?:[^#\s].*;\s*)?(?:Add-ClusterCheckpoint|Set-ClusterOwnerNode)\s", re.IGNORECASE
+    r"\s*(?:[^#\s].*;\s*)?(?:Add-ClusterCheckpoint|Set-ClusterOwnerNode(?!.*\s-Group))\s",
+    re.IGNORECASE,
 )
 _COMMENT_OR_LOST_QUOTE: Final = re.compile(
     r"<#(?s:.*?)(?:#>|\Z)|(?<!\S)#.*|\w\ufffd++(?=\w)|(?P<quote>\ufffd)"

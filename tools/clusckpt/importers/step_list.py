@@ -17,7 +17,7 @@ END: Final = 0
 """The label of the end of the script."""
 
 _MACHINE = re.compile(
-    r"(?:(?:[\w.]++\\)?registry::|\\\\[^\\]++\\)?(?:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)",
+    r"(?:(?:[\w.]++\\)?registry::|\\\\[^\\]++\\)?(?:HKLM:\\?|(?:HKLM|HKEY_LOCAL_MACHINE)(?:\\|\Z))",
     re.IGNORECASE,
 )
 _OPEN_REST = re.compile(rf"\\?[^\\]*?[{UNKNOWN}*?].*", re.DOTALL)
@@ -31,6 +31,7 @@ _KINDS: Final = {
     Action.REMOVE_RESOURCE: StepKind.REMOVE,
     Action.REMOVE_GROUP: StepKind.REMOVE,
 }
+_VARIABLE = re.compile(r"[$%!](?!(?:_|null|true|false)\b)\w++")
 _SWITCHES: Final = {
     **dict.fromkeys(("off", "offline"), StepKind.STOP),
     **dict.fromkeys(("on", "online"), StepKind.START),
@@ -43,14 +44,16 @@ def is_registry_path(path: str) -> bool:
 
 
 class StepList:
-    """The steps so far. `line` and `text` are those of the command that is being read."""
+    """The steps so far. `line` and `text` are those of the command within `statement`."""
 
     def __init__(self) -> None:
         """Start with no command."""
         self._steps = [ScriptStep(StepKind.BEGIN)]
         self._labels = count(END + 1)
+        self._unclear_stops: list[tuple[set[str], bool]] = []
         self.line = 0
         self.text = ""
+        self.statement = ""
 
     def finished(self) -> tuple[ScriptStep, ...]:
         """Return the steps, or none if the script writes no key."""
@@ -71,9 +74,19 @@ class StepList:
         """Add a start or a stop. With `is_part`, it is for some unknown members of the group."""
         name = resource or group
         if not name or re.search(f"[{UNKNOWN}*?]", name):
-            self._steps.append(ScriptStep(kind, is_unclear=True))
+            step = ScriptStep(kind, is_unclear=True)
         else:
-            self._steps.append(ScriptStep(kind, resource, group, is_unclear=is_part))
+            step = ScriptStep(kind, resource, group, is_unclear=is_part)
+        variables = {*_VARIABLE.findall(self.statement.lower())} or {""}
+        if step.is_unclear and kind is StepKind.STOP:
+            self._unclear_stops.append((variables, is_part))
+        elif step.is_unclear:
+            # `Start-ClusterGroup $Role` undoes `Stop-ClusterGroup $Role`. A start of `$Disk`, or
+            # of only some members of `$Role`, does not.
+            stops = self._unclear_stops[-1:]
+            undoes = any(variables & own and was_part >= is_part for own, was_part in stops)
+            step = step._replace(undoes_stop=undoes)
+        self._steps.append(step)
 
     def edit(self, path: str, *, recreates: bool = False, may_be_file: bool = False) -> None:
         """Add the edit of a path, if that may be a key of HKEY_LOCAL_MACHINE."""
@@ -112,6 +125,8 @@ class StepList:
         elif name == "reg" and words[1:] and words[0] in {"add", "delete"}:
             has_value = any(word.startswith("/v") for word in words)
             self.edit(arguments[1], recreates=words[0] == "delete" and not has_value)
+        elif name == "reg" and words[2:] and words[0] == "copy":
+            self.edit(arguments[2])
         elif name == "certutil" and _CA_SETTING.search(" ".join(arguments)):
             self.edit(_CA_KEY)
 

@@ -16,6 +16,7 @@ from typing import Final, NamedTuple
 from clusckpt.design.review.inputs.merging import Unreadable
 from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.importers.facts import ScriptStep, StepKind
+from clusckpt.importers.step_list import END
 from clusckpt_model.names import Folded, fold, is_under
 from clusckpt_model.placement import reachable, sets_of_alternatives
 from clusckpt_spec.formats.cluster import Cluster, Resource
@@ -49,6 +50,7 @@ class _Run(Enum):
     """What the script has done to a resource. Of two branches, the earlier member counts."""
 
     STOPPED = auto()
+    STOPPED_IN_A_BRANCH = auto()
     PERHAPS_STOPPED = auto()
     UNTOUCHED = auto()
     STARTED = auto()
@@ -84,6 +86,14 @@ class _State:
 
     def merged(self, other: "_State") -> "_State":
         run = self.run.merged(other.run)
+        values = {self.run.value, other.run.value}
+        if run.value == _Run.STOPPED.value and len(values) > 1:
+            # A helper that either starts or stops usually has a parameter that decides it.
+            both_act = run.steps not in {self.run.steps, other.run.steps}
+            is_open = both_act and _Run.STARTED.value in values
+            run = run._replace(
+                value=(_Run.PERHAPS_STOPPED if is_open else _Run.STOPPED_IN_A_BRANCH).value
+            )
         entry = self.entry.merged(other.entry)
         return _State(run, entry, self.edits | other.edits, self.saved | other.saved)
 
@@ -147,6 +157,7 @@ class _Checkpoint:
         self._root = root
         self._needs = needs
         self._lost: set[tuple[int, Outcome]] = set()
+        self._is_in_branch = False
 
     def may_be_changed_by(self, edit: ScriptStep) -> bool:
         """Return whether an edit is below the root, or may reach it from a key above."""
@@ -172,6 +183,7 @@ class _Checkpoint:
                 waiting[step.label].append(state)
                 state = state if step.kind is StepKind.MAY_JUMP else None
             elif state:
+                self._is_in_branch = any(label != END for label in waiting)
                 state = self._after(state, index, step)
         if state:
             self._lost |= state.open_edits(Outcome.LOST, Outcome.NOT_KNOWN, Outcome.RECREATED)
@@ -193,6 +205,10 @@ class _Checkpoint:
     def _outcomes(self, run: _Run, edit: ScriptStep) -> Iterator[Outcome]:
         if edit.kind is StepKind.RECREATE and is_under(edit.key, self._root):
             yield Outcome.RECREATED
+        if (
+            run is _Run.STOPPED_IN_A_BRANCH
+        ):  # The conditions of two branches may exclude each other.
+            run = _Run.PERHAPS_STOPPED if self._is_in_branch else _Run.STOPPED
         if self._covers(edit):
             outcomes = {
                 _Run.STOPPED: Outcome.LOST,
@@ -210,9 +226,12 @@ class _Checkpoint:
             is_certain = before is _Run.STOPPED or not step.is_unclear
             run = _Run.STOPPED if is_certain else _Run.PERHAPS_STOPPED
             saved |= state.open_edits(Outcome.LOST_IF_OFFLINE)  # So it was online, and is saved.
-        elif step.is_unclear:  # It probably undoes an unclear stop, but not a certain one.
-            after = {_Run.STOPPED: _Run.PERHAPS_STOPPED, _Run.PERHAPS_STOPPED: _Run.STARTED}
-            run = after.get(before, before)
+        elif step.is_unclear:
+            run = before
+            if before in {_Run.STOPPED, _Run.STOPPED_IN_A_BRANCH}:
+                run = _Run.PERHAPS_STOPPED
+            elif before is _Run.PERHAPS_STOPPED and step.undoes_stop:
+                run = _Run.STARTED
         else:
             run = _Run.STARTED
             self._lost |= state.open_edits(Outcome.LOST, Outcome.NOT_KNOWN, Outcome.LOST_IF_OFFLINE)

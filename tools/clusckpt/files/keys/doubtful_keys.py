@@ -25,7 +25,10 @@ _SEPARATORS: Final = re.compile(r"[/\u00a5\u20a9\u2044\u2215\u2216\u29f5]| [>\u2
 _QUOTES: Final = re.compile(r"[\"`\u00ab\u00bb\u2018-\u201f]|(?<!\w)'|'(?!\w)")
 _DOUBLED: Final = re.compile(r"\A\\+|\\{2,}")
 _PROVIDER: Final = re.compile(r"[^\\]*\b(?:provider|csp)\b[^\\]*\\", re.IGNORECASE)
-_USUAL_IN_CONTAINER: Final = re.compile(r"(?<![^\\])\*(?=\.\w)|(?<= )\[")
+_USUAL_IN_CONTAINER: Final = re.compile(
+    r"(?<![^\\])\*(?=\.\w)|(?<= )\[|(?<![^\\])[0-9a-fA-F]{4}[0-9a-fA-F-]*+\u2026\Z"
+)
+"""The last is a GUID that PowerShell has cut. A review compares its beginning with the others."""
 _REMARK: Final = re.compile(r"(?<=[^\\ ])(?: {2,}+(?=[^\\])| #(?: |\Z)| //| <)")
 _MAX_REMARKS: Final = 8
 _DASHES: Final = re.compile("[\u2010-\u2015\u2212]")

@@ -69,14 +69,11 @@ def unreadable(path: str | Path, error: OSError | ValueError) -> UnusableInput:
     elif isinstance(error, IsADirectoryError):
         problem = "a directory"
         summary = "is a directory, not a file"
-    return UnusableInput(
-        str(path),
-        None,
-        problem,
-        "a file that exists and can be read",
-        "check the file name and its permissions",
-        summary,
-    )
+    allowed = "a file that exists and can be read"
+    advice = "check the file name and its permissions"
+    refusal = UnusableInput(str(path), None, problem, allowed, advice, summary)
+    refusal.quotes_input = not isinstance(error, FileNotFoundError)  # Only a typed path is missing.
+    return refusal
 
 
 def read_source(path: str | Path) -> bytes:

@@ -21,6 +21,11 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 _SWITCH = re.compile(r"force|recurse|passthru|whatif|confirm|verbose|debug|ignorelocked")
+_FOLDER = re.compile(
+    r"psscriptroot|home|env:(?:(?:common)?program\w+(?:\(x86\))?|windir|system(?:root|drive)|te?mp"
+    r"|(?:local)?appdata|(?:all)?users?profile|public)"
+)
+"""The variables that name a folder, and so never a key."""
 _OTHER_EXPRESSION = re.compile(rf"\$\((?!{VARIABLE}(?:\.\w+)?\))[^)]*+\)++")
 
 
@@ -110,6 +115,8 @@ class PartialEvaluator(Evaluator):
     def _variable(self, written: str, use: Node) -> Value:
         if written.lower() in {"$true", "$false"}:
             return written[1:].lower()
+        if _FOLDER.fullmatch(variable_name(written)):
+            return f"C:\\{UNKNOWN}"
         self.variables.count_steps(1)
         passed = self.source(written, use)
         return passed.evaluator.value(passed.argument) if passed else UNKNOWN

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 MAX_REPEATED_NODES: Final = 500_000
 """The most syntax nodes that are read beyond those of the script, for its calls and loops."""
 
-_WRITES = re.compile(r"(?:set|new|remove|clear|rename)-item(property)?")
+_WRITES = re.compile(r"(?:set|new|remove|clear|rename|copy)-item(property)?")
 _PROGRAMS = frozenset({"cluster", "reg", "certutil"})
 _TESTS = frozenset({"test-path", "get-item", "get-itemproperty", "get-itempropertyvalue"})
 _STARTS_OR_STOPS = re.compile("(start|stop)-cluster(?:resource|group)")
@@ -167,18 +167,35 @@ class _Reader:
                     self._read(part, evaluator)
 
     def _try(self, node: Node, evaluator: PartialEvaluator) -> None:
-        """Each command is assumed to succeed, so a `catch` is read as one that may follow."""
+        """Read a `finally` once for the usual end, and once for each way of leaving the `try`."""
         last = [part for part in node.named_children if part.type == "finally_clause"]
-        with self._left_by(*("exit", "throw", "return") if last else ()) as end:
-            for part in node.named_children:
-                if part.type == "statement_block":
-                    with self._left_by("throw"):
+        outer = self._exits
+        ways = {keyword: self.steps.new_label() for keyword in outer} if last else {}
+        self._exits = outer | ways
+        self._try_and_catch(node, evaluator)
+        self._exits = outer
+        with self._left_by() as end:
+            for label, target in ((None, end), *((ways[way], outer[way]) for way in ways)):
+                if label is not None:
+                    self.steps.control(StepKind.LABEL, label)
+                for part in last:
+                    self._read(part, evaluator)
+                self.steps.control(StepKind.JUMP, target)
+
+    def _try_and_catch(self, node: Node, evaluator: PartialEvaluator) -> None:
+        """Each command is assumed to succeed, so a `catch` follows a `throw` or the whole block."""
+        parts = node.named_children
+        catches = [c for part in parts if part.type == "catch_clauses" for c in part.named_children]
+        with self._left_by() as end:
+            with self._left_by(*["throw"] * bool(catches)):
+                for part in parts:
+                    if part.type == "statement_block":
                         self._read(part, evaluator)
-                for clause in part.named_children if part.type == "catch_clauses" else ():
-                    with self._alternative(end):
-                        self._read(clause, evaluator)
-        for part in last:
-            self._read(part, evaluator)
+                self.steps.control(StepKind.MAY_JUMP, end)
+            for clause in catches:
+                with self._alternative(end):
+                    self._read(clause, evaluator)
+            self.steps.control(StepKind.JUMP, self.steps.new_label())  # No run gets here.
 
     def _loop(self, node: Node, evaluator: PartialEvaluator) -> None:
         passes = [evaluator]
@@ -206,6 +223,7 @@ class _Reader:
         self._read_parts(node, evaluator)
         names = [source_of(part).lower() for part in node.children if part.type == "member_name"]
         self._has_test |= "opensubkey" in names
+        self.steps.statement = source_of(node)
         for kind in filter(None, map(_METHODS.get, names)):
             for target in targets_in(node.children[0], evaluator):
                 self.steps.start_or_stop(kind, *target[:2], is_part=target.is_part)
@@ -220,6 +238,7 @@ class _Reader:
             self._run_stored_blocks(command, evaluator)
         self.steps.line = self._script.line_of(command)
         self.steps.text = excerpt(source_of(command).partition("\n")[0])
+        self.steps.statement = source_of(command.parent or command)
         what_if = evaluator.arguments(command, ()).get("whatif")
         if what_if and what_if.texts == ("true",):
             return
@@ -238,6 +257,8 @@ class _Reader:
         elif name in _TESTS:
             paths = self._paths(command, evaluator)
             self._has_test |= any(is_registry_path(p) or p.startswith(UNKNOWN) for p in paths)
+        elif name in {"get-childitem", "resolve-path"}:
+            self._has_test |= any(map(is_registry_path, self._paths(command, evaluator)))
         elif name in _LOCATIONS:
             path = "" if name == "pop-location" else "".join(self._paths(command, evaluator)[:1])
             self._location = path if is_registry_path(path) else ""
@@ -253,7 +274,11 @@ class _Reader:
         is_second = command.parent and command.parent.prev_sibling  # after && or ||
         is_guarded = self._is_guarded or (self._has_test and bool(is_second))
         recreates = name == "remove-item" or (name == "new-item" and is_forced and not is_guarded)
-        for path in self._paths(command, evaluator):
+        paths = self._paths(command, evaluator)
+        if name.startswith("copy"):
+            target = evaluator.arguments(command, ("path", "destination")).get("destination")
+            paths = [*target.texts] if target else []
+        for path in paths:
             self.steps.edit(path, recreates=recreates, may_be_file=is_of_file or not is_of_value)
 
     def _paths(self, command: Node, evaluator: PartialEvaluator) -> list[str]:

@@ -20,7 +20,9 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 _BY_NAME = re.compile(
-    r"""(?:\{\s*+\$_\.)?name\s++-eq\s++(['"])(?P<name>[^'"$]++)\1\s*+\}?""", re.IGNORECASE
+    r"""(?:\{\s*+\$_\.)?(?:name|(?P<of_group>ownergroup(?:\.name)?))\s++-eq\s++"""
+    r"""(?P<quote>['"])(?P<name>[^'"$]++)(?P=quote)\s*+\}?""",
+    re.IGNORECASE,
 )
 _CMDLET = re.compile("(?:get|add|start|stop)-cluster(resource|group)")
 
@@ -39,8 +41,8 @@ def targets_of(command: Node, evaluator: PartialEvaluator) -> Iterator[Target]:
     piped = piped_into(command)
     if name == "where-object" and piped:
         by_name = _BY_NAME.fullmatch(arguments_of(command))
-        is_group = name_of(piped) == "get-clustergroup"
         if by_name:
+            is_group = by_name["of_group"] or name_of(piped) == "get-clustergroup"
             yield Target(group=by_name["name"]) if is_group else Target(by_name["name"])
         else:
             yield from (own._replace(is_part=True) for own in targets_in(piped, evaluator))
@@ -67,6 +69,9 @@ def _named(passed: Passed, kind: str) -> Iterator[Target]:
         yield from targets_of(node, evaluator)
     elif node and node.type == "variable" and (source := evaluator.source(source_of(node), node)):
         yield from _named(source, kind)
+    elif node and source_of(node).lower().endswith(".name") and UNKNOWN in passed.texts:
+        owners = node.named_children[:1] if node.type == "member_access" else []
+        yield from _named(Passed(owners, evaluator), kind) if owners else [Target()]
     else:
         for name in passed.texts or [UNKNOWN]:
             yield Target(group=name) if kind == "group" else Target(name)

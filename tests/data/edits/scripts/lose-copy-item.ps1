@@ -1,0 +1,3 @@
+Stop-ClusterResource Payroll
+Copy-Item HKLM:\Software\Acme\Template\* HKLM:\Software\Acme\Payroll -Recurse -Force
+Start-ClusterResource Payroll

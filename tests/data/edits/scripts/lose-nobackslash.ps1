@@ -1,0 +1,3 @@
+Stop-ClusterResource Payroll
+Set-ItemProperty HKLM:Software\Acme\Payroll Port 1
+Start-ClusterResource Payroll

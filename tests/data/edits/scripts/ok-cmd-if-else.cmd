@@ -1,0 +1,5 @@
+if "%1"=="stop" (
+  cluster res Payroll /off
+) else (
+  reg add HKLM\Software\Acme\Payroll /v Port /d 1 /f
+)
