@@ -45,8 +45,7 @@ def test_the_lemmas_of_every_query_are_inductive(reading, has_design):
     found = [*failures(system, only_nested_copies_disagree, known, updates)]
     for lemma in ALWAYS:
         if lemma is not only_nested_copies_disagree:
-            updates = {f"{name}_next" for name in mentioned(lemma.formula(system.before))}
-            found += failures(system, lemma, [system.invariant], updates)
+            found += failures(system, lemma, [system.invariant])
 
     assert found == []
 
