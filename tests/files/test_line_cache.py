@@ -81,7 +81,7 @@ def test_line_with_only_new_values_skips_validation(
         WRITE.replace("1,", "4294967296,"),
         WRITE.replace("1,", '"\\u0022",').replace('"value": ', '"value": 1, "value": '),
         WRITE.replace("1,", "true,"),
-        WRITE.replace("1,", "1.0,"),
+        WRITE.replace("1,", "1.5,"),
         WRITE.replace("1,", '{"type": "REG_BINARY", "hex": "0"},'),
         WRITE.replace("1,", '{"type": "REG_MINE", "hex": "00"},'),
         WRITE.replace("1,", '"\\ud800",'),

@@ -28,7 +28,7 @@ ALL_CALLS = (
     "CreateClusterResource, OnlineClusterResource, OfflineClusterResource, FailClusterResource, "
     "DeleteClusterResource, MoveClusterGroup, BackupClusterDatabase, RestoreClusterDatabase, "
     "NodeCrash, NodeJoin, QuorumChange, LoseStoredCopy, RecreateCheckpoints, CaptureDelayPasses, "
-    "Observe, Died, "
+    "Observe, Alive, Died, "
     "FailoverClusterGroup, FailbackClusterGroup, BringOnline, RestoreCheckpoint, DllOnline, "
     "DllOffline, DllTerminate, CaptureCheckpoint, DropStoredCopies, TakeSnapshot, StoreSnapshot, "
     "TakeOffline, Started, Stopped"

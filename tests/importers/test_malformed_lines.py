@@ -71,7 +71,10 @@ def check(folder, name, place, line):
 
     done = run("review", *design, saved(folder, "\n".join(lines)))
 
-    assert done.returncode in ({1, 3} if name in NEVER_CLEAN else {0, 3}), (lines, done.stderr)
+    allowed = {0, 1, 3} if name == "edit-before-first-start.ps1" else {0, 3}  # It loses its edit.
+
+    assert done.returncode in ({1, 3} if name in NEVER_CLEAN else allowed), (lines, done.stderr)
+    assert name in NEVER_CLEAN or "share a key" not in done.stdout
 
 
 @pytest.mark.parametrize("examples", sizes(80, 300))

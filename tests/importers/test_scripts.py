@@ -37,7 +37,7 @@ def status_of(folder, script):
         ("key-in-variable.ps1", 1, "Ledger and Stock share a key"),
         ("role-command.ps1", 1, "Ledger and Orders share a key"),
         ("guide-page.md", 1, "GateRole and Ledger share a key"),
-        ("edit-before-first-start.ps1", 0, "edits a checkpointed key before it starts"),
+        ("edit-before-first-start.ps1", 1, "edits a checkpointed key before it starts"),
     ],
 )
 def test_sample_script_is_read_completely(name, status, message):

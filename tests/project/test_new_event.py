@@ -159,7 +159,8 @@ def unlisted(kinds):
 
 def test_unions_agree_with_the_traits():
     """Every event class of the format is in each union that its traits call for."""
-    defined = [kind for kind in events.Event.__subclasses__() if kind.__module__ == events.__name__]
+    kinds = (*events.Event.__subclasses__(), *events.Observe.__subclasses__())
+    defined = [kind for kind in kinds if kind.__module__ == events.__name__]
 
     assert unlisted(defined) == []
     assert set(LINE_CALLS.values()) == {*defined, events.Started, events.Stopped}

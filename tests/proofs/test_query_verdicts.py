@@ -7,7 +7,7 @@ were written from the manual alone. Each query is checked without the others of 
 from pathlib import Path
 
 import pytest
-from z3 import And, Implies, Not
+from z3 import And, Implies, Not, Or
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.queries import (
@@ -62,6 +62,24 @@ def test_the_message_has_the_part_with_the_names_of_its_author():
     assert "`status(r)` that its formula lacks" in check_invariant(UNUSED_TERM).summary
 
 
+@pytest.mark.parametrize(
+    "formula",
+    [
+        lambda s, r: Implies(s.online(r), Or(s.owner(r) != "N1", s.owner(r) != "N2")),
+        lambda s, r: Implies(And(s.online("Payroll"), Not(s.up(s.owner("Payroll")))), s.alone(r)),
+    ],
+    ids=["two names", "a named premise"],
+)
+@pytest.mark.gate_cases("two names")
+def test_the_names_of_a_design_hide_no_mistake(formula):
+    assert check_invariant(invariant(formula, r="resource"), design=DESIGN).verdict == "unknown"
+
+
+def test_a_forgotten_import_gets_no_hint_about_a_symbol():
+    with pytest.raises(UnusableInput, match="import or declare it"):
+        check_invariant(invariant(lambda s, r: s.status(r) == ONLINE, r="resource"))  # noqa: F821
+
+
 def test_a_premise_that_only_the_reading_excludes_is_no_mistake():
     result = check_invariant(DIRTY, "mscs-page")
 
@@ -114,6 +132,7 @@ def test_a_run_to_an_implication_meets_its_premise():
         ("consistent", "Not(s.inconsistent("),
         ("unblocked", "Not(s.blocked("),
         ("impossible", "Not(s.possible("),
+        ("not_deleted", "s.status(r) != DELETED"),
         ("comes_offline", "; use "),
     ],
 )

@@ -142,9 +142,9 @@ def hidden(driver, *selectors):
 def test_a_page_opens_at_the_violation_and_its_wrong_value(open_report, trace, width):
     driver = open_report(width, trace, "--strict")
 
-    assert hidden(driver, ".step.violating", ".diagram .wrong", ".wrong-value") == []
-    if width == 1280:
-        assert hidden(driver, ".verdict", ".panel dd.got:nth-of-type(2)") == []
+    assert hidden(driver, ".step.violating", ".wrong-value") == []
+    if width == 1280:  # A small screen shows the steps, and the wrong value only in words.
+        assert hidden(driver, ".diagram .wrong", ".verdict", ".panel dd.got:nth-of-type(2)") == []
     assert logged(driver) == []
 
 

@@ -72,18 +72,12 @@ def test_a_change_while_online_is_captured() -> None:
     assert moved(written) == [("capture", "N1", "C")]
 
 
-def test_a_change_while_offline_is_lost() -> None:
+def test_a_change_while_offline_is_overwritten() -> None:
     """Data written while the resource was offline is overwritten, and has no other copy."""
     *_, written, online = steps(MSCS_PAGE_RULES, ONLINE, OFFLINE, write("newer"), ONLINE)
 
     assert moved(written) == []
-    assert moved(online) == [("restore", "N1", "A"), ("lost", "N1", "C")]
-
-
-def test_an_offline_change_is_lost_even_if_another_node_has_the_same_data() -> None:
-    *_, online = steps(MSCS_PAGE_RULES, ONLINE, OFFLINE, write("new"), ONLINE)
-
-    assert moved(online) == [("restore", "N1", "A"), ("lost", "N1", "B")]
+    assert moved(online) == [("restore", "N1", "A")]
 
 
 def test_a_move_restores_on_the_new_owner() -> None:
@@ -92,13 +86,6 @@ def test_a_move_restores_on_the_new_owner() -> None:
 
     assert shown(moving, OWNER, ON_N2) == ("N2", "A")
     assert moved(moving) == [("restore", "N2", "A")]
-
-
-def test_a_move_loses_a_change_that_was_made_on_the_passive_node() -> None:
-    move = MOVE, Observation(states={"R": "Online"})
-    *_, moving = steps(MSCS_PAGE_RULES, ONLINE, write("newer", "N2"), move)
-
-    assert moved(moving) == [("restore", "N2", "A"), ("lost", "N2", "C")]
 
 
 @pytest.mark.parametrize(("value", "is_drawn"), [("old", True), ("new", False)])

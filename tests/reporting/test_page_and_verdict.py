@@ -5,13 +5,14 @@ import json
 import re
 from dataclasses import replace
 from pathlib import Path
+from random import Random
 from unittest.mock import patch
 
 import pytest
 
 from tests.support.browsing import HtmlReader
-from tests.support.commands import run
-from tests.support.selection import sampled
+from tests.support.commands import run, unwrapped
+from tests.support.selection import sampled, sizes
 from tests.support.simulation.runs import LAYOUTS, UNSHARED_LAYOUTS, Run, Settings
 
 REPOSITORY = Path(__file__).parents[2]
@@ -33,14 +34,30 @@ def marked_steps(page):
 
 
 def losses_in(page):
-    """Return the line and the node of each loss. The picture must have a mark for each."""
+    """Return the line of each step with a loss. The picture must have a mark for each."""
     losses = [
-        (int(re.search(r"\(line (\d+)", step)[1]), node)
+        int(re.search(r"\(line (\d+)", step)[1])
         for step in re.findall(r"(?s)<li value=.*?</li>", page)
-        for node in re.findall(r"lost [A-Z]+: <bdi>(.*?)</bdi>", step)
+        if ">lost</dt>" in step
     ]
-    assert bool(losses) == bool(HtmlReader(page).with_class("lost"))
+    marks = [mark for mark in HtmlReader(page).all("tspan") if mark.get("class") == "lost"]
+    assert len(marks) == 2 * len(losses)  # for a wide and a narrow screen
     return losses
+
+
+def assert_marks_agree(path):
+    """Compare the marks of a page with the JSON document, and that with the text report."""
+    (document,) = json.loads(run("check", path, "--format", "json").stdout)["traces"]
+    page = page_of(path)
+    drawn = {int(line) for line in re.findall(r"\(line (\d+) of the trace", page)}
+    losses = document.get("losses", ())
+    lost = {line for loss in losses for line in loss.get("writes") or [loss["shown_by"]]}
+    text = unwrapped(run("check", path).stdout)
+
+    assert set(losses_in(page)) == lost & drawn, path
+    assert all(re.search(rf" lost .*:{loss['shown_by']}\b", text) for loss in losses), path
+    assert_timeline_agrees(path)
+    return document["verdict"], bool(lost & drawn)
 
 
 def assert_timeline_agrees(path):
@@ -225,7 +242,7 @@ HISTORIES = {
     ),
     "an offline change": (
         [*FIRST_RUN, stopped("N1"), write("N1", v=9), started("N1", v=2)],
-        ["N1"],
+        [5],  # It may have come while the resource was stopping.
     ),
     "an uncaptured write": (
         [
@@ -233,15 +250,15 @@ HISTORIES = {
             {"call": "Died", "resource": "A"},
             started("N1", v=2),
         ],
-        ["N1"],
+        [6],
     ),
-    "another instance's uncaptured write": ([*FIRST_RUN, started("N1", "B", v=7)], ["N1"]),
+    "another instance's uncaptured write": ([*FIRST_RUN, started("N1", "B", v=7)], [4]),
     "another instance's captured write": (
         [*FIRST_RUN, DELAY, started("N1", "B", v=7), DELAY],
-        ["N1"],
+        [5],
     ),
 }
-"""The lines of a correct cluster, and the nodes that lose data."""
+"""The lines of a correct cluster, and the numbers of those that are marked as lost."""
 
 
 @pytest.mark.parametrize("name", HISTORIES)
@@ -262,7 +279,7 @@ def test_only_data_that_a_restore_destroys_is_lost(name, tmp_path):
     (path := tmp_path / "trace.jsonl").write_text("\n".join(map(json.dumps, (header, *lines))))
     result = run("check", path, "--allow-untested", "--format", "html")
 
-    assert (result.returncode, sorted({node for _, node in losses_in(result.stdout)})) == (
+    assert (result.returncode, losses_in(result.stdout)) == (
         0,
         losses,
     )
@@ -271,4 +288,68 @@ def test_only_data_that_a_restore_destroys_is_lost(name, tmp_path):
 def test_the_example_of_a_shared_key_marks_the_overwritten_values():
     page = page_of(REPOSITORY / "docs/examples/seven-rules/correct/6-shared-key.jsonl")
 
-    assert {node for _, node in losses_in(page)} == {"N1"}
+    assert len(losses_in(page)) == 1
+
+
+@pytest.mark.parametrize("name", ["k2-crash-read-later", "h5-died-noread", "k4-partial"])
+def test_a_write_that_is_read_back_is_not_marked(name):
+    assert losses_in(page_of(REPOSITORY / "tests" / "data" / "drawn" / f"{name}.jsonl")) == []
+
+
+def test_an_undecided_log_has_its_caution_first_and_claims_no_capture():
+    page = page_of(REPOSITORY / "tests" / "data" / "drawn" / "undecided.jsonl")
+
+    assert page.index("only a possible one") < page.index('lane-title"')
+    assert "every change is captured" not in page
+    assert losses_in(page) == [3]
+
+
+def random_log(rng):
+    """Return a log of three nodes, with deaths and partial reads. Some lose or invent a value."""
+    node, data, now = "N1", {"v": 1}, 0
+    is_faulty = rng.random() < 0.4
+    for run_number in range(rng.randint(2, 4)):
+        is_partial = rng.random() < 0.3
+        read = {"registry": {node: {KEY: {"v": data["v"]} if is_partial else dict(data)}}}
+        observed = read | {"exact": False} if is_partial else read | {"whole_tree": True}
+        yield {"at": now, "call": "Started", "resource": "A", "node": node, "observed": observed}
+        before = dict(data)
+        name = rng.choice("vw")
+        data[name] = 10 + run_number
+        yield {"at": now + 1, "returned": 0} | write(node, **{name: data[name]})
+        end = rng.choice([stopped(node), {"call": "Died", "resource": "A"}, None])
+        yield from [{"at": now + 2} | end] if end else []
+        if rng.random() < 0.5 and (is_faulty or end != stopped(node)):
+            data = before | ({"v": 99} if is_faulty and rng.random() < 0.3 else {})
+        node = rng.choice(["N1", "N2", "N3"])
+        now += 10
+
+
+def compare_random_logs(folder, count):
+    cluster = {
+        "format": "clusckpt-cluster/1",
+        "nodes": ["N1", "N2", "N3"],
+        "groups": [{"name": "G", "owner": "N1"}],
+        "resources": [{"name": "A", "group": "G", "registry_checkpoints": [{"key": KEY}]}],
+    }
+    header = {"format": "clusckpt-trace/1", "cluster": cluster, "registry": {"N1": {KEY: {"v": 1}}}}
+    for seed in range(count):
+        lines = header | {"capture_delay": 30}, *random_log(Random(seed))  # noqa: S311 - test data
+        (path := folder / f"{seed}.jsonl").write_text("\n".join(map(json.dumps, lines)))
+        yield assert_marks_agree(path)
+
+
+@pytest.mark.parametrize("count", sizes(10, 200))
+def test_the_marks_of_generated_logs_are_those_of_the_verdict(count, tmp_path):
+    verdicts, has_marks = zip(*compare_random_logs(tmp_path, count), strict=True)
+
+    assert {"conforms", "violates"} <= {*verdicts}
+    assert {*has_marks} == {True, False}
+
+
+def test_the_comparison_notices_a_mark_of_the_renderer(tmp_path):
+    with (
+        patch("clusckpt.checking.html._losses", return_value=[(3, "it")]),
+        pytest.raises(AssertionError),
+    ):
+        list(compare_random_logs(tmp_path, 10))

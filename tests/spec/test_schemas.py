@@ -304,6 +304,8 @@ def example_of(event: type[msgspec.Struct]) -> dict[str, Any]:
         "exportable": True,
         "force": True,
         "writable": True,
+        "asked": False,
+        "next": 5,
         "quorum": "full",
         "input": None,
         "input_bytes": "4100",

@@ -76,6 +76,22 @@ def chromium():
         driver.quit()
 
 
+@contextmanager
+def firefox():
+    """Yield a headless Firefox that resolves no host name."""
+    from selenium import webdriver  # noqa: PLC0415 - as above
+
+    options = webdriver.FirefoxOptions()
+    options.add_argument("-headless")
+    options.set_preference("network.dns.disabled", value=True)
+    service = webdriver.FirefoxService(executable_path=program("geckodriver"))
+    driver = webdriver.Firefox(options=options, service=service)
+    try:
+        yield driver
+    finally:
+        driver.quit()
+
+
 def logged(driver) -> list[str]:
     """Return the messages in the browser's console."""
     log: Callable[[str], list[dict[str, str]]] = driver.get_log

@@ -4,6 +4,7 @@ The most similar name is often the opposite one: `online` for `offline`, or `inc
 `consistent`. So the opposites are candidates too, each with its own advice.
 """
 
+import re
 from collections.abc import Collection
 from typing import Final
 
@@ -30,10 +31,13 @@ def hint_for(name: str, known: Collection[str], prefix: str = "") -> str:
     hints: dict[str, str] = {}
     for symbol in known:
         opposites = [negation + symbol for negation in _NEGATIONS]
-        opposites += [symbol.replace("inconsistent", "consistent")]
+        opposites += [re.sub("^(?:in(?=consistent)|un(?=changed))", "", symbol)]
         opposites += ["down"] if symbol == "up" else []
         hints |= dict.fromkeys(opposites, f"write Not(s.{symbol}(...))")
         hints[symbol.replace("online", "offline")] = ""
-    hints |= {word: f"write s.status(r) == {status}" for word, status in _STATUSES.items()}
+    for word, status in _STATUSES.items():
+        hints[word] = f"write s.status(r) == {status}"
+        opposites = [negation + word for negation in _NEGATIONS]
+        hints |= dict.fromkeys(opposites, f"write s.status(r) != {status}")
     hints |= {symbol: f"did you mean {quoted(prefix + symbol)}?" for symbol in known}
     return hints.get(closest(name.removeprefix("is_"), hints) or "", "")

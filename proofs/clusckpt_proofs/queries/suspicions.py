@@ -4,13 +4,15 @@ import re
 from collections import Counter
 from collections.abc import Callable, Container, Iterator
 from contextlib import suppress
-from itertools import chain
+from itertools import chain, combinations
 from typing import Final, cast
 
 import z3
 
+from clusckpt_model.names import fold
 from clusckpt_proofs.queries.building import Evaluation, equivalent
 from clusckpt_proofs.queries.formulas import opened
+from clusckpt_proofs.queries.names import names_in
 from clusckpt_proofs.queries.printing import formula_text, printable
 from clusckpt_spec.signatures import signature
 from clusckpt_spec.system.state import State
@@ -76,8 +78,12 @@ def _scope_within(term: Term, scope: tuple[str, ...]) -> tuple[str, ...]:
 
 def _fixed_parts(evaluation: Evaluation) -> Iterator[str]:
     predicates = {_shape(term, ()) for term in evaluation.used.predicates}
-    state = cast("State", evaluation.arguments.states[0])
-    differ = state.absent() != state.empty()  # To a reader, these are constants like the statuses.
+    differ = _different_constants(evaluation)
+    if z3.is_implies(evaluation.term) and z3.is_true(evaluation.term.arg(1)):
+        yield (
+            "The conclusion is the constant true. A Python test, such as `is not`, cannot see the "
+            "value of a term: compare it with == or !=."
+        )
     for part in _parts(evaluation.term, predicates, {}):
         if not part.children() and not part.eq(evaluation.term):
             continue  # An empty And or Or, such as a list of exceptions, counts by its effect.
@@ -89,6 +95,18 @@ def _fixed_parts(evaluation: Evaluation) -> Iterator[str]:
                     f"The part {_text(part)} is {str(value).lower()} by logic alone, whatever the "
                     f"cluster does. {advice} If the part is intended, remove it or write {value}."
                 )
+
+
+def _different_constants(evaluation: Evaluation) -> Term:
+    """To a reader, `"N1"` and `"N2"` differ as two statuses do. A key has several spellings."""
+    state = cast("State", evaluation.arguments.states[0])
+    names = sorted(name for name in names_in(evaluation.term) if name.sort != "key")
+    pairs = [
+        first.term != second.term
+        for first, second in combinations(names, 2)
+        if first.sort == second.sort and fold(first.text) != fold(second.text)
+    ]
+    return z3.And(state.absent() != state.empty(), *pairs)
 
 
 def _parts(term: Term, predicates: Container[int], seen: dict[int, Term]) -> Iterator[Term]:

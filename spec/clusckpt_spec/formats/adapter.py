@@ -81,7 +81,8 @@ class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
     `calls` lists the calls that the adapter implements, and `observes` the observation fields that
     it can fill. The conformance kit requests no others. If `nodes` or `platform` is set, every test
     cluster has that number of nodes or that platform. `excluded_inputs` are never sent.
-    With `whole_trees`, `observe` returns every key and value below the requested keys.
+    With `whole_trees`, `observe` returns every key and value below the requested keys. With
+    `extra_values`, it returns at least every value of those keys.
     """
 
     protocol: Literal["clusckpt-adapter/1"]
@@ -92,6 +93,7 @@ class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
     platform: Platform | None = None
     excluded_inputs: tuple[InputKind, ...] = ()
     whole_trees: bool = False
+    extra_values: bool = False
 
 
 class ResetParams(msgspec.Struct, frozen=True, omit_defaults=True):

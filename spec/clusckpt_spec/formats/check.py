@@ -203,6 +203,17 @@ class LogWarning(_Part, frozen=True):
     text: str
 
 
+class LossRecord(_Part, frozen=True):
+    """Data that a run has lost although the rules allow that, and the line that shows it.
+
+    `writes` are the lines of the lost writes. There are none if the line `shown_by` starts another
+    instance, which overwrites the key.
+    """
+
+    shown_by: int
+    writes: tuple[int, ...] = ()
+
+
 class TraceReport(_Part, frozen=True, kw_only=True):
     """The verdict on one trace.
 
@@ -222,6 +233,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     `inferred` lists the failures, failovers and refusals that a pass takes from polls and errors.
     `warnings` lists defects of the log. `files` is set if the trace was read from several files.
     `untested` is the code of the reason that `--allow-untested` has accepted in a pass.
+    `losses` has the lines of each loss that `advice` describes.
     """
 
     trace: str
@@ -252,6 +264,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     files: tuple[LogFile, ...] = ()
     inferred: tuple[InferenceRecord, ...] = ()
     untested: str = ""
+    losses: tuple[LossRecord, ...] = ()
 
 
 class AgainstReading(_Part, frozen=True):

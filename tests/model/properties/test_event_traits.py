@@ -166,6 +166,7 @@ def random_steps():
         if seed % 4 == 0:
             rules = rulebook(with_choice(WINDOWS_OBSERVED, *random.choice(rare)))
         state, batch = initial_state(random_header(random)), [events.OnlineClusterResource("A")]
+        batch.append(events.Alive("A", "N1"))
         for _ in range(STEPS):
             for event in batch:
                 outcomes = sorted(step(state, event, rules), key=canonical_text)

@@ -29,7 +29,6 @@ def arrows_of(diagram):
         Transfer(step.line, move.kind.value, move.root.resource, move.node, trees[move.label])
         for step in diagram.steps
         for move in step.moves
-        if move.kind.value != "lost"
     ]
 
 

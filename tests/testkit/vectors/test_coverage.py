@@ -52,9 +52,10 @@ def test_every_transition_is_taken() -> None:
     """Every event and action occurs; no built-in reading deletes in two steps.
 
     A move ends within its step of a vector, so the service never stops a resource on its own.
-    `Observe` and `Died` are only for traces.
+    `Observe`, `Alive` and `Died` are only for traces.
     """
     assert {kind.__name__ for kind in get_args(AnyEvent)} - {*COVERED.events} == {
+        "Alive",
         "Died",
         "DropStoredCopies",
         "Observe",

@@ -84,12 +84,29 @@ def parse_results(ended: subprocess.CompletedProcess[str]) -> Told:
     return found
 
 
+def test_the_c_runner_compares_only_what_is_shown(tmp_path: Path) -> None:
+    """The implementation replays the chosen results, but cannot show a stored copy."""
+    player = Path(__file__).parents[2] / "data" / "drawn" / "play.c"
+    vectors = str(Path(str(folder())) / "capture.json")
+    build = [programs.c_compiler(), RUNNERS / "runner.c", player, "-o", tmp_path / "run", "-lcjson"]
+    subprocess.run(build, check=True)  # noqa: S603 - our sources
+    ended = subprocess.run(  # noqa: S603 - compiled from our sources
+        [tmp_path / "run", vectors, "mscs-page"],
+        capture_output=True,
+        text=True,
+        check=False,
+        env={"VECTORS": vectors, "BLIND": "1"},
+    )
+
+    assert {*parse_results(ended).values()} - {"left"} == {"pass"}
+
+
 def killing(subject: str, bug: str) -> set[str]:
     """The cases of a file that a planted bug fails."""
     return {case.id for case in committed()[f"{subject}.json"].cases if bug in case.kills}
 
 
-@pytest.mark.parametrize(("name", "limit"), [("runner.mjs", 160), ("runner.c", 80)])
+@pytest.mark.parametrize(("name", "limit"), [("runner.mjs", 160), ("runner.c", 95)])
 def test_runners_are_short(name: str, limit: int) -> None:
     """The runners are short enough to serve as examples."""
     lines = (RUNNERS / name).read_text(encoding="utf-8").splitlines()

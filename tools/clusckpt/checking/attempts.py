@@ -19,8 +19,7 @@ from clusckpt.checking.header_reading import other_reading, rejection_note, sugg
 from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind, with_open_choices
-from clusckpt.oracle.common import Progress, incomplete_settings
-from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
+from clusckpt.oracle.common import Progress, Reason, ReasonCode, Remedy, incomplete_settings
 from clusckpt.oracle.conclusion import Conclusion, TraceCase, TrackedLines, conclude
 from clusckpt.oracle.decision import BudgetedLines, Decision
 from clusckpt.oracle.preparation import Alternatives, without_refused_writes

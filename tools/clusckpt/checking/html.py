@@ -1,21 +1,22 @@
 """Render a `CheckReport` as one HTML file, with a space-time diagram of each trace."""
 
-from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from itertools import islice
 from typing import Final
 
 from clusckpt.checking import descriptions
 from clusckpt.checking.inputs import unreadable_error
-from clusckpt.checking.line_names import for_readers
+from clusckpt.checking.line_names import describe_line, for_readers
 from clusckpt.checking.results import CheckedTrace
-from clusckpt.oracle import JudgementKind
-from clusckpt.oracle.common import Step, default_budget, is_planned, work_budget
+from clusckpt.oracle import JudgementKind, Violation
+from clusckpt.oracle.common import Step, default_budget, is_planned, source_of, work_budget
 from clusckpt.oracle.decision import count_checkpoints
 from clusckpt.oracle.following import follower_for
 from clusckpt.reporting.causes import CauseText
 from clusckpt.reporting.descriptions import describe_other_rule
-from clusckpt.reporting.diagram import Diagram
+from clusckpt.reporting.diagram import Diagram, DiagramStep
 from clusckpt.reporting.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
 from clusckpt.reporting.figure import SCRIPT, STYLE, figure
 from clusckpt.reporting.html_frame import PAGE_STYLES, render_template
@@ -66,35 +67,53 @@ def draw_trace(checked: CheckedTrace) -> Drawing:
     limit = None if report.violation and checked.slice is None else MAX_STEPS
     first = tuple(islice(shown, limit))
     is_large = next(shown, None) is not None or count_checkpoints(header) > MAX_ROOTS
+    logged = {step.number: source_of(step) for step in run if source_of(step) is not step}
+    draw = partial(build_diagram, logged=logged if report.violation else None)
     units = default_budget(0, DIAGRAM_SHARE * max(1, checked.options.budget))
     if checked.slice is None or not is_large:
         with work_budget(units):
-            diagram = build_diagram(header, first, checked.rules, follower)
+            diagram = draw(header, first, checked.rules, follower)
         if checked.slice is None or all(step.cells is not None for step in diagram.steps):
             rest = max(0, report.explained - len(diagram.steps))
             return Drawing(header, _with_verdict(replace(diagram, steps_left_out=rest), checked))
     with work_budget(units):
-        diagram = build_diagram(
+        diagram = draw(
             checked.slice.trace.header, checked.numbered_slice(), checked.rules, follower
         )
     return Drawing(header, _with_verdict(diagram, checked), is_slice=True)
 
 
 def _with_verdict(diagram: Diagram, checked: CheckedTrace) -> Diagram:
-    """Mark the violations of the report, and no others. The replay only supplies the cells."""
+    """Mark the violations and losses of the report, and no others. The replay has the cells."""
     report = checked.judgement.by_the_rules.deciding_report
     # A line can have several steps. The first that the replay rejects is marked, or else the last.
     places = {step.line: step.number for step in diagram.steps}
     places |= {step.line: step.number for step in reversed(diagram.steps) if step.violation}
     violations = {places.get(found.line): found for found in reversed(report.violations)}
+    losses = {places.get(line): text for line, text in _losses(checked)}
     steps = (
-        replace(step, violation=violations[step.number])
-        if step.number in violations
-        else replace(step, violation=None, wrong={})
+        _marked(step, violations.get(step.number), losses.get(step.number, ""))
         for step in diagram.steps
     )
     is_certain = checked.judgement.kind is JudgementKind.VIOLATES
     return replace(diagram, steps=tuple(steps), is_doubtful=not is_certain)
+
+
+def _losses(checked: CheckedTrace) -> Iterator[tuple[int, str]]:
+    for loss in checked.losses:
+        read = describe_line(loss.shown_by, checked.files)
+        yield from ((write, f"this write, as {read} shows") for write in loss.writes)
+        if not loss.writes:
+            yield loss.shown_by, "the data of another instance, which this start overwrites"
+
+
+def _marked(step: DiagramStep, violation: Violation | None, loss: str) -> DiagramStep:
+    if violation is None:
+        return replace(step, violation=None, wrong={}, loss=loss)
+    if step.wrong:
+        return replace(step, violation=violation)
+    # The model's cells would show a state that it allows, such as one owner for a split brain.
+    return replace(step, violation=violation, cells=None, moves=(), why_blank="")
 
 
 def _is_drawn(run: Iterable[TraceLine]) -> Callable[[TraceLine], bool]:
@@ -114,7 +133,7 @@ def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
         worst=_worst_result(report),
         together=report.together,
         untested=[*descriptions.describe_untested(report)],
-        unreadable=[unreadable_error(entry).message for entry in report.unreadable],
+        unreadable=[unreadable_error(entry) for entry in report.unreadable],
         symbols=SYMBOLS,
         describe_other_rule=describe_other_rule,
         cause_text=CauseText.of,

@@ -18,6 +18,7 @@ from clusckpt_model.rules.restore import touches
 from clusckpt_model.state import Checkpoint, ClusterState
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.check import LossRecord
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.formats.values import WrittenValue
@@ -41,7 +42,7 @@ _Parties = tuple[str, str, str]
 
 def overwrite_advice(
     trace: TraceFile, lines: Iterable[TraceLine], rules: Rulebook, create: FollowerFactory
-) -> list[str]:
+) -> tuple[list[str], list[LossRecord]]:
     """Describe the first overwrites in `lines`, a run that explains a trace."""
     state = initial_state(trace.header)
     follower = create(trace.header, rules)
@@ -49,7 +50,7 @@ def overwrite_advice(
     if len(state.resources) <= 1 or not (
         is_in_header or any(isinstance(x.event, events.ClusterResourceControl) for x in lines)
     ):
-        return []
+        return [], []
     watcher = _OverwriteWatcher(trace.header.cluster.platform)
     follow_watched(follower, lines, [watcher])
     added = "" if is_in_header else " and the checkpoints that the trace adds"
@@ -58,8 +59,9 @@ def overwrite_advice(
         f'plan, save the "cluster" object of the header as cluster.json, add the possible_owners '
         f"of each resource{added}, and run: clusckpt review cluster.json"
     )
-    found = [start.describe(trace) for start in watcher.found[:MAX_OVERWRITES]]
-    return [*found, review] if found else []
+    starts = watcher.found[:MAX_OVERWRITES]
+    advice = [start.describe(trace) for start in starts]
+    return [*advice, review] if advice else [], [LossRecord(start.line) for start in starts]
 
 
 @dataclass(slots=True)

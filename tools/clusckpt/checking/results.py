@@ -13,7 +13,13 @@ from clusckpt.oracle.decision import Findings
 from clusckpt.oracle.following import FollowerFactory, OrdinaryFollower, follower_for
 from clusckpt.oracle.verdict import Slice
 from clusckpt_model.rules import Rulebook
-from clusckpt_spec.formats.check import AssumptionRecord, InferenceRecord, LogFile, LogWarning
+from clusckpt_spec.formats.check import (
+    AssumptionRecord,
+    InferenceRecord,
+    LogFile,
+    LogWarning,
+    LossRecord,
+)
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
@@ -43,6 +49,7 @@ class CheckedTrace:
         evidence: the evidence about ambiguities, if it was requested.
         slice: the lines that reproduce the first violation in the deciding report, if any.
         advice: data that was lost although no rule was violated, and how to prevent that.
+        losses: the lines of each loss that `advice` describes.
         basis: the rules that a conforming trace tested, if known.
         assumptions: what the trace needs to be allowed, but does not show.
         findings: what the passes found under the reading of the deciding report.
@@ -63,6 +70,7 @@ class CheckedTrace:
     evidence: TraceEvidence | None = None
     slice: Slice | None = None
     advice: tuple[str, ...] = ()
+    losses: tuple[LossRecord, ...] = ()
     basis: VerdictBasis | None = None
     assumptions: tuple[AssumptionRecord, ...] = ()
     findings: Findings | None = None

@@ -34,6 +34,7 @@ from clusckpt.oracle.explanation import header_hint, writes_in_transitions
 from clusckpt.oracle.preparation import is_failure
 from clusckpt.reporting.descriptions import RECREATED_KEY_ADVICE
 from clusckpt.secondary_output import failed_outputs, secondary_output
+from clusckpt_spec.formats.check import LossRecord
 from clusckpt_spec.readings import READINGS
 
 ADDITION_SHARE: Final = 0.25
@@ -97,6 +98,7 @@ class _Parts:
         is_idle = self._reason and self._reason.code is ReasonCode.IDLE_ALTERNATIVE
         self._writes = None if is_idle else conclusion.case.writes
         self._basis = None if attempt.options.required else conclusion.case.known_basis
+        self._losses: list[LossRecord] = []
 
     def refused_writes(self) -> list[str]:
         first, count = self._writes.refused if self._writes else (0, 0)
@@ -150,7 +152,8 @@ class _Parts:
                 checked = replace(checked, basis=basis)
         if options.status_only:
             return checked
-        checked = replace(checked, advice=tuple(self._advice(checked)))
+        advice = tuple(self._advice(checked))
+        checked = replace(checked, advice=advice, losses=tuple(self._losses))
         with self._part("build the slice", requested=options.writes_slice):
             checked = additions.with_slice(checked, progress)
         if len(checked.judgement.reports) == 1 and options.reading is None and not options.strict:
@@ -203,15 +206,17 @@ class _Parts:
         """Describe what a passing trace shows, and a reader may expect to be a violation."""
         trace = self._trace
         found = self._done.deciding
-        advice = []
+        advice: list[str] = []
         with self._part("look for overwritten instances"):
-            advice += overwrite_advice(trace, found.lines, checked.rules, found.follower)
+            advice, self._losses = overwrite_advice(
+                trace, found.lines, checked.rules, found.follower
+            )
         with self._part("look for lost writes"):
             may_overlap = found.trace.history or writes.has_pending_work
             pending = writes_in_transitions(found.trace) if may_overlap else {}
             has_failed = bool(found.report.inferred) or has_failure(trace)
             if has_failed or pending:
-                advice += loss_advice(
+                texts, losses = loss_advice(
                     trace,
                     found.lines,
                     found.report.inferred,
@@ -219,6 +224,8 @@ class _Parts:
                     has_failure=has_failed,
                     has_assumptions=bool(checked.assumptions),
                 )
+                advice += texts
+                self._losses += losses
         with self._part("look for a lagging stored copy"):
             if writes.has_stored_copies:
                 advice += lag_advice(trace, found.lines, checked.rules, found.follower)

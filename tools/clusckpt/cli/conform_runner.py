@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
+from itertools import islice
 from pathlib import Path
 from signal import SIGTERM
 from typing import Final
@@ -30,6 +31,7 @@ from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_line import CALLS
 from clusckpt.interrupts import interruptible
+from clusckpt.messages import shortened
 from clusckpt.testkit import MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.api import plan_for
 from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget
@@ -42,6 +44,7 @@ from clusckpt.testkit.conformance.reports.report import (
     difference_status,
     dump_report,
     load_report,
+    reasons_to_doubt,
     report,
 )
 from clusckpt.testkit.conformance.reports.text import compared_verdicts, text
@@ -121,8 +124,10 @@ def diff_reports(old: Path, new: Path, output: Path | None) -> int:
     before = load_report(old)
     after = load_report(new)
     changes = compare_reports(before, after)
+    reasons = () if changes.newly_broken else islice(reasons_to_doubt(before, after), 5)
+    doubts = (f"may be worse: {shortened(reason)}" for reason in reasons)
     with open_output(output) as console:
-        for line in (*difference_lines(changes), *compared_verdicts(before, after)):
+        for line in (*difference_lines(changes), *compared_verdicts(before, after), *doubts):
             console.out(line, highlight=False)
     return difference_status(before, after)
 

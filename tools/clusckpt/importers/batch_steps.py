@@ -21,9 +21,10 @@ _CALL = re.compile(r"\bcall\s++:(\w[\w.-]*+)(.*)", re.IGNORECASE)
 _SET = re.compile(r'\s*+(?:/\w\s++)?"?(\w++)=(.*?)"?\s*+')
 _VARIABLE = re.compile(r"([%!])(\w++)\1|%~?([1-9])|%[%~]*+[\w*]++")
 _WORD = re.compile(r'(?:"[^"]*+"|[^\s"])++')
-_CONDITIONAL = re.compile(r"(?:^|&)[\s@(]*+(?:if|for)\b|\|\||&&", re.IGNORECASE)
-_ONE_BRANCH = re.compile(r"@?if\b(?!.*\belse\b).*[^(]", re.IGNORECASE)
-_OPENS_BLOCK = re.compile(r"@?(?:(?:if|for)\b.*|.*(?:\|\||&&)\s*+)?\(", re.IGNORECASE)
+_BRANCH = re.compile(r"[\s@(]*+(?:if|for)\b", re.IGNORECASE)
+_ELSE = re.compile(r"\)\s*+else\b", re.IGNORECASE)
+_CONDITIONAL = re.compile(r"&[\s@(]*+(?:if|for)\b|\|\||&&", re.IGNORECASE)
+_NOT_SYNTAX = re.compile(r'"[^"]*+"|\^.|^@?(?:rem\b|::).*', re.IGNORECASE)
 
 
 def batch_steps(text: str, commands: Commands, changes: Iterable[Change]) -> tuple[ScriptStep, ...]:
@@ -39,7 +40,7 @@ def _joined(lines: Iterable[str]) -> list[str]:
     parts: list[str] = []
     for line in lines:
         parts.append(line.rstrip().removesuffix("^"))
-        if not line.rstrip().endswith("^"):
+        if not line.rstrip().replace("^^", "").endswith("^"):
             joined += [" ".join(parts), *[""] * (len(parts) - 1)]
             parts = []
     return [*joined, " ".join(parts)]
@@ -63,6 +64,7 @@ class _BatchReader:
         """Follow the lines from one on. `exit /b` and `goto :eof` jump to the label `end`."""
         labels: dict[str, int] = {"eof": end}
         blocks: list[tuple[int, int]] = []
+        depth = 0
         for index in range(first, len(self._lines)):
             self._followed += 1
             if self._followed > _MAX_LINES:
@@ -73,24 +75,34 @@ class _BatchReader:
             if label := _LABEL.match(line):
                 self.steps.control(StepKind.LABEL, self._label(label[1], labels))
                 continue
-            if blocks and line.startswith(")"):
-                self._close(blocks, has_else=line.endswith("("))
-            is_one_branch = _ONE_BRANCH.fullmatch(line) is not None
-            if is_one_branch:
-                self._open(blocks)
-            is_optional = not is_one_branch and _CONDITIONAL.search(line) is not None
-            self._line(index, labels, arguments, is_optional=is_optional, in_block=bool(blocks))
-            if is_one_branch:
-                self._close(blocks, has_else=False)
-            elif _OPENS_BLOCK.fullmatch(line):
-                self._open(blocks)
-        while blocks:
+            self.steps.line = index + 1
+            self.steps.text = excerpt(line)
+            for position, part in enumerate(_ELSE.split(line)):
+                if position and blocks:
+                    self._close(blocks, has_else=True)
+                if _BRANCH.match(part) and position and blocks:
+                    self.steps.control(StepKind.MAY_JUMP, blocks[-1][0])
+                elif _BRANCH.match(part):
+                    self._open(blocks)
+                self._part(part, labels, arguments)
+            self.steps.changes(self._changes.get(index + 1, ()))
+            # A branch ends with its line, unless a parenthesis stays open.
+            code = _NOT_SYNTAX.sub("", line)
+            depth = max(0, depth + code.count("(") - code.count(")"))
+            self._fit(blocks, depth)
+        self._fit(blocks, 0)
+
+    def _fit(self, blocks: list[tuple[int, int]], depth: int) -> None:
+        while len(blocks) > depth:
             self._close(blocks, has_else=False)
+        while len(blocks) < depth:
+            self._open(blocks)
 
     def _open(self, blocks: list[tuple[int, int]]) -> None:
         """Begin a block. It has a label for skipping it, and one for the end of its `else`."""
         blocks.append((self.steps.new_label(), self.steps.new_label()))
         self.steps.control(StepKind.MAY_JUMP, blocks[-1][0])
+        self.steps.branch_depth += 1
 
     def _close(self, blocks: list[tuple[int, int]], *, has_else: bool) -> None:
         skipped, end = blocks.pop()
@@ -100,38 +112,28 @@ class _BatchReader:
             blocks.append((self.steps.new_label(), end))
         else:
             self.steps.control(StepKind.LABEL, end)
+            self.steps.branch_depth -= 1
 
     def _label(self, name: str, labels: dict[str, int]) -> int:
         return labels.setdefault(name.lower(), self.steps.new_label())
 
-    def _line(
-        self,
-        index: int,
-        labels: dict[str, int],
-        arguments: Sequence[str],
-        *,
-        is_optional: bool,
-        in_block: bool,
-    ) -> None:
-        line = self._lines[index].strip()
+    def _part(self, line: str, labels: dict[str, int], arguments: Sequence[str]) -> None:
+        """Follow a line, or the part of it on one side of `else`."""
         steps = self.steps
+        is_optional = _CONDITIONAL.search(line) is not None
         for name, text in self._commands(line):
-            steps.line = index + 1
-            steps.text = excerpt(line)
-            steps.statement = text
             words = _words(self._expanded(text, arguments))
             if name == "set" and (assigned := _SET.fullmatch(text)):
-                is_known = not (is_optional or in_block or text.lstrip().startswith("/"))
+                is_known = not (is_optional or steps.branch_depth or text.lstrip().startswith("/"))
                 value = self._expanded(assigned[2], arguments) if is_known else UNKNOWN
                 self._values[assigned[1].lower()] = value[:_MAX_VALUE]
             elif name in {"goto", "exit"}:
                 target = "".join(words[:1]).lstrip(":").lower() if name == "goto" else "eof"
-                is_forward = target == "eof" or self._places.get(target, 0) > index
+                is_forward = target == "eof" or self._places.get(target, 0) >= steps.line
                 kind = StepKind.JUMP if is_forward and not is_optional else StepKind.MAY_JUMP
                 steps.control(kind, self._label(target, labels))
             else:
                 steps.program(name, words)
-        steps.changes(self._changes.get(index + 1, ()))
         if (call := _CALL.search(line)) and not line.lower().startswith(("rem", "::")):
             self._call(call[1].lower(), _words(self._expanded(call[2], arguments)))
 

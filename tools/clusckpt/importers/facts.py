@@ -261,7 +261,7 @@ class ScriptStep(NamedTuple):
 
     A step about resources names a `resource`, a `group` or neither. It `is_unclear` if it may
     concern only some of those. An edit `is_unclear` if `key` is only the beginning of its path.
-    An unclear start `undoes_stop` if it names its target as the last unclear stop did.
+    An unclear start `undoes_stop` if it names its target as an earlier unclear stop did.
     """
 
     kind: StepKind
@@ -273,6 +273,7 @@ class ScriptStep(NamedTuple):
     line: int | None = None
     text: str = ""
     undoes_stop: bool = False
+    is_in_branch: bool = False
 
 
 class Action(Enum):

@@ -31,7 +31,6 @@ _KINDS: Final = {
     Action.REMOVE_RESOURCE: StepKind.REMOVE,
     Action.REMOVE_GROUP: StepKind.REMOVE,
 }
-_VARIABLE = re.compile(r"[$%!](?!(?:_|null|true|false)\b)\w++")
 _SWITCHES: Final = {
     **dict.fromkeys(("off", "offline"), StepKind.STOP),
     **dict.fromkeys(("on", "online"), StepKind.START),
@@ -44,16 +43,16 @@ def is_registry_path(path: str) -> bool:
 
 
 class StepList:
-    """The steps so far. `line` and `text` are those of the command within `statement`."""
+    """The steps so far. `line` and `text` are those of the command that is being read."""
 
     def __init__(self) -> None:
         """Start with no command."""
         self._steps = [ScriptStep(StepKind.BEGIN)]
         self._labels = count(END + 1)
-        self._unclear_stops: list[tuple[set[str], bool]] = []
+        self._unclear_stops: set[tuple[str, bool]] = set()
         self.line = 0
         self.text = ""
-        self.statement = ""
+        self.branch_depth = 0
 
     def finished(self) -> tuple[ScriptStep, ...]:
         """Return the steps, or none if the script writes no key."""
@@ -69,23 +68,29 @@ class StepList:
         self._steps.append(ScriptStep(kind, label=label))
 
     def start_or_stop(
-        self, kind: StepKind, resource: str = "", group: str = "", *, is_part: bool = False
+        self,
+        kind: StepKind,
+        resource: str = "",
+        group: str = "",
+        is_part: bool = False,  # noqa: FBT001, FBT002 - the fields of a `Target`
+        written: str = "",
     ) -> None:
-        """Add a start or a stop. With `is_part`, it is for some unknown members of the group."""
+        """Add a start or a stop, for the target that is `written` so.
+
+        With `is_part`, it is for some unknown members of the group.
+        """
         name = resource or group
         if not name or re.search(f"[{UNKNOWN}*?]", name):
             step = ScriptStep(kind, is_unclear=True)
         else:
             step = ScriptStep(kind, resource, group, is_unclear=is_part)
-        variables = {*_VARIABLE.findall(self.statement.lower())} or {""}
         if step.is_unclear and kind is StepKind.STOP:
-            self._unclear_stops.append((variables, is_part))
+            self._unclear_stops.add((written, is_part))
         elif step.is_unclear:
             # `Start-ClusterGroup $Role` undoes `Stop-ClusterGroup $Role`. A start of `$Disk`, or
             # of only some members of `$Role`, does not.
-            stops = self._unclear_stops[-1:]
-            undoes = any(variables & own and was_part >= is_part for own, was_part in stops)
-            step = step._replace(undoes_stop=undoes)
+            undone = {(written, is_part), (written, True)}
+            step = step._replace(undoes_stop=not self._unclear_stops.isdisjoint(undone))
         self._steps.append(step)
 
     def edit(self, path: str, *, recreates: bool = False, may_be_file: bool = False) -> None:
@@ -100,7 +105,7 @@ class StepList:
         if fault is None and (key or is_unclear):
             kind = StepKind.RECREATE if recreates and not is_unclear else StepKind.EDIT
             step = ScriptStep(kind, key=key, is_unclear=is_unclear, line=self.line, text=self.text)
-            self._steps.append(step)
+            self._steps.append(step._replace(is_in_branch=self.branch_depth > 0))
 
     def changes(self, changes: Iterable[Change]) -> None:
         """Add the changes of checkpoints and resources that a command makes."""
@@ -121,7 +126,8 @@ class StepList:
             target = {call.kind: "".join(call.names[:1])}
             kinds = (_SWITCHES.get(switch.name) for switch in call.switches)
             for kind in filter(None, kinds if call.kind in {"resource", "group"} else ()):
-                self.start_or_stop(kind, target.get("resource", ""), target.get("group", ""))
+                names = target.get("resource", ""), target.get("group", "")
+                self.start_or_stop(kind, *names, written=self.text.lower().partition("/")[0])
         elif name == "reg" and words[1:] and words[0] in {"add", "delete"}:
             has_value = any(word.startswith("/v") for word in words)
             self.edit(arguments[1], recreates=words[0] == "delete" and not has_value)

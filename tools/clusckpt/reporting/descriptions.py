@@ -86,7 +86,7 @@ _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.Died: lambda event: f"The application of {event.resource} dies",
     events.Started: lambda event: f"{event.resource} starts on {event.node}",
     events.Stopped: lambda event: f"{event.resource} stops in order on {event.node}",
-    events.CaptureDelayPasses: lambda _: "The capture delay passes, so every change is captured",
+    events.CaptureDelayPasses: lambda _: "The capture delay passes",
 }
 
 

@@ -1,6 +1,7 @@
 """Build the space-time diagram of a trace by replaying it through the oracle."""
 
-from collections.abc import Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -21,9 +22,7 @@ from clusckpt.reporting.diagram import (
     Diagram,
     DiagramStep,
     DrawnMove,
-    Losses,
     MoveKind,
-    carry_forward,
 )
 from clusckpt.reporting.snapshots import (
     MAX_STATES,
@@ -67,6 +66,7 @@ def build_diagram(
     lines: Sequence[TraceLine],
     rules: Rulebook,
     follower: FollowerFactory = follower_for,
+    logged: Mapping[int, TraceLine] | None = None,
 ) -> Diagram:
     """Return the diagram of a trace under one reading.
 
@@ -75,6 +75,7 @@ def build_diagram(
         lines: the lines to replay.
         rules: the rulebook of the reading.
         follower: what replays them.
+        logged: by number, the lines that are drawn as they were logged, without implied steps.
 
     >>> from clusckpt_model.rules import MSCS_PAGE_RULES
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -87,11 +88,14 @@ def build_diagram(
     [['N1', 'Online', 'online', 'up']]
     """
     drawing = DiagramBuilder(header, scope_of(header, lines))
-    start = drawing.cells(drawing.before)
+    start = drawing.cells(drawing.first)
     replayed = list(replay_lines(header, lines, rules, MAX_STATES, follower))
     steps = [drawing.step(number, line) for number, line in enumerate(replayed, 1)]
+    if logged:
+        steps = _as_logged(steps, logged)
     first, last = _window(steps)
-    drawn = [line.line for line in replayed[first:last]]
+    drawn = [replayed[step.number - 1].line for step in steps[first:last]]
+    steps = [replace(step, number=number) for number, step in enumerate(steps, 1)]
     steps[first:last] = (
         replace(step, overlaps=_overlaps(drawn, index)) if step.duration else step
         for index, step in enumerate(steps[first:last])
@@ -108,6 +112,31 @@ def build_diagram(
         drawing.roots_left_out,
         any(line.is_sample for line in replayed),
     )
+
+
+def _as_logged(steps: Sequence[DiagramStep], logged: Mapping[int, TraceLine]) -> list[DiagramStep]:
+    """Merge the steps of each line. No run explains a violation, so what one infers may be false.
+
+    For `Started` on a second node, the model would first let the application die on the first.
+    """
+    by_line: dict[int, list[DiagramStep]] = defaultdict(list)
+    merged: list[DiagramStep] = []
+    for step in steps:
+        (by_line[step.line] if step.line in logged else merged).append(step)
+    for number, parts in by_line.items():
+        line = logged[number]
+        shown = next((part for part in parts if part.violation), parts[-1])
+        merged.append(
+            replace(
+                shown,
+                sentence=shortened(describe_step(line)),
+                answer=describe_status(line),
+                observed=describe_observation(line),
+                moves=tuple(move for p in parts if p.number <= shown.number for move in p.moves),
+                duration=max(part.duration for part in parts),
+            )
+        )
+    return sorted(merged, key=lambda step: step.number)
 
 
 def _status_line(line: TraceLine) -> TraceLine:
@@ -152,7 +181,7 @@ def _window(steps: Sequence[DiagramStep]) -> tuple[int, int]:
 
 
 class DiagramBuilder:
-    """Accumulates the latest snapshot, names, roots and labels while a trace is replayed."""
+    """Accumulates the names, roots and labels while a trace is replayed."""
 
     def __init__(self, header: Header, scope: Scope) -> None:
         """Start from the initial state that a header describes."""
@@ -167,11 +196,10 @@ class DiagramBuilder:
         self._record_names([state])
         self._states = [state]
         self._transfers: dict[Root, Transfers] = {}
-        self.before: Snapshot = take_snapshot([state], scope)
-        self._losses = Losses()
+        self.first: Snapshot = take_snapshot([state], scope)
 
     def step(self, number: int, replayed: ReplayedLine) -> DiagramStep:
-        """Return the diagram step for a line, and keep its snapshot for the next call."""
+        """Return the diagram step for a line. The lines must come in order."""
         line = replayed.line
         plain = DiagramStep(
             number,
@@ -188,15 +216,13 @@ class DiagramBuilder:
         states = [candidate.state for candidate in replayed.possible]
         self._record_names(states)
         after = take_snapshot(states, self.scope)
-        step = replace(
+        return replace(
             plain,
             cells=self.cells(after),
             wrong=self._wrong(after, replayed),
-            moves=self._moves(after, replayed),
+            moves=self._moves(replayed),
             violation=replayed.violation,
         )
-        self.before = carry_forward(self.before, after, line.event)
-        return step
 
     def cells(self, seen: Snapshot) -> dict[Place, str]:
         """Return the text of each cell in a snapshot."""
@@ -240,7 +266,9 @@ class DiagramBuilder:
                 cells = (take_snapshot([state], self.scope).get(place) for state in states)
                 labels = dict.fromkeys(self._shown(place, cell) for cell in cells if cell)
                 marked[self._drawn(place)] = " or ".join([*labels][:MAX_EXPECTED]) or UNCERTAIN
-        return marked
+        # Equal labels show no difference, so the row gives the violation in words instead.
+        shown = self.cells(after)
+        return {place: label for place, label in marked.items() if label != shown.get(place)}
 
     def _wrong_data(self, violation: Violation, replayed: ReplayedLine) -> list[Place]:
         """Return the cell of the reported mismatch, and those that no allowed state matches."""
@@ -263,12 +291,8 @@ class DiagramBuilder:
                 case Part.REGISTRY, tuple(path) if lies_under(self._paths[root], path):
                     yield Place("tree", mismatch.subject, root)
 
-    def _moves(self, after: Snapshot, replayed: ReplayedLine) -> tuple[DrawnMove, ...]:
+    def _moves(self, replayed: ReplayedLine) -> tuple[DrawnMove, ...]:
         """Return the data movements of the roots that are drawn."""
-        transfers = self._transfers_in(replayed)
-        lost = self._losses.follow(self.before, after, replayed.line, transfers)
-        if replayed.violation:  # The trees are drawn as observed, which no restore explains.
-            lost = []
         return tuple(
             DrawnMove(
                 kind=move.kind,
@@ -278,7 +302,7 @@ class DiagramBuilder:
                 place=self._drawn(move.place),
                 tree=self._drawn(Place("tree", move.node, move.root)),
             )
-            for move in (*transfers, *lost)
+            for move in self._transfers_in(replayed)
             if move.root in self.roots
         )
 

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from clusckpt.messages import shortened
 from clusckpt.reporting.diagram import Cells, Diagram, DiagramStep, DrawnMove, MoveKind
 from clusckpt.reporting.layout import HEADING, NARROW_CUT, TEXT_WIDTH, Column, Lane, lanes, width
 from clusckpt.reporting.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place
@@ -24,6 +25,8 @@ NARROW_START: Final = 24
 
 _IN_PARENTHESES: Final = re.compile(r" \(\w+\)\Z")
 """The name of a call or the number of a status, for which a small screen has no room."""
+
+_LOST: Final = "✖ lost"
 
 TEXT_START: Final = 44
 TEXT_LINES: Final = 5
@@ -54,7 +57,6 @@ class Block:
         value: the index of the contents in the legend; None if they are uncertain or absent.
         joined: the bottom edge of the block above if it has the same contents, else 0.
         allowed: the allowed contents, if the observed ones violate the rules.
-        lost: the labels of contents that were lost here.
     """
 
     x: float
@@ -63,7 +65,6 @@ class Block:
     value: int | None
     joined: float
     allowed: str = ""
-    lost: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,7 +102,8 @@ class Mark:
 class Row:
     """A row of the chart. `step` is None for the initial state.
 
-    SVG cannot wrap text again, so `narrow_text` has the lines for a small screen.
+    SVG cannot wrap text again, so `narrow_text` has the lines for a small screen. `results` are the
+    lines for a violation that has no wrong cell, each with the class `got` or `allowed`.
     """
 
     y: float
@@ -113,6 +115,7 @@ class Row:
     arrows: tuple[Arrow, ...] = ()
     marks: tuple[Mark, ...] = ()
     narrow_text: tuple[str, ...] = ()
+    results: tuple[tuple[str, str], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -180,6 +183,7 @@ def _with_narrow_text(row: Row, room: float, *, is_doubtful: bool) -> Row:
     if row.step is None:
         return row
     last = [f"✖ {'possible ' * is_doubtful}violation"] if row.step.violation else []
+    last += [_LOST] if row.step.loss else []
     count = int((row.height - 8) // NARROW_LINE) - len(last)
     lines = wrap_text(_IN_PARENTHESES.sub("", row.step.sentence), room, count, NARROW_SIZE)
     if row.step.answer and len(lines) < count:
@@ -217,15 +221,13 @@ def _row(
 ) -> Row:
     y = above.end
     text = tuple(_text(step, room))
-    drawn = () if step is None else step.moves
-    crossing = [move for move in drawn if move.kind is not MoveKind.LOST]
+    crossing = () if step is None else step.moves
     top = y + 14 + ARROW * len(crossing)
-    notes = max((len(_lost_at(drawn, move.place)) for move in drawn), default=0)
-    if step and step.wrong:
-        notes += 2
+    notes = 2 if step and step.wrong else 0
     height = max(top - y + BLOCK + LINE * notes + 12, LINE * len(text) + 24)
     if cells is None:
-        return Row(y, height, text, step)
+        results = tuple(_results(step, sum(lane.width for lane in columns) - 20))
+        return Row(y, max(height, LINE * len(results) + 24), text, step, results=results)
     return Row(
         y,
         height,
@@ -238,6 +240,16 @@ def _row(
     )
 
 
+def _results(step: DiagramStep | None, room: float) -> Iterator[tuple[str, str]]:
+    if step and step.violation:
+        allowed = " or ".join(step.violation.allowed)
+        for kind, text in (
+            ("got", f"observed {step.violation.got}"),
+            ("allowed", f"expected {allowed}"),
+        ):
+            yield from ((kind, line) for line in wrap_text(shortened(text), room, TEXT_LINES))
+
+
 def _text(step: DiagramStep | None, room: int) -> Iterator[str]:
     if step is None:
         yield "Initial state"
@@ -247,6 +259,8 @@ def _text(step: DiagramStep | None, room: int) -> Iterator[str]:
         yield from wrap_text(f"→ {result}", room, 1)
     if step.violation is not None:
         yield f"✖ {step.violation.rule}"
+    if step.loss:
+        yield _LOST
 
 
 def _blocks(
@@ -263,9 +277,8 @@ def _blocks(
             continue
         label = cells[place]
         wrong = step.wrong if step else {}
-        lost = () if step is None else _lost_at(step.moves, place)
         joined = above.blocks_end if label in numbers and above.cells.get(place) == label else 0
-        yield Block(column.x, top, label, numbers.get(label), joined, _allowed(wrong, place), lost)
+        yield Block(column.x, top, label, numbers.get(label), joined, _allowed(wrong, place))
 
 
 def _bars(cells: Cells, step: DiagramStep | None, columns: Sequence[Lane]) -> Iterator[Bar]:
@@ -315,11 +328,6 @@ def _arrows(
 def _columns(columns: Sequence[Lane]) -> Iterator[Column]:
     for lane in columns:
         yield from lane.columns
-
-
-def _lost_at(moved: Sequence[DrawnMove], place: Place) -> tuple[str, ...]:
-    lost = [move for move in moved if move.kind is MoveKind.LOST and move.place == place]
-    return tuple(dict.fromkeys(move.label for move in lost))
 
 
 def _allowed(wrong: Cells, place: Place) -> str:

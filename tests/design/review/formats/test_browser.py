@@ -139,7 +139,7 @@ def test_clicking_a_shared_key_shows_its_details(opened: Open) -> None:
     assert selected(driver).startswith("▲ C and D share Software\\Then")
     article = one(driver, "details:nth-of-type(2)")
     assert article.get_attribute("open") == "true"
-    assert "✖ B lost" in article.text
+    assert "✖ lost" in article.text
     assert "overwrote the data of C, which was online there" in article.text
 
 
@@ -148,7 +148,7 @@ def test_the_map_does_not_repeat_a_finding(opened: Open) -> None:
     assert selected(opened(three_findings())) == (
         "✖ A and B share Software\\Now can lose data now Show details"
     )
-    assert opened(hostile("")).find_elements(By.CSS_SELECTOR, "#map .selected, #map .panel") == []
+    assert selected(opened(hostile(""))) == ""
 
 
 def test_the_map_names_both_nested_keys(opened: Open) -> None:
@@ -333,7 +333,9 @@ def test_clicks_on_a_resource_select_each_of_its_findings_in_turn(odbc):
         click_on_map(odbc, ".resource[label ^= 'JobScheduler']")
         seen.append(selected(odbc))
 
-    assert seen[0] == seen[2] != seen[1]
+    assert seen[2].endswith(seen[0])
+    assert seen[2].startswith("JobScheduler")
+    assert seen[2] != seen[1]
 
 
 @pytest.mark.parametrize("is_loaded", [False, True])

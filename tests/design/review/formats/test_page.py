@@ -62,9 +62,9 @@ def test_finding_shows_loss_witness_rule_and_source() -> None:
     """The finding also explains why there is no repair."""
     told = " ".join(read().text)
 
-    assert "loses data SQL Server (A) and SQL Server (B) : each one's data is overwritten" in told
+    assert "on that node. SQL Server (A) and SQL Server (B) at SOFTWARE" in told
     assert "At step 5, restoring SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider" in told
-    assert "✖ B lost" in told
+    assert "✖ lost" in told
     assert "of SQL Server (B) cannot be renamed: SQL Server expects this name" in told
     assert "alternatives Possible owners: give SQL Server (A) and SQL Server (B) separate" in told
     assert "CKPT-INSTANCES" in told

@@ -206,7 +206,7 @@ function ConvertTo-TraceRaw($Value) {
     if ($Value -is [byte[]]) { return ConvertTo-TraceValue $Value Binary }
     if ($Value -is [Collections.IList]) { return ConvertTo-TraceValue $Value MultiString }
     $isNumber = $Value -is [ValueType] -and "$Value" -match '^-?[0-9]+$'
-    if (-not $isNumber) { return @{ type = '1'; hex = ConvertTo-TraceHex (Get-TraceUtf16 "$Value".Split([char] 0)[0]) } }
+    if (-not $isNumber) { return @{ type = '1'; hex = ConvertTo-TraceHex (Get-TraceUtf16 ("$Value".Split([char] 0)[0])) } }
     if ($Value -lt [int]::MinValue -or $Value -gt [uint32]::MaxValue) { return ConvertTo-TraceValue $Value QWord }
     @{ type = '4'; hex = ConvertTo-TraceHex ([BitConverter]::GetBytes([long] $Value)[0..3]) }
 }
@@ -372,7 +372,7 @@ function ConvertTo-TraceValue($Data, [Microsoft.Win32.RegistryValueKind] $Kind) 
         String { return "$Data" }
         DWord { return [long] $Data }
         QWord { $Data = if ($Data -lt 0) { [BitConverter]::GetBytes([long] $Data) } else { [BitConverter]::GetBytes([uint64] $Data) } }
-        ExpandString { $Data = Get-TraceUtf16 "$Data".Split([char] 0)[0] }
+        ExpandString { $Data = Get-TraceUtf16 ("$Data".Split([char] 0)[0]) }
         MultiString { $Data = Get-TraceUtf16 ([string[]] $Data + '' -join "`0") }
     }
     @{ type = "$([Math]::Max(0, [int] $Kind))"; hex = ConvertTo-TraceHex $Data }

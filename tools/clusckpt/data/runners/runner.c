@@ -2,7 +2,8 @@
      cc runner.c yours.c -o run -lcjson                  (cJSON; on Debian, install libcjson-dev)
      ./run VECTORS.json READING
    Prints pass, fail or left (took another allowed path) per case. Exits with 1 on a failure,
-   and with 3 if no case passed. `observe` must return every watched part. */
+   and with 3 if no case passed, or no registry was shown. What `observe` leaves out is not
+   compared, and a case is left where that hides which of several results happened. */
 #include <cjson/cJSON.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,6 +24,14 @@ static int returned_as(double status, const cJSON *allowed) {
             return 1;
     return 0;
 }
+static int agrees(const cJSON *seen, const cJSON *wanted) {
+    const cJSON *item;
+    if (!cJSON_IsObject(seen) || !cJSON_IsObject(wanted)) return cJSON_Compare(seen, wanted, 1);
+    cJSON_ArrayForEach(item, seen)
+        if (!agrees(item, get(wanted, item->string))) return 0;
+    return 1;
+}
+static int has_registry; /* whether any answer of `observe` had one */
 static void dump(const char *before, const cJSON *part) {
     char *text = cJSON_PrintUnformatted(part);
     fprintf(stderr, "%s%s", before, text);
@@ -36,12 +45,15 @@ static const char *run(const cJSON *file, const cJSON *test, int *number) {
         int chosen = int_of(cJSON_GetArrayItem(allowed, int_of(step, "chosen")), "observed");
         double status = call(get(step, "event"));
         cJSON *seen = observe(get(start, "watch"));
-        int right = 0, on_path = 0;
+        int right = 0, on_path = 0, is_exact = 0, is_open = 0;
+        has_registry |= cJSON_GetArraySize(get(seen, "registry")) > 0;
         cJSON_ArrayForEach(item, allowed) {
             int observed = int_of(item, "observed");
             const cJSON *wanted = cJSON_GetArrayItem(get(file, "observations"), observed);
-            int fits = returned_as(status, get(item, "returned")) && cJSON_Compare(seen, wanted, 1);
+            int fits = returned_as(status, get(item, "returned")) && agrees(seen, wanted);
             right |= fits, on_path |= fits && observed == chosen;
+            is_exact |= fits && observed == chosen && cJSON_Compare(seen, wanted, 1);
+            is_open |= fits && observed != chosen;
         }
         if (!right) {
             fprintf(stderr, "  got %.0f", status), dump(", ", seen);
@@ -53,6 +65,7 @@ static const char *run(const cJSON *file, const cJSON *test, int *number) {
         }
         cJSON_Delete(seen), ++*number;
         if (!on_path) return right ? "left" : "fail";
+        if (is_open && !is_exact && step->next) return "left"; /* later steps assume the choice */
     }
     return "pass";
 }
@@ -74,5 +87,6 @@ int main(int count, char **given) {
     fprintf(stderr, "pass %d, fail %d, left %d\n", passed, failed, left);
     if (passed + failed + left == 0) return fputs("no cases for this reading\n", stderr), 2;
     if (passed + failed == 0) return fputs("undecided: no case passed\n", stderr), 3;
+    if (!failed && !has_registry) return fputs("undecided: no registry was shown\n", stderr), 3;
     return failed > 0;
 }

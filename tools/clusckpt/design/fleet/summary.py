@@ -15,7 +15,7 @@ from clusckpt.design.review.analysis import FOUND, HOLDS, NOT_DECIDED, expiry_no
 from clusckpt.design.review.report.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.report.difference_text import WORST_IS_PROPOSED
 from clusckpt.design.review.report.text_layout import indented, plain, section, table
-from clusckpt.messages import counted
+from clusckpt.messages import counted, shortened
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.fleet import (
@@ -196,6 +196,9 @@ RESULTS: Final = {FOUND: "failed", NOT_DECIDED: "undecided", HOLDS: "passed"}
 MAX_ROWS = 20
 """Limit on the printed rows of a table. The rest are counted."""
 
+_MAX_ALERTED: Final = 3
+"""The clusters that the headline names for one alert."""
+
 GRADE_TEXT: Final[dict[Graded, str]] = {
     **{severity: SEVERITY_TEXT[severity] for severity in SEVERITIES},
     "advice": "has a loss or a warning",
@@ -208,7 +211,13 @@ def worst_text(row: ClusterRow) -> str:
     """Describe the worst finding of a cluster, as a condition if only its design has it."""
     if WORST_IS_PROPOSED in row.alerts:
         return "could lose data if all or part of the design were applied"
+    if row.worst == "advice" and row.alerts:
+        return "; ".join(row.alerts)
     return GRADE_TEXT[row.worst] if row.worst else ""
+
+
+def _worst_and_alerts(row: ClusterRow) -> tuple[str, ...]:
+    return row.alerts if row.worst == "advice" and row.alerts else (worst_text(row), *row.alerts)
 
 
 def severity_text(summary: FleetSummary, grade: Graded) -> str:
@@ -226,7 +235,7 @@ def fleet_text(summary: FleetSummary) -> RenderableType:
     ]
     keys = [(row.key, str(row.clusters), ", ".join(row.examples)) for row in summary.keys]
     worst = [
-        (row.cluster, row.name, "; ".join((worst_text(row), *row.alerts)))
+        (row.cluster, row.name, "; ".join(_worst_and_alerts(row)))
         for row in summary.listed
         if row.worst
     ]
@@ -260,9 +269,17 @@ def status_line(summary: FleetSummary) -> str:
         (summary.hold, "passed"),
     )
     totals = ", ".join(f"{number} {text}" for number, text in counts if number)
-    alerts = (f"; in {number}, {alert}" for alert, number in sorted(summary.alerts.items()))
+    alerts = (f"; in {_clusters_with(alert, summary)}, {alert}" for alert in sorted(summary.alerts))
     accepted = f"; {counted(summary.accepted, 'finding')} accepted" if summary.accepted else ""
     return f"{counted(summary.clusters, 'cluster')}: {totals}{accepted}{''.join(alerts)}"
+
+
+def _clusters_with(alert: str, summary: FleetSummary) -> str:
+    names = [shortened(row.cluster) for row in summary.listed if alert in row.alerts][:_MAX_ALERTED]
+    more = summary.alerts[alert] - len(names)
+    if not names:
+        return counted(more, "cluster")
+    return ", ".join(names) + (f" and {more} more" if more else "")
 
 
 def open_reasons(row: ClusterRow) -> Iterator[str]:

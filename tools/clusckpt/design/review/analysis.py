@@ -161,8 +161,10 @@ class Review:
 
     @property
     def name(self) -> str:
-        """The cluster name, or else the name of the first file."""
-        return self.given.cluster.name or PurePath(self.given.files[0]).name
+        """The cluster name, or else the name of the first folder or file."""
+        given = self.given
+        folder = "" if self.options.has_pseudonyms else given.folder
+        return given.cluster.name or folder or PurePath(given.files[0]).name
 
     def every_finding(self) -> Iterator[Finding | FoundAdvice]:
         """Yield the findings, then the advice: everything that has a fingerprint."""

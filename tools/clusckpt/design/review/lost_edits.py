@@ -16,7 +16,6 @@ from typing import Final, NamedTuple
 from clusckpt.design.review.inputs.merging import Unreadable
 from clusckpt.design.review.inputs.review_input import ReviewInput
 from clusckpt.importers.facts import ScriptStep, StepKind
-from clusckpt.importers.step_list import END
 from clusckpt_model.names import Folded, fold, is_under
 from clusckpt_model.placement import reachable, sets_of_alternatives
 from clusckpt_spec.formats.cluster import Cluster, Resource
@@ -157,7 +156,6 @@ class _Checkpoint:
         self._root = root
         self._needs = needs
         self._lost: set[tuple[int, Outcome]] = set()
-        self._is_in_branch = False
 
     def may_be_changed_by(self, edit: ScriptStep) -> bool:
         """Return whether an edit is below the root, or may reach it from a key above."""
@@ -183,7 +181,6 @@ class _Checkpoint:
                 waiting[step.label].append(state)
                 state = state if step.kind is StepKind.MAY_JUMP else None
             elif state:
-                self._is_in_branch = any(label != END for label in waiting)
                 state = self._after(state, index, step)
         if state:
             self._lost |= state.open_edits(Outcome.LOST, Outcome.NOT_KNOWN, Outcome.RECREATED)
@@ -208,7 +205,7 @@ class _Checkpoint:
         if (
             run is _Run.STOPPED_IN_A_BRANCH
         ):  # The conditions of two branches may exclude each other.
-            run = _Run.PERHAPS_STOPPED if self._is_in_branch else _Run.STOPPED
+            run = _Run.PERHAPS_STOPPED if edit.is_in_branch else _Run.STOPPED
         if self._covers(edit):
             outcomes = {
                 _Run.STOPPED: Outcome.LOST,

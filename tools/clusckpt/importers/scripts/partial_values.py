@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 
 _SWITCH = re.compile(r"force|recurse|passthru|whatif|confirm|verbose|debug|ignorelocked")
 _FOLDER = re.compile(
-    r"psscriptroot|home|env:(?:(?:common)?program\w+(?:\(x86\))?|windir|system(?:root|drive)|te?mp"
-    r"|(?:local)?appdata|(?:all)?users?profile|public)"
+    r"psscriptroot|home|env:(?:(?:common)?program(?:files|data|w6432)(?:\(x86\))?|windir"
+    r"|system(?:root|drive)|te?mp|(?:local)?appdata|(?:all)?users?profile|public)"
 )
 """The variables that name a folder, and so never a key."""
 _OTHER_EXPRESSION = re.compile(rf"\$\((?!{VARIABLE}(?:\.\w+)?\))[^)]*+\)++")
@@ -81,7 +81,12 @@ class PartialEvaluator(Evaluator):
 
     def words(self, command: Node) -> list[str]:
         """Return the arguments of a program."""
-        texts = (Passed(word, self).texts for word in words_of(command))
+        texts = (
+            [source_of(word[0])]
+            if word[0].type == "command_parameter"
+            else Passed(word, self).texts
+            for word in words_of(command)
+        )
         return [",".join(items) for items in texts]
 
     def source(self, written: str, use: Node) -> Passed | None:

@@ -132,7 +132,9 @@ class _Reader:
         exits = self._exit_count
         self._is_guarded |= has_test
         self.steps.control(StepKind.MAY_JUMP, skipped)
+        self.steps.branch_depth += 1
         yield
+        self.steps.branch_depth -= 1
         self.steps.control(StepKind.JUMP, end)
         self.steps.control(StepKind.LABEL, skipped)
         self._is_guarded = was_guarded or (has_test and self._exit_count > exits)
@@ -156,7 +158,9 @@ class _Reader:
                 if part.type == "else_clause":
                     is_guarded = self._is_guarded
                     self._is_guarded |= self._has_test
+                    self.steps.branch_depth += 1
                     self._read(part, evaluator)
+                    self.steps.branch_depth -= 1
                     self._is_guarded = is_guarded
                 elif part.type == "statement_block":
                     with self._alternative(end):
@@ -183,7 +187,10 @@ class _Reader:
                 self.steps.control(StepKind.JUMP, target)
 
     def _try_and_catch(self, node: Node, evaluator: PartialEvaluator) -> None:
-        """Each command is assumed to succeed, so a `catch` follows a `throw` or the whole block."""
+        """Each command is assumed to succeed, so the code after a `try` continues its block.
+
+        A `catch` is read as the end of a run that has taken that block, or a `throw` in it.
+        """
         parts = node.named_children
         catches = [c for part in parts if part.type == "catch_clauses" for c in part.named_children]
         with self._left_by() as end:
@@ -193,18 +200,20 @@ class _Reader:
                         self._read(part, evaluator)
                 self.steps.control(StepKind.MAY_JUMP, end)
             for clause in catches:
-                with self._alternative(end):
+                with self._alternative(self._exits["exit"]):
                     self._read(clause, evaluator)
-            self.steps.control(StepKind.JUMP, self.steps.new_label())  # No run gets here.
+            self.steps.control(StepKind.JUMP, self._exits["exit"] if catches else end)
 
     def _loop(self, node: Node, evaluator: PartialEvaluator) -> None:
         passes = [evaluator]
+        is_skippable = node.type != "do_statement"
         if node.type == "foreach_statement":
             items = Passed([n for n in node.children if n.type == "pipeline"], evaluator).texts
             if UNKNOWN not in items and len(items) <= MAX_VALUES:
                 passes = [replace(evaluator, items={**evaluator.items, node: one}) for one in items]
+                is_skippable = False
         with self._left_by("break") as end:
-            if node.type != "do_statement":
+            if is_skippable:
                 self.steps.control(StepKind.MAY_JUMP, end)
             for each in passes:
                 with self._left_by("continue"):
@@ -223,10 +232,9 @@ class _Reader:
         self._read_parts(node, evaluator)
         names = [source_of(part).lower() for part in node.children if part.type == "member_name"]
         self._has_test |= "opensubkey" in names
-        self.steps.statement = source_of(node)
         for kind in filter(None, map(_METHODS.get, names)):
             for target in targets_in(node.children[0], evaluator):
-                self.steps.start_or_stop(kind, *target[:2], is_part=target.is_part)
+                self.steps.start_or_stop(kind, *target)
 
     def _command(self, command: Node, evaluator: PartialEvaluator) -> None:
         name = name_of(command)
@@ -238,7 +246,6 @@ class _Reader:
             self._run_stored_blocks(command, evaluator)
         self.steps.line = self._script.line_of(command)
         self.steps.text = excerpt(source_of(command).partition("\n")[0])
-        self.steps.statement = source_of(command.parent or command)
         what_if = evaluator.arguments(command, ()).get("whatif")
         if what_if and what_if.texts == ("true",):
             return
@@ -249,7 +256,7 @@ class _Reader:
         if action := _STARTS_OR_STOPS.fullmatch(name):
             kind = StepKind.START if action[1] == "start" else StepKind.STOP
             for target in targets_of(command, evaluator):
-                self.steps.start_or_stop(kind, *target[:2], is_part=target.is_part)
+                self.steps.start_or_stop(kind, *target)
         elif name in _PROGRAMS:
             words = evaluator.words(command)
             self._has_test |= name == "reg" and "query" in map(str.lower, words[:1])

@@ -28,11 +28,15 @@ _CMDLET = re.compile("(?:get|add|start|stop)-cluster(resource|group)")
 
 
 class Target(NamedTuple):
-    """A resource or a group. It `is_part` if a filter selects some members of the group."""
+    """A resource or a group. It `is_part` if a filter selects some members of the group.
+
+    `written` is the expression for its name, after variables and parameters have been followed.
+    """
 
     resource: str = ""
     group: str = ""
     is_part: bool = False
+    written: str = ""
 
 
 def targets_of(command: Node, evaluator: PartialEvaluator) -> Iterator[Target]:
@@ -43,7 +47,8 @@ def targets_of(command: Node, evaluator: PartialEvaluator) -> Iterator[Target]:
         by_name = _BY_NAME.fullmatch(arguments_of(command))
         if by_name:
             is_group = by_name["of_group"] or name_of(piped) == "get-clustergroup"
-            yield Target(group=by_name["name"]) if is_group else Target(by_name["name"])
+            is_part = bool(by_name["of_group"]) and name_of(piped) == "where-object"
+            yield Target("", by_name["name"], is_part) if is_group else Target(by_name["name"])
         else:
             yield from (own._replace(is_part=True) for own in targets_in(piped, evaluator))
     elif cmdlet := _CMDLET.fullmatch(name):
@@ -73,8 +78,10 @@ def _named(passed: Passed, kind: str) -> Iterator[Target]:
         owners = node.named_children[:1] if node.type == "member_access" else []
         yield from _named(Passed(owners, evaluator), kind) if owners else [Target()]
     else:
+        written = argument if isinstance(argument, str) else "".join(map(source_of, argument))
         for name in passed.texts or [UNKNOWN]:
-            yield Target(group=name) if kind == "group" else Target(name)
+            target = Target(group=name) if kind == "group" else Target(name)
+            yield target._replace(written=written.lower().strip('"'))
 
 
 def inner(node: Node) -> Node:

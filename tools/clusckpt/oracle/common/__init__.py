@@ -24,7 +24,7 @@ from clusckpt.oracle.common.policy import (
     tolerant_rulebook,
     with_choice,
 )
-from clusckpt.oracle.common.reasons import IN_A_TEST, Reason, ReasonCode
+from clusckpt.oracle.common.reasons import IN_A_TEST, Reason, ReasonCode, Remedy
 from clusckpt.oracle.common.steps import Step, is_planned, precedes, source_of
 
 __all__ = [
@@ -36,6 +36,7 @@ __all__ = [
     "Progress",
     "Reason",
     "ReasonCode",
+    "Remedy",
     "Step",
     "TooManyCandidates",
     "default_budget",

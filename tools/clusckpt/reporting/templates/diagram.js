@@ -11,29 +11,37 @@
     panel.hidden = false;
   };
   // The browser's own scrolling knows nothing of the lane headings, which cover the top rows.
-  const reveal = (button) => {
+  const scrollTo = (button) => {
     const diagram = button.closest(".diagram");
-    const row = button.getBoundingClientRect();
-    const top = diagram.getBoundingClientRect().top + diagram.querySelector(".heads").getBoundingClientRect().height;
-    diagram.scrollTop -= Math.max(0, top - row.top);
+    const top = () => diagram.getBoundingClientRect().top;
+    const heads = diagram.querySelector(".heads").getBoundingClientRect().height;
+    diagram.scrollTop += Math.max(0, button.getBoundingClientRect().bottom + 4 - top() - diagram.clientHeight);
+    diagram.scrollTop -= Math.max(0, top() + heads - button.getBoundingClientRect().top);
+  };
+  const reveal = (button) => {
+    scrollTo(button);
+    button.closest(".explorer").scrollIntoView({ block: "nearest" });
   };
   const openAt = (button) => {
+    const explorer = button.closest(".explorer");
     const diagram = button.closest(".diagram");
-    const row = button.getBoundingClientRect();
-    // The diagram ends with the window, so that the verdict and the violation are visible together.
-    const room = innerHeight - diagram.getBoundingClientRect().top - scrollY - 16;
-    diagram.style.maxHeight = `${Math.max(room, row.height + 260)}px`;
-    diagram.scrollTop += button.getBoundingClientRect().bottom + 12 - diagram.getBoundingClientRect().bottom;
-    const wrong = diagram.querySelector(".wrong")?.getBoundingClientRect();
+    // It ends with the window, so that the verdict and the violation are visible together.
+    const isStacked = getComputedStyle(explorer).flexDirection === "column";
+    const room = innerHeight - explorer.getBoundingClientRect().top - scrollY - 16;
+    const least = button.getBoundingClientRect().height + 260 + (isStacked ? 0.28 * innerHeight : 0);
+    (isStacked ? explorer : diagram).style.maxHeight = `min(96vh, ${Math.max(room, least)}px)`;
+    scrollTo(button);
+    // On a small screen, that would hide the steps. The panel has what was seen and allowed.
+    const wrong = innerWidth > 800 && diagram.querySelector(".wrong")?.getBoundingClientRect();
     if (wrong) diagram.scrollLeft += Math.max(0, wrong.right + 24 - diagram.getBoundingClientRect().right);
   };
   const move = (button, by) => {
     const all = [...button.closest(".trace").querySelectorAll(".step")];
     const next = all[all.indexOf(button) + by];
     if (next) {
-      next.focus();
-      reveal(next);
+      next.focus({ preventScroll: true });
       choose(next);
+      reveal(next);
     }
   };
   for (const trace of document.querySelectorAll(".trace")) {
@@ -41,6 +49,7 @@
       button.addEventListener("click", (event) => {
         event.preventDefault();
         choose(button);
+        reveal(button);
       });
       button.addEventListener("keydown", (event) => {
         const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -50,6 +59,7 @@
         } else if (event.key === " ") {
           event.preventDefault();
           choose(button);
+          reveal(button);
         }
       });
     }
@@ -61,7 +71,7 @@
       openAt(first);
     }
   }
-  if (!location.hash) {
-    document.querySelector(".trace:has(.verdict.violates) .step.violating")?.scrollIntoView({ block: "nearest" });
+  if (!location.hash && !document.querySelector(".unreadable")) {
+    document.querySelector(".trace:has(.verdict.violates) .explorer:has(.violating)")?.scrollIntoView({ block: "nearest" });
   }
 })();

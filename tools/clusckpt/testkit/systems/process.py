@@ -403,7 +403,9 @@ class ProcessSystem:
             raise self._fatal(response)
         if response.error is not None:
             code = response.error.code
-            detail = f"error {code}: {cut(response.error.message, MAX_ADAPTER_CHARACTERS)}"
+            message = cut(response.error.message, MAX_ADAPTER_CHARACTERS)
+            is_refusal = _kind_of(code) is FaultKind.UNSUPPORTED and method == "reset"
+            detail = message if is_refusal and message else f"error {code}: {message}"
             output = () if code in _NO_EFFECT_CODES else self.error_lines()
             advice = _error_advice(code, method)
             raise SystemFault(Fault(_kind_of(code), method, detail, advice, output))

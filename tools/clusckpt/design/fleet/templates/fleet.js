@@ -21,12 +21,16 @@
   for (const button of document.querySelectorAll(".sortable th button")) {
     button.addEventListener("click", () => sort(button.closest("th")));
   }
-  const unfold = () => {
-    const chosen = document.getElementById(location.hash.slice(1));
+  const unfold = (hash) => {
+    const chosen = document.getElementById(hash.slice(1));
     if (chosen instanceof HTMLDetailsElement) {
       chosen.open = true;
     }
   };
-  window.addEventListener("hashchange", unfold);
-  unfold();
+  // A second click on a link does not change the address.
+  for (const link of document.querySelectorAll("a[href^='#']")) {
+    link.addEventListener("click", () => unfold(link.hash));
+  }
+  window.addEventListener("hashchange", () => unfold(location.hash));
+  unfold(location.hash);
 })();

@@ -144,9 +144,13 @@ class _MapBuilder:
                 root.resource
                 for pair in finding.conflicts
                 if pair.failures == 0 and not pair.proposed and standing(finding).is_current
+                if all(self._has_owner(root.resource) for root in pair.roots)
                 for root in pair.roots
             ),
         )
+
+    def _has_owner(self, resource: str) -> bool:
+        return self.groups[fold(self.designed[fold(resource)].group)].owner is not None
 
     def _resources(self) -> Iterator[MappedResource]:
         for name in self.resources:

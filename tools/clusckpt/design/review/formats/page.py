@@ -6,6 +6,7 @@ failures. Cytoscape.js, which draws the map, is embedded with its licence.
 A witness includes everything in the two groups, so its diagram is reduced to the two checkpoints.
 """
 
+import dataclasses
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from hashlib import sha256
@@ -70,8 +71,11 @@ def witness_figure(finding: Finding, rules: Rulebook) -> Figure | None:
     trace = parse_trace(finding.witness.trace, "witness")
     header = _reduced_header(trace.header, finding.conflicts[0].roots)
     name = f"run-{finding.fingerprint}"
-    end = len(trace.lines)
-    return figure(name, build_diagram(header, trace.lines, rules), marked=end, is_recorded=False)
+    diagram = build_diagram(header, trace.lines, rules)
+    *earlier, last = diagram.steps
+    loss = f"the data of {finding.witness.replaced} on {finding.witness.node}"
+    diagram = dataclasses.replace(diagram, steps=(*earlier, dataclasses.replace(last, loss=loss)))
+    return figure(name, diagram, marked=len(trace.lines), is_recorded=False)
 
 
 def _reduced_header(header: Header, roots: tuple[Root, Root]) -> Header:

@@ -66,6 +66,7 @@ class ReviewInput:
     count the lines of scripts that need no report. `temporary` has the groups of each collision
     that exists only in the middle of a script. `without_container` has the network names whose
     container a script removes. `hashes` has the SHA-256 of each file that was read.
+    `folder` is the name of the folder that was given as the first input, if any.
     `hidden_types` are the unreadable rows that may hold a type which would give a warning.
     `lost_groups` has the groups that a damaged row may hold, by the name of its resource.
     `open_groups` may have further nodes, because a dependency expression is not known.
@@ -95,6 +96,7 @@ class ReviewInput:
     uncounted: tuple[Uncounted, ...] = ()
     script_notes: tuple[str, ...] = ()
     hashes: Mapping[str, str] = field(default_factory=dict, compare=False, kw_only=True)
+    folder: str = field(default="", compare=False, kw_only=True)
     temporary: tuple[tuple[str, ...], ...] = ()
     without_container: tuple[str, ...] = field(default=(), kw_only=True)
     differences: tuple[Difference, ...] = ()
@@ -192,7 +194,8 @@ def read_design(paths: Iterable[str | Path], mapping: Path | None = None) -> Rev
     files: dict[str, Facts] = {}
     refused: list[UnusableInput] = []
     fatal: list[UnusableInput] = []
-    for path in map(Path, paths):
+    named = [*map(Path, paths)]
+    for path in named:
         is_folder = path.is_dir()
         for file in _files_in(path, mapping) if is_folder else [path]:
             try:
@@ -210,7 +213,9 @@ def read_design(paths: Iterable[str | Path], mapping: Path | None = None) -> Rev
     fatal = [error for error in fatal if error in matters]
     if fatal and not has_conflict(given.cluster):
         raise fatal[0]
-    return dataclasses.replace(given, hashes={path: _sha256(path) for path in files})
+    hashes = {path: _sha256(path) for path in files}
+    folder = named[0].resolve().name if named[0].is_dir() else ""
+    return dataclasses.replace(given, hashes=hashes, folder=folder)
 
 
 def _files_in(folder: Path, mapping: Path | None) -> list[Path]:

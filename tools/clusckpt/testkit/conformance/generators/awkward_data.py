@@ -57,8 +57,12 @@ _UNNAMED: Final = (
 
 _LIST_ITEMS: Final = (
     *("\ufeffa", "\ufffea", " ", "a\nb", "7", "null", "a|b", "[~]", "a\0\u0100", "b\0B\0a"),
+    "\u540d\0\u4e00",
 )
-"""Each is a whole list: a byte order mark, separators, and items to convert, sort or merge."""
+"""Each is a whole list: a byte order mark, separators, and items to convert, sort or merge.
+
+The last has three zero bytes in a row, of which only the first two are a separator.
+"""
 
 JOINERS: Final = ("\\", "_", "/", "-", ".", " ", "", "%5C", "__", ":", "+", "#", "!", "~")
 """The separator of a path, and what a storage layout puts in its place, the likeliest first."""

@@ -81,12 +81,18 @@ const clusterMap = (place, map, choose) => {
     container: place, style: style(), userZoomingEnabled: false, boxSelectionEnabled: false,
     autoungrabify: true, autounselectify: true, maxZoom: 2, minZoom: 0.1,
   });
+  // A finger scrolls the page. So the library gets no touches, only the clicks that a tap causes.
+  for (const kind of ["touchstart", "touchmove", "touchend", "pointerdown", "pointermove", "pointerup"]) {
+    place.parentElement.addEventListener(kind, (event) => {
+      if (event.pointerType !== "mouse" && place.contains(event.target)) event.stopPropagation();
+    }, { capture: true, passive: true });
+  }
   cy.on("tap", ".shared, edge", (event) => choose(event.target.data("finding")));
   // A resource with several findings selects the next one at each click.
   cy.on("tap", ".resource", (event) => {
     const lines = event.target.connectedEdges();
     const next = lines.toArray().findIndex((line) => line.hasClass("chosen")) + 1;
-    choose(lines[next % lines.length].data("finding"));
+    choose(lines[next % lines.length].data("finding"), event.target.data("at"));
   });
   cy.on("mouseover", ".shared, .resource, edge", () => place.classList.add("pointing"));
   cy.on("mouseout", ".shared, .resource, edge", () => place.classList.remove("pointing"));
@@ -118,7 +124,7 @@ const clusterMap = (place, map, choose) => {
     const width = sizes().resource;
     const label = name === group ? fitted(name, width, 2)
       : `${fitted(name, width, 1)}\n${fitted(`in ${group}`, width, 1)}`;
-    return box(`resource-${at}`, label, width, 46, "resource", { parent: `host-${host(at, failure)}` });
+    return box(`resource-${at}`, label, width, 46, "resource", { at, parent: `host-${host(at, failure)}` });
   };
   // What resources share, and a line to each of them; those that can lose data as drawn are live.
   const sharedElements = (one, failure) => {
@@ -184,9 +190,10 @@ const clusterMap = (place, map, choose) => {
     if (all.h * cy.zoom() < cy.height()) cy.pan({ x: cy.pan().x, y: MARGIN - all.y1 * cy.zoom() });
   };
 
+  let fittedFor = "";
   return {
     // Draws all findings if they can be read together, else the chosen one; gives how many it drew.
-    show(findings, chosen, failure) {
+    show(findings, chosen, failure, resource) {
       const resources = new Set(findings.flatMap((one) => one.resources));
       const together = resources.size <= MAX_RESOURCES;
       const shown = together ? findings : findings.filter((one) => one.id === chosen);
@@ -195,8 +202,13 @@ const clusterMap = (place, map, choose) => {
         cy.add(elements(shown, failure));
         arrange();
         if (findings.length > 1) cy.$(`[finding = "${chosen}"]`).addClass("chosen");
+        cy.$id(`resource-${resource}`).addClass("chosen");
       });
-      fit();
+      // The zoom stays while only the selection changes.
+      const drawing = JSON.stringify([shown.map((one) => one.id), failure?.failed, place.clientWidth]);
+      if (drawing === fittedFor) cy.resize();
+      else fit();
+      fittedFor = drawing;
       return shown.length;
     },
     zoom(by) {

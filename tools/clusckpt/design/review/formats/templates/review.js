@@ -35,7 +35,7 @@
   const article = (id) => document.getElementById(`finding-${id}`);
   const selected = section.querySelector(".selected");
   const filters = document.querySelector(".filters");
-  let shown = map.shared, failure = null, chosen = null;
+  let shown = map.shared, failure = null, chosen = null, resource = null;
 
   const link = (id) => {
     const one = document.createElement("a");
@@ -45,18 +45,23 @@
     return one;
   };
   const showDetails = () => {
-    if (!chosen) return selected?.replaceChildren();
-    const title = [...article(chosen).querySelector("summary").childNodes];
-    selected?.replaceChildren(...title.map((node) => node.cloneNode(true)), link(chosen));
+    // The only finding is right below the map, and needs no repeating.
+    if (!chosen || (map.shared.length === 1 && resource === null)) return selected.replaceChildren();
+    const title = [...article(chosen).querySelector("summary").childNodes].map((node) => node.cloneNode(true));
+    const about = map.resources[resource];
+    const name = document.createElement("bdi");
+    name.textContent = about ? `${about.name}, in ${about.group}, on ${map.nodes[about.node] ?? "an unknown node"}:` : "";
+    selected.replaceChildren(...(about ? [name] : []), ...title, link(chosen));
   };
   const draw = () => {
-    const drawn = drawing.show(shown, chosen, failure);
+    const drawn = drawing.show(shown, chosen, failure, resource);
     const left = shown.length - drawn;
     section.querySelector(".drawn").textContent = left > 0
       ? `Showing the selected finding only: all ${shown.length} would not be legible.` : "";
   };
-  const choose = (id) => {
+  const choose = (id, clicked = null) => {
     chosen = id;
+    resource = clicked;
     if (id) article(id).open = true;
     showDetails();
     draw();
@@ -78,6 +83,8 @@
       event.preventDefault();
       step(by);
     } else if (event.key === "Enter" && chosen) {
+      event.preventDefault();  // The key would go on to the summary, and close it.
+      article(chosen).open = true;
       article(chosen).querySelector("summary").focus();
     }
   });
@@ -118,7 +125,7 @@
   for (const kind of ["input", "change"]) filters?.addEventListener(kind, filter);
   filters?.addEventListener("submit", (event) => event.preventDefault());
 
-  new ResizeObserver(() => { drawing.cy.resize(); draw(); }).observe(section.querySelector(".drawing"));
+  new ResizeObserver(draw).observe(section.querySelector(".drawing"));
   const linked = () => map.shared.find((one) => location.hash === `#finding-${one.id}`);
   addEventListener("hashchange", () => linked() && choose(linked().id));
   choose((linked() ?? map.shared[0]).id);
