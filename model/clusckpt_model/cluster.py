@@ -4,11 +4,13 @@
 """
 
 from collections import Counter
+from dataclasses import replace
 from typing import Any
 
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import Folded, fold, parse_path
+from clusckpt_model.parts import Part, parts_by_group
 from clusckpt_model.registry import RegistryKey, canonical, find
 from clusckpt_model.registry.serialization import written_tree, written_value
 from clusckpt_model.rules import Rulebook
@@ -33,6 +35,14 @@ _HIVES = (
     "MICROSOFT.POWERSHELL.CORE\\REGISTRY::",
 )
 
+_FOR_ONE_PART = (
+    events.OnlineClusterResource
+    | events.OfflineClusterResource
+    | events.FailClusterResource
+    | events.MoveClusterGroup
+)
+_FOR_ALL_PARTS = events.NodeCrash | events.NodeJoin
+
 
 class CallRefused(RuntimeError):
     """The cluster refused a call, such as the deletion of an online resource."""
@@ -51,6 +61,8 @@ class ModelCluster:
         self._header = header
         self._rules = rules
         self._calls: list[tuple[events.AnyEvent, Status, ClusterState]] = []
+        self._parts: dict[Folded, Part] = {}
+        self._divided: ClusterState | None = None  # the latest state for which `_parts` is right
 
     def perform(self, event: events.AnyEvent) -> Status:
         """Apply any event, and return its status.
@@ -58,14 +70,47 @@ class ModelCluster:
         Raises:
             CallRefused: if the event cannot happen at all, such as the crash of a crashed node.
         """
-        outcome = self._choose(self.snapshot, event)
+        whole = self.snapshot
+        own = self._part_of(event)
+        outcome = self._choose(own.cut_from(whole) if own else whole, event)
         if outcome is None:
             message = f"{event} cannot happen in the present state{self._why_refused(event)}"
             raise CallRefused(message)
-        recovers = not isinstance(event, events.FailClusterResource)
-        self.snapshot, _ = settle(outcome, event, self._rules, self._choose, recovers=recovers)
+        if own:
+            self.snapshot = own.pasted_into(whole, self._settled(outcome, event))
+        elif isinstance(event, _FOR_ALL_PARTS) and self._parts:
+            state = outcome.state
+            for part in {part.groups[0]: part for part in self._parts.values()}.values():
+                settled = self._settled(replace(outcome, state=part.cut_from(state)), event)
+                state = part.pasted_into(state, settled)
+            self.snapshot = state
+        else:
+            self.snapshot = self._settled(outcome, event)
+        if not event.traits.can_change("lists", "resources"):
+            self._divided = self.snapshot
         self._calls.append((event, outcome.status, self.snapshot))
         return outcome.status
+
+    def _part_of(self, event: events.AnyEvent) -> Part | None:
+        """Bring `_parts` up to date, and return the only part that an event concerns, if any."""
+        state = self.snapshot
+        # Some readings keep a copy after its checkpoint is gone, and no part has that copy.
+        has_parts = not (
+            self._rules.keeps_removed_copies or self._rules.reading.deletes_in_two_steps
+        )
+        if state is not self._divided:
+            self._parts = {}
+        if has_parts and not self._parts and isinstance(event, _FOR_ONE_PART | _FOR_ALL_PARTS):
+            self._parts = parts_by_group(state)
+        if isinstance(event, events.MoveClusterGroup):
+            return self._parts.get(fold(event.group))
+        if isinstance(event, _FOR_ONE_PART) and fold(event.resource) in state.resources:
+            return self._parts.get(state.resources[fold(event.resource)].group)
+        return None
+
+    def _settled(self, outcome: Outcome, event: events.AnyEvent) -> ClusterState:
+        recovers = not isinstance(event, events.FailClusterResource)
+        return settle(outcome, event, self._rules, self._choose, recovers=recovers)[0]
 
     def _choose(self, state: ClusterState, event: events.AnyEvent) -> Outcome | None:
         outcomes = step(state, event, self._rules)

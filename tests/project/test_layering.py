@@ -60,6 +60,7 @@ MODEL_LAYERS = (
     "initial",
     "steps",
     "settling",
+    "parts",
     "cluster",
     "logs",
 )

@@ -122,11 +122,20 @@ def test_a_run_to_an_implication_meets_its_premise():
     assert question(lambda s, r, _: s.status(r) == DELETED).verdict == "unknown"
 
 
+def test_a_run_to_several_implications_meets_one_premise():
+    def both(s, r, p):
+        gone = s.status(r) == DELETED
+        return And(Implies(gone, s.stored(r, p)), Implies(gone, s.checkpoint(r, p)))
+
+    assert check_invariant(reachable(both, r="resource", p="key")).verdict == "unknown"
+
+
 @pytest.mark.parametrize(
     ("name", "hint"),
     [
         ("offline", "s.status(r) == OFFLINE"),
         ("is_offline", "s.status(r) == OFFLINE"),
+        ("isfailed", "s.status(r) == FAILED"),
         ("ofline", "s.status(r) == OFFLINE"),
         ("onlin", 'did you mean "online"'),
         ("consistent", "Not(s.inconsistent("),

@@ -1,6 +1,6 @@
 """Clauses for deleting resources and checkpoints, creating backups and comparing names."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 
 from clusckpt_model.names import Folded, fold
@@ -114,11 +114,10 @@ def without_checkpoint(
     return replace(state.with_resource(resource, kept), copies=copies)
 
 
-def without_unlisted(state: ClusterState, resource: Folded) -> ClusterState:
-    """Return the state without the stored copies of a resource's removed checkpoints (A33)."""
-    listed = state.resources[resource].checkpoints
+def without_unlisted(state: ClusterState, resources: Collection[Folded]) -> ClusterState:
+    """Return the state without the stored copies of some resources' removed checkpoints (A33)."""
     copies = state.copies
-    for key in state.copies:
-        if key[0] == resource and key[1] not in listed:
-            copies = copies.discard(key)
+    for resource, name in state.copies:
+        if resource in resources and name not in state.resources[resource].checkpoints:
+            copies = copies.discard((resource, name))
     return replace(state, copies=copies)

@@ -223,8 +223,10 @@ def crash(transition: Transition, node: Folded) -> Transition:
             state = state.with_target(name, None)
     for name, resource in transition.state.hosted_on(node):
         if resource.state in RUNNING:
-            state = stop_resource(state, name, ResourceState.OFFLINE)
+            state = state.with_resource(name, enter_state(resource, ResourceState.OFFLINE))
             changes.append(Change(Part.STATE, name, RuleID.FAILOVER))
+    if state.is_served:  # As `stop_resource` does, but with one pass over the copies.
+        state = without_unlisted(state, {change.subject for change in changes})
     return transition.to(state, *changes, move=Move("crash", (node,)))
 
 
@@ -236,8 +238,7 @@ def join(transition: Transition, node: Folded) -> Transition:
     """
     state = transition.state.with_node(node, replace(transition.state.nodes[node], up=True))
     if not transition.state.is_served:
-        for name in state.resources:
-            state = without_unlisted(state, name)
+        state = without_unlisted(state, {*state.resources})
     return transition.to(state, move=Move("join", (node,)))
 
 
@@ -272,7 +273,7 @@ def stop_resource(state: ClusterState, name: Folded, reached: ResourceState) -> 
     The copies remain if no node is up to drop them.
     """
     state = state.with_resource(name, enter_state(state.resources[name], reached))
-    return without_unlisted(state, name) if state.is_served else state
+    return without_unlisted(state, {name}) if state.is_served else state
 
 
 def sorted_checkpoints(resource: Resource) -> list[Checkpoint]:

@@ -79,8 +79,9 @@ def with_premises_met(term: Term) -> Term:
         return term if met.eq(body) else z3.Exists(bound, met)
     if z3.is_implies(term):
         return z3.And(term.arg(0), with_premises_met(term.arg(1)))
-    if z3.is_and(term) and sum(map(z3.is_implies, term.children())) > 1:
-        return term  # A distinction of cases, whose premises may exclude each other.
+    cases = [*filter(z3.is_implies, term.children())] if z3.is_and(term) else []
+    if len(cases) > 1:  # The premises of several cases may exclude each other.
+        return z3.And(term, z3.Or([case.arg(0) for case in cases]))
     if (z3.is_or(term) or z3.is_and(term)) and term.children():
         return term.decl()(*map(with_premises_met, term.children()))
     return term

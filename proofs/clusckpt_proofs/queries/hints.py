@@ -37,7 +37,8 @@ def hint_for(name: str, known: Collection[str], prefix: str = "") -> str:
         hints[symbol.replace("online", "offline")] = ""
     for word, status in _STATUSES.items():
         hints[word] = f"write s.status(r) == {status}"
-        opposites = [negation + word for negation in _NEGATIONS]
+        opposites = ["not_" + word, "un" + word]
         hints |= dict.fromkeys(opposites, f"write s.status(r) != {status}")
     hints |= {symbol: f"did you mean {quoted(prefix + symbol)}?" for symbol in known}
-    return hints.get(closest(name.removeprefix("is_"), hints) or "", "")
+    word = re.sub("^(?:is_?|in_)", "", name)
+    return hints.get(closest(word, hints) or "", "")

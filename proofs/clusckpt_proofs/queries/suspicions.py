@@ -81,8 +81,8 @@ def _fixed_parts(evaluation: Evaluation) -> Iterator[str]:
     differ = _different_constants(evaluation)
     if z3.is_implies(evaluation.term) and z3.is_true(evaluation.term.arg(1)):
         yield (
-            "The conclusion is the constant true. A Python test, such as `is not`, cannot see the "
-            "value of a term: compare it with == or !=."
+            "The conclusion is the constant true, so the claim says nothing. If a Python test such "
+            "as `is not` has computed it, compare the terms with == or != instead."
         )
     for part in _parts(evaluation.term, predicates, {}):
         if not part.children() and not part.eq(evaluation.term):
