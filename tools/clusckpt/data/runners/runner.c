@@ -2,8 +2,8 @@
      cc runner.c yours.c -o run -lcjson                  (cJSON; on Debian, install libcjson-dev)
      ./run VECTORS.json READING
    Prints pass, fail or left (took another allowed path) per case. Exits with 1 on a failure,
-   and with 3 if no case passed, or no registry was shown. What `observe` leaves out is not
-   compared, and a case is left where that hides which of several results happened. */
+   and with 3 if no case passed, or `observe` left out a key or value. Any other part that it
+   leaves out is not compared, and a case is left where that hides which result happened. */
 #include <cjson/cJSON.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,7 +31,7 @@ static int agrees(const cJSON *seen, const cJSON *wanted) {
         if (!agrees(item, get(wanted, item->string))) return 0;
     return 1;
 }
-static int has_registry; /* whether any answer of `observe` had one */
+static int hides_registry; /* whether `observe` left out a watched key or value */
 static void dump(const char *before, const cJSON *part) {
     char *text = cJSON_PrintUnformatted(part);
     fprintf(stderr, "%s%s", before, text);
@@ -46,7 +46,6 @@ static const char *run(const cJSON *file, const cJSON *test, int *number) {
         double status = call(get(step, "event"));
         cJSON *seen = observe(get(start, "watch"));
         int right = 0, on_path = 0, is_exact = 0, is_open = 0;
-        has_registry |= cJSON_GetArraySize(get(seen, "registry")) > 0;
         cJSON_ArrayForEach(item, allowed) {
             int observed = int_of(item, "observed");
             const cJSON *wanted = cJSON_GetArrayItem(get(file, "observations"), observed);
@@ -54,6 +53,8 @@ static const char *run(const cJSON *file, const cJSON *test, int *number) {
             right |= fits, on_path |= fits && observed == chosen;
             is_exact |= fits && observed == chosen && cJSON_Compare(seen, wanted, 1);
             is_open |= fits && observed != chosen;
+            hides_registry |= fits && get(wanted, "registry")
+                && !cJSON_Compare(get(seen, "registry"), get(wanted, "registry"), 1);
         }
         if (!right) {
             fprintf(stderr, "  got %.0f", status), dump(", ", seen);
@@ -87,6 +88,6 @@ int main(int count, char **given) {
     fprintf(stderr, "pass %d, fail %d, left %d\n", passed, failed, left);
     if (passed + failed + left == 0) return fputs("no cases for this reading\n", stderr), 2;
     if (passed + failed == 0) return fputs("undecided: no case passed\n", stderr), 3;
-    if (!failed && !has_registry) return fputs("undecided: no registry was shown\n", stderr), 3;
+    if (!failed && hides_registry) return fputs("undecided: a key was not shown\n", stderr), 3;
     return failed > 0;
 }
