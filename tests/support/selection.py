@@ -63,6 +63,9 @@ _PATHS: Final = tuple(REPOSITORY / name for name in MAIN)
 SLOW_LIST: Final = REPOSITORY / "tests" / "slow.txt"
 """Each line is the ID of a slow test, or of a function whose cases are all slow."""
 
+LONG_LIST: Final = REPOSITORY / "tests" / "long.txt"
+"""Each line is the ID of a test of over two CPU seconds. A cheaper one stays in the gate."""
+
 _ONLY_MAIN: Final = pytest.StashKey[bool]()
 
 
@@ -94,6 +97,12 @@ def repeated(*values, **options):
 def slow_tests():
     """Return the lines of the list of slow tests."""
     return frozenset(SLOW_LIST.read_text(encoding="utf-8").splitlines())
+
+
+@cache
+def long_tests():
+    """Return the lines of the list of tests that only `.ci/long` runs."""
+    return frozenset(LONG_LIST.read_text(encoding="utf-8").splitlines())
 
 
 def function_of(test_id):
@@ -157,6 +166,8 @@ def pytest_pycollect_makeitem():
 
 def pytest_itemcollected(item):
     """Add the markers, before `-m` selects by them."""
+    if item.nodeid in long_tests():
+        item.add_marker("repeated")
     is_left_out = item.get_closest_marker("thorough") or item.get_closest_marker("repeated")
     if _has_main_tests(item.path) and not is_left_out:
         item.add_marker("main")
