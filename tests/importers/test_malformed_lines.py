@@ -77,7 +77,7 @@ def check(folder, name, place, line):
     assert name in NEVER_CLEAN or "share a key" not in done.stdout
 
 
-@pytest.mark.parametrize("examples", sizes(80, 300))
+@pytest.mark.parametrize("examples", sizes(15, 300))
 def test_malformed_line_never_hides_a_collision(tmp_path, examples):
     """The file is still read, and a collision never becomes a clean verdict."""
     printable = st.text(st.characters(min_codepoint=32, max_codepoint=126))

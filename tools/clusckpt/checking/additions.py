@@ -10,7 +10,6 @@ from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence, judge
 from clusckpt.oracle.common import rulebook_for, with_choice
 from clusckpt.oracle.decision import count_checkpoints, judge_prepared
-from clusckpt.oracle.minimization import slice_of
 from clusckpt.oracle.preparation import PreparedTrace
 from clusckpt_model.names import fold, fold_path, parse_path
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -40,6 +39,8 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
     report = checked.judgement.deciding_report
     if checked.judgement.kind not in SLICEABLE or report.violation is None:
         return checked
+    from clusckpt.oracle.minimization import slice_of  # noqa: PLC0415 - a pass needs none
+
     found = slice_of(
         _prepared(checked),
         report,

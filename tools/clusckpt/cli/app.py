@@ -250,7 +250,7 @@ def options(
 def main() -> None:
     """Run the command line. Every error becomes a message and an exit status, never a traceback."""
     # States and lines are small objects without cycles, so frequent collections only cost time.
-    gc.set_threshold(50_000)
+    gc.set_threshold(200_000, 50)
     with standard_streams(), interruptible():
         status = _run_app()
         atexit.register(gc.freeze)  # The last collection would take as long as a short check.

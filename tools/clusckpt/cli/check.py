@@ -13,7 +13,6 @@ from rich.console import Console
 
 from clusckpt.checking import CheckedTrace, CheckOptions, check_trace, document_of, read_trace
 from clusckpt.checking.options import ALL, checked_budget
-from clusckpt.checking.pseudonyms import check_with_pseudonyms, without_names
 from clusckpt.checking.text import show_report
 from clusckpt.cli.errors import print_error
 from clusckpt.cli.options import (
@@ -208,8 +207,12 @@ def check(  # noqa: PLR0913 - each parameter is an option
         checked, errors = _check_all(groups, options)
         unreadable = errors
     else:
-        checked, errors = check_with_pseudonyms(groups, options, pseudonyms, _check_with_progress)
-        unreadable = [without_names(error, pseudonyms) for error in errors]
+        from clusckpt.checking import pseudonyms as hidden  # noqa: PLC0415 - slow to import
+
+        checked, errors = hidden.check_with_pseudonyms(
+            groups, options, pseudonyms, _check_with_progress
+        )
+        unreadable = [hidden.without_names(error, pseudonyms) for error in errors]
         save_pseudonyms(pseudonyms, stand_ins)
     report = _document(checked, unreadable, form, diagnose=diagnose)
     if checked or form not in {CheckFormat.TEXT, CheckFormat.HTML}:

@@ -12,11 +12,11 @@ from types import MappingProxyType
 
 import msgspec
 
-from clusckpt.files.designs.cluster_file import check_format
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.hive_prefixes import without_hive
 from clusckpt.files.keys.key_checks import key_fault
 from clusckpt.files.syntax.conversion import SEE_FORMAT_DOCS, expectation, to_struct, type_at
+from clusckpt.files.syntax.format_field import check_format
 from clusckpt.files.syntax.locations import Fault, LocatedFault, Location, Source, value_at
 from clusckpt.files.syntax.source_text import empty_file_error
 from clusckpt.files.syntax.toml_text import load_toml

@@ -10,6 +10,7 @@ that it can still fail over; the possible owners of all its members, such as dis
 
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
 from itertools import groupby
 from operator import itemgetter
 from typing import TypeVar
@@ -130,10 +131,15 @@ def cheapest_changes(
     solver = z3.Optimize(ctx=context)
     solver.set("rlimit", most_steps)
     made = {change: z3.Bool(f"change {index}", context) for index, change in enumerate(costs)}
+
+    @cache
+    def all_made(changes: frozenset[Change]) -> z3.BoolRef:
+        return z3.And([made[change] for change in sorted(changes, key=weights.__getitem__)])
+
     for alternatives in demands:
-        solver.add(
-            z3.Or([z3.And([made[change] for change in changes]) for changes in alternatives])
-        )
+        # `z3.Or` checks the sort of each argument, which takes longer than the solver does.
+        terms = (z3.Ast * len(alternatives))(*(all_made(frozenset(a)).ast for a in alternatives))
+        solver.add(z3.BoolRef(z3.Z3_mk_or(context.ref(), len(terms), terms), context))
     for changes, limit in limits:
         solver.add(z3.AtMost(*(made[change] for change in changes), limit))
     for change, weight in weights.items():

@@ -12,7 +12,7 @@ A plan is rejected if a group would have to move to the node of another group in
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
-from itertools import starmap
+from itertools import chain, count, starmap
 from typing import Final
 
 from msgspec import Struct, structs
@@ -68,6 +68,8 @@ The plan starts the others in the same way, and replay time is cubic in their nu
 
 _NOT_NAMES: Final = frozenset({"code", "view", "platform"})
 
+_Form = tuple[Hashable, tuple[str, ...]]
+
 
 @dataclass(frozen=True, slots=True)
 class _Case:
@@ -115,7 +117,7 @@ def violation(
             required = [
                 bool(required_by(key_path(data.before))) for data in pair if not data.is_container
             ]
-            shape = _shape((cluster, keys, actions, required), {})
+            shape = _shape((cluster, keys, actions, required))
             if violated := _replay(_Case(shape, replayed, cluster, pair)):
                 return violated
     return None
@@ -215,17 +217,34 @@ def _resources(index: DesignIndex, pair: Sequence[ResourceData]) -> Iterator[Res
             yield structs.replace(bare, registry_checkpoints=checkpoints)
 
 
-def _shape(value: object, numbers: dict[str, int]) -> Hashable:
+def _shape(value: Sequence[object]) -> Hashable:
     """Return a value with every name and path component replaced by a number."""
+    form, names = _without_names(value)
+    numbers = dict(zip(dict.fromkeys(names), count()))
+    return form, tuple(map(numbers.__getitem__, names))
+
+
+def _without_names(items: Sequence[object]) -> _Form:
+    """Return the form of some values, and their names and path components in order."""
+    parts = [_without_names(item) if type(item) is list else _form_of(item) for item in items]
+    names = chain.from_iterable(names for _, names in parts)
+    return tuple(form for form, _ in parts), tuple(names)
+
+
+# The conflicts of a finding share nearly all of their steps and resources.
+@lru_cache(maxsize=4096, typed=True)
+def _form_of(value: object) -> _Form:
     if isinstance(value, str):
-        parts = fold(value).split(SEPARATOR)
-        return type(value), *(numbers.setdefault(part, len(numbers)) for part in parts)
-    if isinstance(value, Struct):
-        fields = structs.asdict(value).items()
-        return type(value), *(v if k in _NOT_NAMES else _shape(v, numbers) for k, v in fields)
-    if isinstance(value, tuple | list):
-        return tuple(_shape(item, numbers) for item in value)
-    return repr(value)
+        names = tuple(fold(value).split(SEPARATOR))
+        return (type(value), len(names)), names
+    if isinstance(value, tuple):
+        return _without_names(value)
+    if not isinstance(value, Struct):
+        return repr(value), ()
+    fields = structs.asdict(value)
+    fixed = tuple(fields.pop(name) for name in sorted(_NOT_NAMES & fields.keys()))
+    form, names = _without_names([*fields.values()])
+    return (type(value), fixed, form), names
 
 
 @lru_cache(maxsize=1024)

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from datetime import date
 from pathlib import Path
 
-from clusckpt.files.designs.cluster_file import check_format
 from clusckpt.files.documents import load_document
 from clusckpt.files.keys.key_checks import duplicate_faults
 from clusckpt.files.syntax.conversion import to_struct
+from clusckpt.files.syntax.format_field import check_format
 from clusckpt.files.syntax.locations import Fault, LocatedFault, Location
 from clusckpt.messages import quoted
 from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Baseline

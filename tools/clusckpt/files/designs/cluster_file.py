@@ -15,9 +15,9 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.doubtful_keys import SourceDoubt
 from clusckpt.files.keys.written_keys import are_plain, read_key
 from clusckpt.files.syntax.conversion import to_struct
-from clusckpt.files.syntax.locations import Fault, Location, Source
+from clusckpt.files.syntax.format_field import check_format
+from clusckpt.files.syntax.locations import Location, Source
 from clusckpt.files.syntax.source_text import reject_lost_characters
-from clusckpt.messages import format_value, quoted
 from clusckpt.problems import print_problem
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource
 
@@ -125,19 +125,3 @@ def _with_keys_read(resource: Resource, parent: Location, source: Source) -> Res
 def dump_cluster(cluster: Cluster) -> str:
     """Return a cluster as JSON, omitting fields that have their default value."""
     return msgspec.json.format(msgspec.json.encode(cluster), indent=2).decode() + "\n"
-
-
-def check_format(content: object, expected: str, source: Source) -> None:
-    """Check the `format` field. Call this first, so that another format gets a clear error.
-
-    Raises:
-        UnusableInput: The document is an object whose `format` is missing or different.
-    """
-    if not isinstance(content, dict) or content.get("format") == expected:
-        return
-    advice = "check the file name and the format version"
-    if "format" in content:
-        problem = f"unexpected format {format_value(content['format'])}"
-        raise source.refusal(("format",), Fault(problem, quoted(expected), advice))
-    fault = Fault('missing field "format"', quoted(expected), "add it as the first field")
-    raise source.refusal((), fault)

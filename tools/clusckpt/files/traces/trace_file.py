@@ -14,7 +14,6 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.files.designs.cluster_file import check_format
 from clusckpt.files.designs.design_shorthand import expanded
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.hive_prefixes import (
@@ -22,6 +21,7 @@ from clusckpt.files.keys.hive_prefixes import (
 )
 from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.cut_json import CutObject
+from clusckpt.files.syntax.format_field import check_format
 from clusckpt.files.syntax.locations import Fault, FileLine
 from clusckpt.files.syntax.source_text import (
     REPLACEMENT_CHARACTER,

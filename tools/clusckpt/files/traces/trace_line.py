@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable, Container
 from functools import lru_cache
 from itertools import chain
-from typing import Any, Final, Literal, get_args
+from typing import Annotated, Any, Final, Literal, get_args
 
 import msgspec
 
@@ -23,7 +23,7 @@ from clusckpt.files.syntax.json_text import parse_json
 from clusckpt.files.syntax.locations import Fault, FileLine
 from clusckpt.files.syntax.source_text import LOST_CHARACTER, REPLACEMENT_CHARACTER, encoding_error
 from clusckpt.files.traces.call_aliases import event_of_cmdlet, suggest_events
-from clusckpt.files.traces.call_pairs import PAIRING_FIELDS, half_line, pop_pairing
+from clusckpt.files.traces.call_pairs import PAIRING_FIELDS, HalfLine, half_line, pop_pairing
 from clusckpt.files.traces.line_notations import (
     LINE_VALUES,
     MIN_MILLISECONDS,
@@ -307,6 +307,12 @@ MAX_CACHED_LENGTH: Final = 4096
 """The maximum length of a cached line, in characters."""
 
 
+_CallID = (
+    Annotated[int, msgspec.Meta(ge=0, lt=2**53)]
+    | Annotated[str, msgspec.Meta(min_length=1, max_length=64)]
+)
+
+
 class _TimedWrite(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True, gc=False):
     """A line that sets a string or a number, has numbers as times, and observes nothing."""
 
@@ -320,6 +326,8 @@ class _TimedWrite(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True
     clock: Clock | None = None
     view: str | msgspec.UnsetType = msgspec.UNSET
     returned: int | str | None = None
+    begin: _CallID | None = None
+    end: _CallID | None = None
 
 
 _decode_write = msgspec.json.Decoder(_TimedWrite).decode
@@ -414,13 +422,17 @@ class CachingLineParser:
         is_plain = len(text) <= MAX_CACHED_LENGTH and not _has_repeated_field(text, write)
         if not is_plain or (done is not None and done < at):
             return None
-        place = write.node, write.key, write.name, write.view, write.returned
+        form = write.begin is None, write.end is None, done is None
+        place = write.node, write.key, write.name, write.view, write.returned, form
         if (known := self._writes.get(place)) is None:
             if len(self._writes) >= MAX_CACHED_LINES:
                 self._writes.clear()
             known = self._writes[place] = self._checked(text, number)
         event = msgspec.structs.replace(known.event, value=write.value)
-        return TraceLine(number, event, known.returned, None, at, write.clock, None, done)
+        fields = number, event, known.returned, None, at, write.clock, None, done
+        if not isinstance(known, HalfLine):
+            return TraceLine(*fields)
+        return HalfLine(*fields, known.field, getattr(write, known.field))
 
     def _checked(self, text: str, number: int) -> TraceLine:
         line = parse_line(text, self._path, number, self._names)

@@ -33,6 +33,7 @@ class Policy:
             whether a timed log may show a failure that it does not log. Only `check` allows that.
         allows_untested: whether a trace may pass although it shows nothing.
         budget: the factor for the work budget, or None for no limit.
+        is_probe: whether only the ordinary run is asked for, without the causes of a violation.
     """
 
     rulebooks: tuple[Rulebook, ...]
@@ -45,6 +46,7 @@ class Policy:
     budget: float | None = None
     is_class: bool = False
     allows_untested: bool = False
+    is_probe: bool = False
 
     @classmethod
     def for_trace(

@@ -34,7 +34,9 @@ def omitted_value(case: TraceCase) -> Reason | None:
     for has_keys in (False, True):
         lost = _with_losses(header, case.lines, omissions, has_keys=has_keys)
         checked = BudgetedLines(without_refused_writes(header, lost), policy.budget)
-        other = decide(header, checked, policy)
+        other = decide(header, checked, replace(policy, is_probe=True))
+        if other.assumptions or other.errors:  # Without the full search, it may assume too much.
+            other = decide(header, checked, policy)
         if other.passing.ordinary.passed and not other.passing.unusual:
             return None
     found = other.deciding
@@ -79,18 +81,22 @@ def _read_as_lost(
     if not (seen and omissions):
         return line
     registry = {node: dict(tree) for node, tree in seen.registry.items()}
+    spellings = {
+        node: {key_path(key): key for key in reversed(tree)} for node, tree in registry.items()
+    }
     for write, _, node, old in omissions:
         event = write.event
-        tree = next((tree for name, tree in registry.items() if fold(name) == node), None)
-        if tree is None or not isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx):
+        listed = next((name for name in registry if fold(name) == node), None)
+        if listed is None or not isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx):
             continue
+        tree = registry[listed]
         names = canonical(parse_path(event.key), event.view, platform=header.cluster.platform)
         key = SEPARATOR.join(names)
-        spelling = next((name for name in tree if key_path(name) == key_path(key)), None)
+        key = spellings[listed].setdefault(key_path(key), key)
         if isinstance(event, events.RegCreateKeyEx):
-            tree.setdefault(spelling or key, None)
-        elif not has_keys and tree.get(spelling or key) is None:
-            tree[spelling or key] = None
+            tree.setdefault(key, None)
+        elif not has_keys and tree.get(key) is None:
+            tree[key] = None
         else:
-            tree[spelling or key] = {**(tree.get(spelling or key) or {}), event.name: old}
+            tree[key] = {**(tree.get(key) or {}), event.name: old}
     return structs.replace(line, observed=structs.replace(seen, registry=registry))

@@ -169,18 +169,22 @@ class _Decider:
             header, list(lines) if self.source.is_extended else lines, policy.rulebooks[0]
         )
         trace = replace(trace, allows_failures=policy.allows_outside_causes)
-        findings = {
-            rules.reading.name: take_passes(
-                trace.under(rules), self.source.budget, is_strict=policy.strict, fills_gaps=True
-            )
-            for rules in policy.rulebooks
-        }
+        take = partial(
+            take_passes,
+            budget=self.source.budget,
+            is_strict=policy.strict,
+            fills_gaps=True,
+            passes=PASSES[:1] if policy.is_probe else PASSES,
+        )
+        findings = {rules.reading.name: take(trace.under(rules)) for rules in policy.rulebooks}
         reports = {name: _verdict(found) for name, found in findings.items()}
         reported = {rules.reading.name: rules for rules in policy.reported}
         others = [trace.under(rules) for name, rules in reported.items() if name not in reports]
         reports |= self._others(others) if others else {}
         every = reported | {name: found.trace.rules for name, found in findings.items()}
-        ordered = {name: with_causes(trace.under(every[name]), reports[name]) for name in every}
+        ordered = {name: reports[name] for name in every}
+        if not policy.is_probe:
+            ordered = {name: with_causes(trace.under(every[name]), reports[name]) for name in every}
         marked = with_capture_delay(trace, trace.lines, is_ordinary=policy.strict)
         lines = trace.history.lines if trace.history else marked
         return Decision(lines, Judgement(ordered, tuple(findings)), findings)

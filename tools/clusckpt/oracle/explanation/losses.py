@@ -302,7 +302,7 @@ class _Root:
 
     def read(self, node: Folded, slots: Slots, line: TraceLine) -> Iterator[Loss]:
         """Yield the losses that a read shows, if the resource has last started on its node."""
-        if node != self._history.restored_on:
+        if node != self._history.restored_on or not self._changes:
             return
         missing = [path for (path, name), data in slots.items() if name is None and data is None]
         below = (slot for path in missing for slot in self._changes if lies_under(path, slot[0]))

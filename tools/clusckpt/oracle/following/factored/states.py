@@ -422,8 +422,7 @@ class LineApplier:
 
     def _parent_key_stage(self, states: FactoredStates) -> _Stage:
         seen = Observation(registry=self._route.parents)
-        for place, _ in observed_keys(seen):
-            states = _with_parent(states, place)
+        states = _with_parents(states, [place for place, _ in observed_keys(seen)])
         return states, {0: {None if UNCOVERED in states.layout.coupled else UNCOVERED: seen}}, None
 
     def _checkpoint_list_stage(self, name: str, states: FactoredStates) -> _Stage:
@@ -499,7 +498,7 @@ def after_event(
     cell = route.cell
     if states.router.is_above_a_root(event):
         place = place_of(event, states.router.platform)
-        states = _with_parent(states, place)
+        states = _with_parents(states, [place])
         if isinstance(event, events.RegDeleteTree):
             states = _deleted_below(states, place, event)
     if cell is not None:
@@ -540,18 +539,18 @@ def _certain(
 _NOTHING: Final = ClusterState(HashTrieMap(), HashTrieMap(), HashTrieMap())
 
 
-def _with_parent(states: FactoredStates, place: Place) -> FactoredStates:
-    """Make `UNCOVERED` show whether a key above a root exists: a restore may have created it."""
+def _with_parents(states: FactoredStates, places: Iterable[Place]) -> FactoredStates:
+    """Make `UNCOVERED` show whether keys above a root exist: a restore may have created them."""
     layout = states.layout
-    uncertain = []
+    doubts = {place: _cells_that_may_have(states, place) for place in places}
+    certain = [place for place, cells in doubts.items() if cells is None]
 
     def created(state: ClusterState) -> ClusterState:
-        registry = state.nodes[place.owner].registry
-        return (
-            state
-            if find(registry, place.path)
-            else state.with_registry(place.owner, put_key(registry, place.path, EMPTY_KEY))
-        )
+        for place in certain:
+            registry = state.nodes[place.owner].registry
+            if not find(registry, place.path):
+                state = state.with_registry(place.owner, put_key(registry, place.path, EMPTY_KEY))
+        return state
 
     def create(product: Product) -> Product:
         if UNCOVERED in layout.coupled:
@@ -560,27 +559,35 @@ def _with_parent(states: FactoredStates, place: Place) -> FactoredStates:
             )
         return product.updated({UNCOVERED: product.cells[UNCOVERED].changed(created)})
 
+    if certain:  # All at once, because each change rebuilds every state of the cell.
+        states = states.mapped([0], lambda home: home.with_products([*map(create, home.products)]))
+    for place, uncertain in doubts.items():
+        absent = Observation(registry={place.owner: {join_path(place.path): None}})
+        if uncertain and (
+            UNCOVERED in layout.coupled
+            or any(
+                product.cells[UNCOVERED].matching(absent).rows
+                for product in states.components[0].products
+            )
+        ):
+            raise LayoutTooFine(couple=[UNCOVERED, *uncertain])
+    return states
+
+
+def _cells_that_may_have(states: FactoredStates, place: Place) -> list[Cell] | None:
+    """Return the cells below a key that have it in only some states, or None if one always has."""
+    layout = states.layout
+    uncertain = []
     for cell in layout.cells_below(place.path):
         exists = {
             find(state.nodes[place.owner].registry, place.path) is not None
             for state in _shapes(states, cell)
         }
         if exists == {True}:
-            return states.mapped(
-                [0], lambda home: home.with_products([*map(create, home.products)])
-            )
+            return None
         if True in exists and not (layout.coupled >= {cell, UNCOVERED} and layout.cells[cell] == 0):
             uncertain.append(cell)
-    absent = Observation(registry={place.owner: {join_path(place.path): None}})
-    if uncertain and (
-        UNCOVERED in layout.coupled
-        or any(
-            product.cells[UNCOVERED].matching(absent).rows
-            for product in states.components[0].products
-        )
-    ):
-        raise LayoutTooFine(couple=[UNCOVERED, *uncertain])
-    return states
+    return uncertain
 
 
 def _deleted_below(states: FactoredStates, place: Place, event: AnyEvent) -> FactoredStates:

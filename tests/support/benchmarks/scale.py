@@ -1,0 +1,103 @@
+"""Time the model, `check` and `review` on clusters of many roles, and on long logs.
+
+    python -m tests.support.benchmarks.scale
+
+To compare two versions, run it with the packages of each on the path.
+"""
+
+import json
+import os
+import random
+import subprocess
+import sys
+import tempfile
+import time
+import uuid
+from pathlib import Path
+
+from rich.console import Console
+
+from clusckpt import ReferenceCluster
+
+DATA = Path(__file__).parents[2] / "data" / "scale"
+CONSOLE = Console(highlight=False, soft_wrap=True)
+KEY = "Software\\Litware"
+
+
+def seconds(action):
+    """Return the CPU time of a function."""
+    start = time.process_time()
+    action()
+    return time.process_time() - start
+
+
+def model(roles, keys):
+    """Return a cluster after its starts, a move and a crash, and the seconds of each of those."""
+    resources = {f"R{n}": [f"Software\\V{n}\\K{k}" for k in range(keys)] for n in range(roles)}
+    groups = {name: f"G{name}" for name in resources}
+    cluster = ReferenceCluster(resources=resources, groups=groups)
+    start = seconds(lambda: [*map(cluster.online, resources)])
+    cluster.set_value("N1", resources["R0"][0], "a", 1)
+    move = seconds(lambda: cluster.move("GR0", "N2"))
+    cluster.move("GR0", "N1")
+    return cluster, (start, move, seconds(lambda: cluster.crash("N1")))
+
+
+def day(count):
+    """Yield the lines of an application's log: four runs, with two lines for each write."""
+    rng = random.Random(1)  # noqa: S311 - repeatable
+    values = {f"V{number}": number for number in range(30)}
+    resource = {"name": "Fax", "group": "G", "registry_checkpoints": [{"key": KEY}]}
+    cluster = {"format": "clusckpt-cluster/1", "nodes": ["N1", "N2"], "groups": [{"name": "G"}]}
+    header = {"format": "clusckpt-trace/1", "capture_delay": 30, "skew": 0.5}
+    yield header | {
+        "cluster": cluster | {"resources": [resource]},
+        "registry": {"N1": {KEY: values}},
+    }
+    now = 0
+    for node in ("N1", "N2") * 2:
+        now += 20
+        run = {"resource": "Fax", "node": node}
+        seen = {"registry": {node: {KEY: values}}, "whole_tree": True}
+        yield {"at": now, "call": "Started", **run, "observed": seen}
+        for _ in range(count // 8):
+            now += 0.01 + rng.expovariate(1 / 1.7)
+            name = rng.choice([*values])
+            values[name] = rng.randrange(10**6)
+            call = uuid.UUID(int=rng.getrandbits(128)).hex
+            write = {"call": "RegSetValueEx", "node": node, "key": KEY, "name": name}
+            yield {"begin": call, "at": now, **write, "value": values[name]}
+            yield {"end": call, "at": now + 0.002, **write, "value": values[name], "returned": 0}
+        yield {"at": now + 1, "call": "Stopped", **run}
+
+
+def command(title, *arguments):
+    """Print the CPU time and the exit status of a command."""
+    before = sum(os.times()[2:4])
+    words = [sys.executable, "-m", "clusckpt", *arguments]
+    status = subprocess.run(words, capture_output=True, check=False).returncode  # noqa: S603
+    CONSOLE.print(f"{title}: {sum(os.times()[2:4]) - before:.2f} s, status {status}")
+
+
+def main():
+    """Print one line for each measurement. With `--small`, leave out the largest clusters."""
+    for roles in (50, 500) if "--small" in sys.argv else (50, 500, 800, 8000):
+        _, times = model(roles, 1)
+        CONSOLE.print(
+            "{} roles: all starts {:.3f} s, a move {:.4f} s, a crash {:.3f} s".format(roles, *times)
+        )
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder, "trace.jsonl")
+        for keys in (1, 10):
+            model(50, keys)[0].save_trace(path)
+            command(f"check of 50 roles with {keys} keys each", "check", path)
+        for count in (100, 100_000):
+            path.write_text("".join(json.dumps(line) + "\n" for line in day(count)), "utf-8")
+            command(f"check of a log of {count} lines", "check", path)
+    command("review of 50 roles that share ten keys", "review", DATA / "c50x10.json")
+    command("an omitted value in 2,000 lines", "check", DATA / "big-tree.jsonl.gz")
+    command("a late violation in 300 lines", "check", "--strict", DATA / "late-violation.jsonl.gz")
+
+
+if __name__ == "__main__":
+    main()
