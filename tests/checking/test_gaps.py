@@ -206,3 +206,18 @@ def test_a_start_keeps_its_place_before_the_writes_of_its_lifetime():
     view = views_of(14610008, 0)[0]
 
     assert verdict(drawn("correct", 14610008, view).text(view)) == "conforms"
+
+
+@pytest.mark.parametrize(
+    ("between", "reason"),
+    [
+        ("4 set N1 5", "nothing-tested"),
+        ("3 poll A Offline, 4 set N1 5", ""),
+        ("3 offline A 0, 4 set N1 5", ""),
+        ("40 set N1 5", ""),
+    ],
+)
+def test_a_write_that_the_stop_may_save_does_not_test_rule_2(between, reason):
+    report = report_on(f"1 Started A N1 1, 2 Stopped A N1, {between}, 50 Started A N1 1")
+
+    assert (report.verdict, report.reason) == ("undecided" if reason else "conforms", reason)

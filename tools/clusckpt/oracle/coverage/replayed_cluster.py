@@ -18,12 +18,14 @@ from clusckpt.oracle.coverage.overlaps import Overlaps, Write
 from clusckpt.oracle.coverage.refutable import STATE_RULES
 from clusckpt.oracle.coverage.wrong_copies import Host, Possible, Slot, WrongCopies
 from clusckpt_model.backups import backup_id
+from clusckpt_model.logs.times import STOP_SECONDS
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import PENDING, ClusterState
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
@@ -48,6 +50,7 @@ class ReplayedCluster:
         _wrong: by reading name, the values in which a wrong stored copy can differ.
         _crashing: the resources that run until a crash or restore, although the replay ends them.
         _pending: the resources that are still starting or stopping in every run.
+        _stop_ends: by resource, until when the stop that its `Stopped` line began may last.
         _unfinished: the resources and nodes of the starts that may not have restored their keys.
         _just_started: the resources that the latest line has started, in an unknown order.
         _hindrances: the node and path of each open or protected key, and whether it is open.
@@ -76,6 +79,7 @@ class ReplayedCluster:
         self._wrong: dict[str, WrongCopies] = {}
         self._crashing: set[Folded] = set()
         self._pending: set[Folded] = set()
+        self._stop_ends: dict[Folded, float] = {}
         self._unfinished: set[tuple[Folded, Folded]] = set()
         self._just_started: set[Folded] = set()
         self._hindrances: set[tuple[Folded, FoldedPath, bool]] = set()
@@ -142,6 +146,7 @@ class ReplayedCluster:
         """Record the call of a line. Then call `note_hosts` with the states after it."""
         self._just_started.clear()
         source = source_of(line)
+        self._note_stops(source)
         if source.returned == UNKNOWN and isinstance(source.event, Write):
             # The run may have left this write out.
             for slot, data in self.values.written_by(source.event).items():
@@ -153,6 +158,21 @@ class ReplayedCluster:
             self._write(line, line.event)
         else:
             self._call(line.event)
+
+    def _note_stops(self, line: TraceLine) -> None:
+        """Follow each stop that only a `Stopped` line shows, until a line shows its end."""
+        event = line.event
+        has_finished = line.returned in {0, Status.ERROR_SUCCESS.name}
+        if isinstance(event, events.Stopped) and line.at is not None:
+            self._stop_ends[fold(event.resource)] = (line.done or line.at) + STOP_SECONDS
+        elif isinstance(event, events.OfflineClusterResource) and has_finished:
+            self._stop_ends.pop(fold(event.resource), None)
+        for name, state in line.observed.states.items() if line.observed else ():
+            if state == "Offline":
+                self._stop_ends.pop(fold(name), None)
+        for name, end in [*self._stop_ends.items()]:
+            if line.at is not None and line.at > end:
+                del self._stop_ends[name]
 
     def _call(self, event: events.AnyEvent) -> None:
         match event:
@@ -426,8 +446,9 @@ class ReplayedCluster:
             wrong.write(node, slot, before, rivals | {new}, hosts)
             # After `fail`, a write and `online`, the write may be undone. But it may also survive,
             # if the resource had restarted before it. So neither result tests a rule.
-            for name in self.may_restart.intersection(hosts):
-                if not hosts[name].is_running:
+            # The same holds for a write just after `Stopped`, which the stop may still save.
+            for name, host in hosts.items():
+                if not host.is_running and (name in self.may_restart or name in self._stop_ends):
                     wrong.forget_value(name, slot)
 
     def _delete_roots(self, node: Folded, path: FoldedPath) -> None:
