@@ -5,7 +5,8 @@ from contextlib import closing
 import pytest
 
 import clusckpt
-from clusckpt import CallRefused, ReferenceCluster
+from clusckpt import CallRefused, MemoryCopier, ReferenceCluster
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 
@@ -96,3 +97,23 @@ def test_the_marker_accepts_a_test_that_shows_nothing_and_no_other_reason(pytest
     result.stdout.fnmatch_lines(["*test_smoke: it passed only with checkpoint_untested*"])
     assert "test_unusual: it passed" not in result.stdout.str()
     assert "[unusual-run]" in result.stdout.str()
+
+
+def test_a_caught_invalid_call_of_a_copier_makes_no_violation():
+    class Correct(MemoryCopier):
+        def capture(self, node, root):
+            return self.read_tree(node, root)
+
+        def restore(self, node, root, copy):
+            self.delete_key(node, root)
+            self.write_tree(node, copy)
+
+    with closing(CheckpointOracle()) as oracle:
+        system = oracle.watch(Correct, SmallCluster())
+        system.online("SQL")
+        with pytest.raises(Exception, match="add_checkpoint"):
+            system.add_checkpoint("SQL", "Software\\Missing")
+        system.set_value("N1", "Software\\Missing", "Port", 1)
+
+        with pytest.raises(UnusableInput, match="caught the error of an invalid add_checkpoint"):
+            system.move("G", "N2")
