@@ -197,7 +197,7 @@ def test_timeline_draws_the_duration_of_each_call(tmp_path):
 
 def test_timeline_shows_a_request_that_an_application_carries_out(tmp_path):
     trace, page = tmp_path / "trace.jsonl", tmp_path / "report.html"
-    lines = started("N1"), move(returned=997), stopped("N1"), started("N2", 7)
+    lines = started("N1"), move(returned=997), stopped("N1"), started("N2")
     trace.write_text(text_of(*lines), encoding="utf-8")
     run("check", str(trace), "--format", "html", "--output", str(page))
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from tree_sitter import Node
 
 _BY_NAME = re.compile(
-    r"""(?:\{\s*+\$_\.)?(?:name|(?P<of_group>ownergroup(?:\.name)?))\s++-eq\s++"""
+    r"""(?:\{\s*+\$_\.)?(?:name|(?P<ownergroup>ownergroup(?:\.name)?))\s++-eq\s++"""
     r"""(?P<quote>['"])(?P<name>[^'"$]++)(?P=quote)\s*+\}?""",
     re.IGNORECASE,
 )
@@ -46,8 +46,8 @@ def targets_of(command: Node, evaluator: PartialEvaluator) -> Iterator[Target]:
     if name == "where-object" and piped:
         by_name = _BY_NAME.fullmatch(arguments_of(command))
         if by_name:
-            is_group = by_name["of_group"] or name_of(piped) == "get-clustergroup"
-            is_part = bool(by_name["of_group"]) and name_of(piped) == "where-object"
+            is_group = by_name["ownergroup"] or name_of(piped) == "get-clustergroup"
+            is_part = bool(by_name["ownergroup"]) and name_of(piped) == "where-object"
             yield Target("", by_name["name"], is_part) if is_group else Target(by_name["name"])
         else:
             yield from (own._replace(is_part=True) for own in targets_in(piped, evaluator))
