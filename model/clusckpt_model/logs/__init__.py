@@ -32,6 +32,9 @@ group G, which begins on N1. It checkpoints a key with one value, which begins a
 - `3 NodeJoin N1`, `3 FailClusterResource A`: any other event, with its node or resource.
 - `1 online A 0`, `1 move G N2 0`: a request that returns the status 0.
 
+In this package, *conforms* and *violates* say what the guards allow. `check` can leave either
+undecided, for example because of a gap.
+
 `definition` collects the actions of a log and searches for a run. The guards are written with
 `actions`, over the variables that `cluster` declares and `variables` describes. `moments` has the
 order of lines, and `placements` follows a resource that is recreated.

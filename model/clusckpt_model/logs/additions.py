@@ -8,6 +8,10 @@ a checkpointed key shows why that matters:
 The edit is lost. A move to N1 before the addition and a move back would explain that, although no
 line shows either. So if a copy is taken after a move that no line states, `Group.unseen_move`
 keeps the group on that node until a line shows it there. Recreated copies are treated alike.
+
+`Started`, `Stopped` and a poll of the owner show the node. So does an edit on that node alone,
+unless the next `Started` falls within a request to start that returned 0. With `set N1 5` and
+`Started A N2 5` above, G may have moved to N1 before the edit, and failed over at its start.
 """
 
 from clusckpt_model.logs.actions import Action

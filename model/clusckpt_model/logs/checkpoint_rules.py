@@ -5,6 +5,35 @@ every key, a group moves only when it has stopped, and a start overwrites each k
 copy before the resource is online. No length of time appears here.
 
 Every other guard of this package is a convention of ours about how to read a log.
+
+Each entry below ends with a log that only this guard rejects, which a test checks. The package's
+docstring explains the notation. Here, the value starts as 2 on N2, and D depends on A.
+
+data:
+    A read or a deletion finds what is there.
+    Example: `1 Started A N1 7`
+
+capture:
+    A capture copies the tree on the owner. It happens between the restore and the moment when the
+    resource has stopped.
+    Example: `1 Started A N1`, `2 Stopped A N1`, `3 poll A Offline`, `4 set N1 5`,
+    `5 Started A N2 5`
+
+restore:
+    A start overwrites each key with its stored copy, once, before the resource is online.
+    Example: `1 Started A N1`, `2 set N1 5`, `3 Stopped A N1`, `4 Started A N2 2`
+
+shutdown:
+    A stop ends after its save. Writes until then may be kept or lost.
+    Example: `1 Started A N1`, `2 set N1 5`, `3 Stopped A N1`, `4 Started A N2 1`
+
+dependents:
+    Dependents stop first.
+    Example: `1 Started A N1`, `2 Started D N1`, `3 Stopped A N1`, `4 Stopped D N1`
+
+move:
+    A group moves only while none of its resources runs, and only to a node that is up.
+    Example: `1 Started A N1`, `2 poll G N2`, `3 poll G N1`, `4 Stopped A N1`
 """
 
 from collections.abc import Hashable, Iterator, Mapping

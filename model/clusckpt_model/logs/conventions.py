@@ -12,6 +12,15 @@ of another group on N2 that checkpoints the same key as A, and a request without
 - For the same reason, a poll of `OnlinePending` needs the new owner if it comes just after one
   `Started` and does not lead directly to the next. So does a poll of `Pending` just after
   `Stopped`.
+- A move is not a request to come online, and need not lead to a start on its target, because that
+  start may fail.
+- The capture delay does not apply to a write during a start, or to a write that a stop follows
+  within the delay. The save at the stop covers both.
+- After a failure, a read on a node that the group may have left can show old data.
+- If a group is `Failed` because of another member, the application may be taken for dead, and its
+  later writes for offline changes. A poll of each resource avoids that.
+- A resource that fails at a control code may have failed for another reason, so a timed log does
+  not test rule 7.
 
 order:
     A line comes after every line that ended before it began.

@@ -1,4 +1,13 @@
-"""The lengths of time that we assume where a log states none, and the gaps that a log leaves."""
+"""The lengths of time that we assume where a log states none, and the gaps that a log leaves.
+
+Windows has no fixed limit: a resource can stay pending for as long as its DLL reports progress
+within its `PendingTimeout`, and the heartbeat settings decide when a crash is noticed.
+
+A request that never returned shows no work in progress, and nor does a refused one. A longer time
+excuses nothing else: the restore still precedes `Started`, and a write before `Stopped` is saved.
+If a violation would disappear with a longer time, the report says so. For wrong data in more than
+2,000 lines, that is not tried.
+"""
 
 from enum import Enum, auto
 from typing import Final

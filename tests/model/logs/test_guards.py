@@ -1,4 +1,4 @@
-"""Each example in the manual's table of guards is rejected by its guard, and by no other."""
+"""Each example in the descriptions of the guards is rejected by its guard, and by no other."""
 
 import re
 from pathlib import Path
@@ -9,7 +9,6 @@ from clusckpt_model import logs
 from clusckpt_model.logs import definition, gaps
 from clusckpt_model.logs.definition import Definition, find_run
 from tests.support.oracle.histories.tiny_logs import (
-    MANUAL,
     claimed_verdicts,
     guard_examples,
     guard_tables,
@@ -17,10 +16,10 @@ from tests.support.oracle.histories.tiny_logs import (
 )
 
 EXAMPLES = guard_examples()
-CLAIMS = claimed_verdicts(*sorted(Path(logs.__file__).parent.glob("*.py")), MANUAL)
+CLAIMS = claimed_verdicts(*sorted(Path(logs.__file__).parent.glob("*.py")))
 
 
-def test_the_manual_and_the_code_keep_rules_apart_from_conventions():
+def test_the_docstrings_and_the_code_keep_rules_apart_from_conventions():
     names = {
         path.stem: {*re.findall(r'(?:needs|InTime|NoneOf)\(\s*"(.*?)"', path.read_text("utf-8"))}
         for path in Path(logs.__file__).parent.glob("*.py")
@@ -46,7 +45,7 @@ def test_example_conforms_only_without_its_guard(guard, monkeypatch):
 
 
 @pytest.mark.parametrize(("lines", "verdict"), CLAIMS)
-def test_a_log_in_a_docstring_or_the_manual_has_the_verdict_that_it_claims(lines, verdict):
+def test_a_log_in_a_docstring_has_the_verdict_that_it_claims(lines, verdict):
     run = find_run(Definition.of(tiny_log(*lines.split(", "))))
 
     assert ("violates" if run is None else "conforms") == verdict

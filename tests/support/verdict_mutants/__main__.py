@@ -77,7 +77,7 @@ COMPARISONS: Final = {
 }
 """The comparisons for a mutant, under the first of these texts that its path contains."""
 
-READS_THE_SOURCE: Final = "tests/model/logs/test_guards.py::test_the_manual_and_the_code"
+READS_THE_SOURCE: Final = "tests/model/logs/test_guards.py::test_the_docstrings_and_the_code"
 """This test searches the text of modules, which the probes reformat."""
 
 NOT_MUTATED: Final = (cst.Call, cst.Assign, cst.AnnAssign, cst.Lambda, cst.BaseString)

@@ -1,4 +1,8 @@
-"""Recognize an incident that is about a key container, which `explain` does not diagnose."""
+"""Recognize an incident that is about a key container, which `explain` does not diagnose.
+
+It shows the evidence, and leaves the cause open. If the user describes a lost setting, an event
+1121 is only a note, unless it names the `--service` and no registry key or value is given.
+"""
 
 import re
 from collections.abc import Iterable, Iterator, Sequence

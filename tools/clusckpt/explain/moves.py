@@ -1,4 +1,8 @@
-"""Decide whether a repair may move a group, and to which node."""
+"""Decide whether a repair may move a group, and to which node.
+
+If the files show possible owners, a role moves only to a node on which it can certainly run, or
+back to its last node unless a complete list excludes that.
+"""
 
 from typing import Final
 

@@ -1,4 +1,7 @@
-"""Recognise the groups that the cluster creates for itself. They are not roles."""
+"""Recognise the groups that the cluster creates for itself. They are not roles.
+
+The translated names are our own, and were not compared with Windows.
+"""
 
 import re
 from typing import Final

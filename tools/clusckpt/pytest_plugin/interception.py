@@ -2,6 +2,17 @@
 
 The functions of its classes are wrapped until the test ends. Unlike a proxy, that also sees
 `self.move(...)` and `super().move(...)`. Calls on other objects pass straight through.
+
+These calls are not seen:
+
+- One of a function that was taken from the class before `watch`, as with `parametrize("operation",
+  [Mine.wait])` or `flush = Base.wait`.
+- One after `checkpoint_oracle.close()`, or of a helper of an object that a proxy holds only in a
+  closure.
+- One after a patch of the class's own operation was undone. Keep such a patch until the test ends.
+
+A warning that a watched method issues with `stacklevel` points into clusckpt, and a mock of a
+reader, such as `read_key`, also counts the reads of `watch`.
 """
 
 from collections import Counter

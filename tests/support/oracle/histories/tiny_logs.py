@@ -1,29 +1,26 @@
-"""Read the short notation for logs that docs/reference/logs.md uses in its table of guards."""
+"""Read the short notation for logs that the docstrings of `clusckpt_model.logs` use."""
 
 import json
 import re
-from pathlib import Path
 
 from clusckpt.files.traces.trace_file import parse_trace
-from clusckpt_model.logs import conventions
+from clusckpt_model.logs import checkpoint_rules, conventions
 
 KEY = "Software\\Acme"
 BACKUP = "D:\\Backup"
-MANUAL = Path(__file__).parents[4] / "docs" / "reference" / "logs.md"
 
 
 def guard_tables():
     """Return the guards that state rules, and the others, each with its documented example."""
-    table = MANUAL.read_text(encoding="utf-8").split("| Guard |")[1].partition("\n\n")[0]
-    rows = (row[2:].split(" | ") for row in table.splitlines()[2:])
-    entries = re.findall(r"(?ms)^([a-z ]+):$.*?Example: (.*?)\n(?!    )", conventions.__doc__)
+    pattern = r"(?ms)^([a-z ]+):$.*?Example: (.*?)\n(?!    )"
     return [
-        {name: re.findall("`(.*?)`", lines) for name, *_, lines in own} for own in (rows, entries)
+        {name: re.findall("`(.*?)`", lines) for name, lines in re.findall(pattern, module.__doc__)}
+        for module in (checkpoint_rules, conventions)
     ]
 
 
 def guard_examples():
-    """Return the lines of each example in the manual, by the name of its guard."""
+    """Return the lines of each example, by the name of its guard."""
     rules, others = guard_tables()
     return rules | others
 
@@ -38,7 +35,7 @@ def claimed_verdicts(*paths):
 def tiny_log(*lines, **header):
     """Return a trace. A line is a text such as `2 set N1 5`, or a dictionary.
 
-    Beyond the manual, `9-20 move G N2` lasts for a time, and `3 poll A Online N1` has the owner.
+    Beyond that notation, `9-20 move G N2` lasts for a time, and `3 poll A Online N1` has the owner.
     """
     words = {word for line in lines if isinstance(line, str) for word in line.split()}
     root = {"registry_checkpoints": [{"key": KEY}]}

@@ -7,6 +7,10 @@ r"""Find the keys of a YAML design that the syntax may have split, joined or cut
       - Software\Acme\Line #2                           # the key ends before the number
 
 Only the source shows this. As for any doubtful key, the design is read as it is written.
+
+Only unquoted keys that are list items are checked. A mistake that looks like a folded line goes
+unnoticed: a forgotten dash after a line of more than 80 columns, or the same forgotten dash in two
+resources whose lines both look wrapped.
 """
 
 import re

@@ -3,6 +3,10 @@
 PowerShell 5.1 and 7 give a wide character two cells. Some releases of PowerShell 6 count characters
 (PowerShell issue 6290). A row is *laid out* by putting a filler after each wide character, so that
 an index in the text is a position on the screen, and no other code needs to know about widths.
+
+A row is unreadable if its table fits both paddings equally well and the two give different cells.
+So is a row with a character such as U+2B50 (a star), which PowerShell 7 counts as one cell and
+Unicode as two. `Format-List` avoids both.
 """
 
 import unicodedata

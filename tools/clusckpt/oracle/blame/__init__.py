@@ -12,6 +12,8 @@ This cannot change a verdict. It has two steps:
    and `wrong_trees` a start that did not overwrite the data of another instance. `explanations`
    appends every other fault that gives the same tree. `former_owner` recognizes data that only our
    inference rules out.
+
+A report on a trace with `missing` does not list rule 6, because the earlier trees are not known.
 """
 
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES

@@ -2,6 +2,14 @@
 
 A test has its own assertions, and may be about something else than a restore. So it needs less
 than a log does; see `_is_meant_otherwise`.
+
+A test is exempt from every row if it calls an operation, even a refused one, and writes nothing; if
+it writes to a key whose checkpoint it has removed; or if it tests one of the seven rules other than
+3. So is one that has `breaks`, or another trace that shows something.
+
+A loss counts only for a write on the owner, after a start was requested or shown and before a stop.
+A loss to a restored backup or to another instance does not count. A start that restores the edit of
+a checkpointed key counts as showing the stored copy.
 """
 
 from collections.abc import Iterable

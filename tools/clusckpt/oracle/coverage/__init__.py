@@ -3,6 +3,9 @@
 A pass needs that: a trace that has tested nothing is undecided. Start with `basis_of` in `passes`.
 It calls `basis`, which feeds the lines to `rule_coverage`. `refutable` lists the results that can
 refute each rule.
+
+The search errs towards "not tested". For example, a long timed log with shared keys may get no
+credit for rule 1.
 """
 
 from clusckpt.oracle.coverage.arrivals import NEED_AN_ARRIVAL

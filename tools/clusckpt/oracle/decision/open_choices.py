@@ -4,6 +4,11 @@ A reading makes one choice wherever the sources disagree or are silent. `OPEN_CH
 other choices that no source forbids. If some of them explain a rejected trace, the verdict is
 `unspecified`, and `conform` takes them as the implementation's own. A reading that the user
 names is applied as it is.
+
+A choice counts only after the situation that it is about. For example, A30 excuses nothing in a
+program that moves no offline resource. The choices that restore early (A30, A31) permit such a
+restore for each key or container, and never require it. A31 never writes to a node on which a
+resource with an overlapping root is online.
 """
 
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence

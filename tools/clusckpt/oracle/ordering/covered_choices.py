@@ -5,6 +5,10 @@ violation. For example, they let any call fail, so they cover every choice that 
 They do not cover A32 `registry-removed`, but that matters only to a log that deletes a resource.
 
 `decision.situations` answers another question: which choice could excuse a given violation.
+
+A log to which such a choice matters is undecided. So is, under A42 `two-steps`, a trace whose next
+line still shows the copies of a deleted resource. Under A3 `captured`, a log can be undecided if it
+loses a write made between `Stopped` and a poll of `OfflinePending` or `Pending`.
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping

@@ -2,6 +2,9 @@
 
 They allow at least what the reference model does, but check few statuses. So the model has to
 confirm a run that has one of them.
+
+The event log's entry for a failed restore can be on a later line of its own. It excuses the start
+that is in progress or the latest one, and only for a blocked key.
 """
 
 from collections.abc import Iterator

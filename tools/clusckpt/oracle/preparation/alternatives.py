@@ -2,6 +2,10 @@
 
 The model starts all alternatives of a resource, and a real cluster only those that work on the
 node. So what a line shows of an idle alternative is not checked.
+
+That is its state, a failed start of it, and `PartialOnline` of its group. In the model, the stop or
+failure of one alternative stops its dependents, so a log that stops an idle address is undecided. A
+query cannot prove that an alternative stays offline in the other site.
 """
 
 from collections.abc import Iterable, Iterator, Sequence

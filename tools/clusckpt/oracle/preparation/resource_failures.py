@@ -3,6 +3,10 @@
 A resource can fail for reasons of its own without violating any checkpoint rule. The model
 represents that as the event `FailClusterResource`, but a person who records a trace sees only the
 state `Failed`.
+
+A start that the log itself shows as failed still passes: its line does not return 0 and observes
+`Failed`, or returns an error just before such a poll. Any other poll of `Failed` needs a logged
+failure or a timed log.
 """
 
 from collections.abc import Iterable, Iterator

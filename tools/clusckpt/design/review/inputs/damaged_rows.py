@@ -3,6 +3,8 @@
 There is one rule. A damaged row prevents a pass, unless other output of the cluster shows that row
 in full and agrees with what is left of it, or no value of the lost part could change the result.
 A design cannot make up for such a row: the lost part may be exactly what contradicts it.
+
+Beside a cut row, a repair or an export may take a colliding group's possible owners as unknown.
 """
 
 from collections import defaultdict

@@ -1,4 +1,9 @@
-"""Find the roles in the cluster's output that a design omits, or has without a resource."""
+"""Find the roles in the cluster's output that a design omits, or has without a resource.
+
+If the design has only the name of a role, the review can pass, and its assumptions name the role.
+An undamaged table of owners lists every resource if its prompt shows `Get-ClusterResource |
+Get-ClusterOwnerNode` without a name or a filter.
+"""
 
 from collections.abc import Callable, Collection, Iterator
 

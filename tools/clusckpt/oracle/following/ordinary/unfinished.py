@@ -3,6 +3,12 @@
 A resource that is seen pending at line 9 was pending at line 8 too, and back to the line that
 started it. A logged internal step, such as `DllOnline`, shows the same. So the lines are read
 backwards, and what they show is carried up to the first one that can have restarted the resource.
+
+A move that returned `ERROR_IO_PENDING` lasts for as long as polls show the old owner. In a trace
+with `done`, such a request or a failover can last until the next poll that shows it finished, if
+that comes within the pending time. So after a start at second 1 and a poll of `Online` at second
+40, the restore may overwrite a write at second 2. A read of the registry before that poll ends the
+work, unless a later poll shows it unfinished.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
