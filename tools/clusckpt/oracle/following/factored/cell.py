@@ -21,7 +21,7 @@ stands for several versions (see `versions`).
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import islice
@@ -30,8 +30,9 @@ from typing import Final, TypeVar
 from clusckpt.oracle.common.budget import spend
 from clusckpt.oracle.common.candidates import TooManyCandidates
 from clusckpt.oracle.following.explicit.observation import container_mismatches, copy_of
+from clusckpt.oracle.following.factored.layout import Cell
 from clusckpt.oracle.following.factored.projection import cell_data, in_context
-from clusckpt.oracle.following.factored.provenance import NO_HISTORY, ChangeLog
+from clusckpt.oracle.following.factored.provenance import LINE_START, NO_HISTORY, ChangeLog
 from clusckpt.oracle.following.factored.shapes import Place, Shape, parents
 from clusckpt.oracle.following.factored.transitions import (
     Context,
@@ -476,3 +477,12 @@ _T = TypeVar("_T")
 def both_ends(items: list[_T], count: int) -> list[_T]:
     """Return the first and last items: the states with the least and the most progress."""
     return items if len(items) <= count else items[: count // 2] + items[-count // 2 :]
+
+
+def mark_line_start(cells: Collection[Cell], states: CellStates) -> CellStates:
+    """Note in the history of each state that a line begins, if it is a state of these cells."""
+    if next(iter(states.rows))[0].cell not in cells:
+        return states
+    return states.with_rows(
+        {row: states.model.extended(history, LINE_START) for row, history in states.rows.items()}
+    )

@@ -21,7 +21,11 @@ from clusckpt.oracle.common.partial_order import observed_online
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.observation import ObservationComparer
-from clusckpt.oracle.following.factored.cell import CellStates, observed_keys, place_of
+from clusckpt.oracle.following.factored.cell import (
+    mark_line_start,
+    observed_keys,
+    place_of,
+)
 from clusckpt.oracle.following.factored.class_steps import (
     excluded_before_call,
     excluded_in_call,
@@ -45,7 +49,7 @@ from clusckpt.oracle.following.factored.layout import (
 )
 from clusckpt.oracle.following.factored.pace import LineTiming, PointInLine, advanced
 from clusckpt.oracle.following.factored.projection import backup_contents, checkpoint_lists, join
-from clusckpt.oracle.following.factored.provenance import LINE_START, NO_HISTORY
+from clusckpt.oracle.following.factored.provenance import NO_HISTORY
 from clusckpt.oracle.following.factored.regrouping import initial_components, merged, with_data
 from clusckpt.oracle.following.factored.routing import Checks, Route, Router
 from clusckpt.oracle.following.factored.sampling import sampled
@@ -186,14 +190,6 @@ def initial_states(
     )
 
 
-def _mark_line_start(cells: Collection[Cell], states: CellStates) -> CellStates:
-    if next(iter(states.rows))[0].cell not in cells:
-        return states
-    return states.with_rows(
-        {row: states.model.extended(history, LINE_START) for row, history in states.rows.items()}
-    )
-
-
 def _needs_snapshots(traits: events.Traits) -> bool:
     return traits.reach == "checkpoint" or traits.can_change("copies", "quorum", "backups")
 
@@ -279,7 +275,7 @@ class LineApplier:
         # Blame has to tell this line's changes from older ones, so run it again with a marker.
         marked = self._states.mapped(
             self._route.components,
-            lambda component: component.map_cells(partial(_mark_line_start, self.mismatched)),
+            lambda component: component.map_cells(partial(mark_line_start, self.mismatched)),
         )
         self._before = self._begun(marked)
         self._trusts_sample = trusts_sample
