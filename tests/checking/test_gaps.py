@@ -221,3 +221,16 @@ def test_a_write_that_the_stop_may_save_does_not_test_rule_2(between, reason):
     report = report_on(f"1 Started A N1 1, 2 Stopped A N1, {between}, 50 Started A N1 1")
 
     assert (report.verdict, report.reason) == ("undecided" if reason else "conforms", reason)
+
+
+@pytest.mark.parametrize(
+    ("lines", "reason"),
+    [
+        ("2 set N1 5, 100 set N1 6, 103 poll A Failed N1", "nothing-tested"),
+        ("50 poll A Failed N1, 60 set N1 6, 103 poll A Failed N1", ""),
+    ],
+)
+def test_a_write_before_a_failure_is_shown_does_not_test_rule_2(lines, reason):
+    report = report_on(f"1 online A 0, {lines}, 110 poll A Online N1, 111 read N1 1")
+
+    assert (report.verdict, report.reason) == ("undecided" if reason else "conforms", reason)

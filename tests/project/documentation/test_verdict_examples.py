@@ -61,7 +61,7 @@ LINES = {
     r"request: add the checkpoint": lambda: checkpoint("ADD"),
     r"request: remove the checkpoint": lambda: checkpoint("DELETE"),
     r"request: back up": lambda: request("BackupClusterDatabase", 0, path="D:\\B"),
-    r"request: restore the backup on (\w+)": lambda node: request(
+    r"request: restore the backup on (\w+), with force": lambda node: request(
         "RestoreClusterDatabase", 0, node=node, path="D:\\B", force=True
     ),
     r"NodeCrash of (\w+)": lambda node: {"call": "NodeCrash", "node": node},

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from copy import deepcopy
 from functools import partial
 from itertools import chain
+from math import inf
 from typing import Final
 
 from clusckpt.files.traces.trace_line import has_succeeded
@@ -32,6 +33,8 @@ from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 
 _RUNNING: Final = {ResourceState.ONLINE, ResourceState.ONLINE_PENDING}
 
+_LOGGED_ENDS: Final = events.Died | events.NodeCrash | events.RestoreClusterDatabase
+
 _UNITS_PER_WRITE: Final = 10
 
 
@@ -50,7 +53,7 @@ class ReplayedCluster:
         _wrong: by reading name, the values in which a wrong stored copy can differ.
         _crashing: the resources that run until a crash or restore, although the replay ends them.
         _pending: the resources that are still starting or stopping in every run.
-        _stop_ends: by resource, until when the stop that its `Stopped` line began may last.
+        _may_run_until: by resource, until when it may run although the accepted run has ended it.
         _unfinished: the resources and nodes of the starts that may not have restored their keys.
         _just_started: the resources that the latest line has started, in an unknown order.
         _hindrances: the node and path of each open or protected key, and whether it is open.
@@ -79,7 +82,7 @@ class ReplayedCluster:
         self._wrong: dict[str, WrongCopies] = {}
         self._crashing: set[Folded] = set()
         self._pending: set[Folded] = set()
-        self._stop_ends: dict[Folded, float] = {}
+        self._may_run_until: dict[Folded, float] = {}
         self._unfinished: set[tuple[Folded, Folded]] = set()
         self._just_started: set[Folded] = set()
         self._hindrances: set[tuple[Folded, FoldedPath, bool]] = set()
@@ -146,7 +149,7 @@ class ReplayedCluster:
         """Record the call of a line. Then call `note_hosts` with the states after it."""
         self._just_started.clear()
         source = source_of(line)
-        self._note_stops(source)
+        self._note_ends(line)
         if source.returned == UNKNOWN and isinstance(source.event, Write):
             # The run may have left this write out.
             for slot, data in self.values.written_by(source.event).items():
@@ -159,20 +162,23 @@ class ReplayedCluster:
         else:
             self._call(line.event)
 
-    def _note_stops(self, line: TraceLine) -> None:
-        """Follow each stop that only a `Stopped` line shows, until a line shows its end."""
+    def _note_ends(self, step: TraceLine) -> None:
+        """Follow each stop or inferred death until a line shows that the resource has ended."""
+        line = source_of(step)
         event = line.event
         has_finished = line.returned in {0, Status.ERROR_SUCCESS.name}
         if isinstance(event, events.Stopped) and line.at is not None:
-            self._stop_ends[fold(event.resource)] = (line.done or line.at) + STOP_SECONDS
+            self._may_run_until[fold(event.resource)] = (line.done or line.at) + STOP_SECONDS
         elif isinstance(event, events.OfflineClusterResource) and has_finished:
-            self._stop_ends.pop(fold(event.resource), None)
+            self._may_run_until.pop(fold(event.resource), None)
+        elif isinstance(step.event, events.Died) and not isinstance(event, _LOGGED_ENDS):
+            self._may_run_until[fold(step.event.resource)] = inf
         for name, state in line.observed.states.items() if line.observed else ():
-            if state == "Offline":
-                self._stop_ends.pop(fold(name), None)
-        for name, end in [*self._stop_ends.items()]:
+            if state in {"Offline", "Failed"}:
+                self._may_run_until.pop(fold(name), None)
+        for name, end in [*self._may_run_until.items()]:
             if line.at is not None and line.at > end:
-                del self._stop_ends[name]
+                del self._may_run_until[name]
 
     def _call(self, event: events.AnyEvent) -> None:
         match event:
@@ -334,6 +340,7 @@ class ReplayedCluster:
 
     def _start(self, resource: Folded, node: Folded) -> None:
         self.hosts[resource] = Host(node, is_running=True)
+        self._may_run_until.pop(resource, None)
         self._unfinished.add((resource, node))
         self._blocked.discard((resource, node))
         roots = self.roots.by_resource[resource]
@@ -446,9 +453,11 @@ class ReplayedCluster:
             wrong.write(node, slot, before, rivals | {new}, hosts)
             # After `fail`, a write and `online`, the write may be undone. But it may also survive,
             # if the resource had restarted before it. So neither result tests a rule.
-            # The same holds for a write just after `Stopped`, which the stop may still save.
+            # The same holds for a write just after `Stopped`, which the stop may still save, and
+            # for one before the first line that shows a death.
             for name, host in hosts.items():
-                if not host.is_running and (name in self.may_restart or name in self._stop_ends):
+                may_run = name in self.may_restart or name in self._may_run_until
+                if may_run and not host.is_running:
                     wrong.forget_value(name, slot)
 
     def _delete_roots(self, node: Folded, path: FoldedPath) -> None:
