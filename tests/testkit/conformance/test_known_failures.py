@@ -47,6 +47,15 @@ def test_a_report_is_no_worse_than_itself():
     assert difference_status(known, known) == 0
 
 
+def test_a_pass_with_a_known_failure_says_that_it_can_hide_another(tmp_path):
+    path = tmp_path / "report.json"
+    path.write_bytes(msgspec.json.encode(report(COPIERS["DropsDefault"])))
+    done = run("conform", "--diff", path, path)
+
+    assert done.returncode == 0
+    assert "a known failure can hide a new one" in done.stdout
+
+
 class _DropsAWrite(COPIERS["Good"]):
     def set_value(self, node, key, name, value):
         if value != 2:

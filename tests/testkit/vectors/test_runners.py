@@ -84,8 +84,9 @@ def parse_results(ended: subprocess.CompletedProcess[str]) -> Told:
     return found
 
 
-def test_the_c_runner_compares_only_what_is_shown(tmp_path: Path) -> None:
-    """The implementation replays the chosen results, but cannot show a stored copy."""
+@pytest.mark.parametrize(("mode", "status"), [("BLIND", 0), ("EMPTY", 3)])
+def test_the_c_runner_compares_only_what_is_shown(mode, status, tmp_path: Path) -> None:
+    """The implementation replays the chosen results, but hides its copies or shows none."""
     player = Path(__file__).parents[2] / "data" / "drawn" / "play.c"
     vectors = str(Path(str(folder())) / "capture.json")
     build = [programs.c_compiler(), RUNNERS / "runner.c", player, "-o", tmp_path / "run", "-lcjson"]
@@ -95,10 +96,11 @@ def test_the_c_runner_compares_only_what_is_shown(tmp_path: Path) -> None:
         capture_output=True,
         text=True,
         check=False,
-        env={"VECTORS": vectors, "BLIND": "1"},
+        env={"VECTORS": vectors, mode: "1"},
     )
 
-    assert {*parse_results(ended).values()} - {"left"} == {"pass"}
+    assert ended.returncode == status
+    assert {line.split()[0] for line in ended.stdout.splitlines()} - {"left"} == {"pass"}
 
 
 def killing(subject: str, bug: str) -> set[str]:

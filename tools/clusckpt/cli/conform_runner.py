@@ -39,7 +39,6 @@ from clusckpt.testkit.conformance.programs.sandbox import TEST_CONTAINERS
 from clusckpt.testkit.conformance.reports.artifacts import write_artifacts, write_slices
 from clusckpt.testkit.conformance.reports.junit import junit
 from clusckpt.testkit.conformance.reports.report import (
-    STOPPED_EARLY,
     compare_reports,
     difference_lines,
     difference_status,
@@ -127,8 +126,8 @@ def diff_reports(old: Path, new: Path, output: Path | None) -> int:
     changes = compare_reports(before, after)
     reasons = () if changes.newly_broken else islice(reasons_to_doubt(before, after), 5)
     doubts = [f"may be worse: {shortened(reason)}" for reason in reasons]
-    if not doubts and any(rule.reason == STOPPED_EARLY for rule in after.rules):
-        doubts = [f"a known failure can hide a new one: {STOPPED_EARLY}"]
+    if not (doubts or changes.newly_broken) and (after.findings or after.faults):
+        doubts = ["a known failure can hide a new one; leave out its input with --exclude"]
     with open_output(output) as console:
         for line in (*difference_lines(changes), *compared_verdicts(before, after), *doubts):
             console.out(line, highlight=False)

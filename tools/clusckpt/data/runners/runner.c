@@ -31,7 +31,7 @@ static int agrees(const cJSON *seen, const cJSON *wanted) {
         if (!agrees(item, get(wanted, item->string))) return 0;
     return 1;
 }
-static int hides_registry; /* whether `observe` left out a watched key or value */
+static int is_partial; /* whether `observe` left out the registry, or some of another part */
 static void dump(const char *before, const cJSON *part) {
     char *text = cJSON_PrintUnformatted(part);
     fprintf(stderr, "%s%s", before, text);
@@ -48,13 +48,14 @@ static const char *run(const cJSON *file, const cJSON *test, int *number) {
         int right = 0, on_path = 0, is_exact = 0, is_open = 0;
         cJSON_ArrayForEach(item, allowed) {
             int observed = int_of(item, "observed");
-            const cJSON *wanted = cJSON_GetArrayItem(get(file, "observations"), observed);
+            const cJSON *part, *wanted = cJSON_GetArrayItem(get(file, "observations"), observed);
             int fits = returned_as(status, get(item, "returned")) && agrees(seen, wanted);
             right |= fits, on_path |= fits && observed == chosen;
             is_exact |= fits && observed == chosen && cJSON_Compare(seen, wanted, 1);
             is_open |= fits && observed != chosen;
-            hides_registry |= fits && get(wanted, "registry")
-                && !cJSON_Compare(get(seen, "registry"), get(wanted, "registry"), 1);
+            is_partial |= fits && get(wanted, "registry") && !get(seen, "registry");
+            cJSON_ArrayForEach(part, seen)
+                is_partial |= fits && !cJSON_Compare(part, get(wanted, part->string), 1);
         }
         if (!right) {
             fprintf(stderr, "  got %.0f", status), dump(", ", seen);
@@ -88,6 +89,7 @@ int main(int count, char **given) {
     fprintf(stderr, "pass %d, fail %d, left %d\n", passed, failed, left);
     if (passed + failed + left == 0) return fputs("no cases for this reading\n", stderr), 2;
     if (passed + failed == 0) return fputs("undecided: no case passed\n", stderr), 3;
-    if (!failed && hides_registry) return fputs("undecided: a key was not shown\n", stderr), 3;
+    if (!failed && is_partial)
+        return fputs("undecided: observe left out data; give null if it is absent\n", stderr), 3;
     return failed > 0;
 }
