@@ -3,6 +3,9 @@
 Two groups are in one part if their roots overlap, or if they checkpoint the same container. No
 internal step of one part reads or changes the resources, copies or keys of another. So the parts
 can settle one after the other, each in a small state that has all nodes but only its own groups.
+
+Two parts can both create a missing parent of their roots. If they spell it differently, the order
+of the parts decides its letter case.
 """
 
 from collections import defaultdict

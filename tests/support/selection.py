@@ -64,7 +64,7 @@ SLOW_LIST: Final = REPOSITORY / "tests" / "slow.txt"
 """Each line is the ID of a slow test, or of a function whose cases are all slow."""
 
 LONG_LIST: Final = REPOSITORY / "tests" / "long.txt"
-"""Each line is the ID of a test of over two CPU seconds. A cheaper one stays in the gate."""
+"""Each line is the ID of a test of over two CPU seconds. Another case of it stays in the gate."""
 
 _ONLY_MAIN: Final = pytest.StashKey[bool]()
 

@@ -27,6 +27,8 @@ def hint_for(name: str, known: Collection[str], prefix: str = "") -> str:
 
     >>> hint_for("offline", ["online"]), hint_for("consistent", ["inconsistent"])
     ('write s.status(r) == OFFLINE', 'write Not(s.inconsistent(...))')
+    >>> hint_for("in_use", ["in_use"], "s.")
+    'did you mean "s.in_use"?'
     """
     hints: dict[str, str] = {}
     for symbol in known:
@@ -40,5 +42,5 @@ def hint_for(name: str, known: Collection[str], prefix: str = "") -> str:
         opposites = ["not_" + word, "un" + word]
         hints |= dict.fromkeys(opposites, f"write s.status(r) != {status}")
     hints |= {symbol: f"did you mean {quoted(prefix + symbol)}?" for symbol in known}
-    word = re.sub("^(?:is_?|in_)", "", name)
+    word = name if name in known else re.sub("^(?:is_?|in_)", "", name)
     return hints.get(closest(word, hints) or "", "")

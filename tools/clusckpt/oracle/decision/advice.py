@@ -35,7 +35,7 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 MAX_LISTED: Final = 4
 """The most names, or ranges of lines, that one piece of advice lists."""
 
-MAX_SEARCHED_AGAIN: Final = 200
+MAX_SEARCHED_AGAIN: Final = 2_000
 """A longer time-out seldom excuses wrong data, so a log of more lines is not searched for that."""
 
 LOG_MISSING_EVENTS: Final = 'the events that are missing, and remove "missing" from the header'
