@@ -44,6 +44,8 @@ NEVER_MET: Final = "its premise is never met, so it holds vacuously"
 
 MAX_REPLAYS: Final = 20
 
+SHARE_FOR_LIKELY_RUN: Final = 0.02
+
 SHALLOW, DEEP, UNLIMITED = 5, 11, 1000
 """Every scope is searched to these depths in turn, so that none uses up the time of the others."""
 
@@ -142,6 +144,11 @@ class Attempt:
             return self._proved()
         violation = self._violation()
         return self._undecided(failure) if violation is None else violation
+
+    def result_if_likely_false(self) -> QueryResult:
+        """Return `result`, but look for a short run first: a proof that fails can take long."""
+        violation = self._violation(SHARE_FOR_LIKELY_RUN)
+        return self.result() if violation is None else violation
 
     def _for_proof(self, formula: Term, _query: Query, /) -> Term:
         return normalized(formula)
