@@ -139,7 +139,7 @@ def test_a_deletion_that_an_offline_write_undoes_is_not_lost():
 
 def test_no_loss_is_searched_unless_a_write_may_overlap_a_transition(monkeypatch):
     searches = []
-    monkeypatch.setattr(trace_check, "loss_advice", lambda *_, **__: searches.append(1) or [])
+    monkeypatch.setattr(trace_check, "loss_advice", lambda *_, **__: searches.append(1) or ([], []))
 
     named_by(f"{ONLINE}, 10 set N1 5, 50-60 move G N2 0, 99 read N2 5")
     assert not searches

@@ -61,7 +61,7 @@ def test_a_mapping_must_neither_join_nor_split_the_names_of_the_input(keys, stat
 
 
 @pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
-def test_an_unreadable_trace_hides_neither_a_violation_nor_its_own_cause(form):
+def test_an_unreadable_trace_hides_neither_a_violation_nor_its_own_place(form):
     header = LOST.read_text("utf-8").splitlines()[0]
     line = '{"call": "NodeCrash", "node": "Secret"}'
     Path("secret.jsonl").write_text(f"{header}\n{line}\n", encoding="utf-8")
@@ -72,7 +72,8 @@ def test_an_unreadable_trace_hides_neither_a_violation_nor_its_own_cause(form):
     assert_facts(done.stdout, "file1", "CKPT-")
     assert "file2" in done.stdout
     assert "secret" not in done.stdout.lower()
-    assert_facts(done.stderr, "secret.jsonl:2", "Secret")
+    assert_facts(done.stderr, "secret.jsonl:2", "without --stand-ins")
+    assert "Secret" not in done.stderr
 
 
 @pytest.mark.parametrize(

@@ -271,13 +271,17 @@ def test_only_its_owner_can_read_a_mapping(exists):
 @pytest.mark.parametrize(
     ("arguments", "status", "facts"),
     [
-        ("a_vacuous.py", 3, ("premise is never met", "And in place of Or")),
+        ("a_vacuous.py", 3, ("false by logic alone", "And in place of Or")),
         ("c_reachable_implies.py", 3, ("implication", "use And")),
-        ("is_not_none.py", 3, ("constant", "is not None", "Use the term itself")),
+        ("is_not_none.py", 3, ("`stored(r, p)`", "Use that term", "`is`")),
         ("own_data.py --design yaml-c-block-comma.yaml", 3, ("holds as written", "intended key")),
         ("twin_proved.py", 0, ("any number of nodes",)),
-        ("own_data.py --design alert-twin-required.yaml", 0, ("every run of this design",)),
-        ("a_vacuous.py --design alert-twin-required.yaml", 0, ("premise is never met",)),
+        (
+            "own_data.py --design alert-twin-required.yaml",
+            0,
+            ("every run", "never met in this design"),
+        ),
+        ("a_vacuous.py --design alert-twin-required.yaml", 3, ("false by logic alone",)),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )

@@ -11,7 +11,7 @@ import clusckpt.design.review.report.document  # noqa: F401 - defines every warn
 from clusckpt.cli.app import app
 from clusckpt.cli.rules import REVIEW_ADVICE
 from clusckpt.design.advice.definitions import AdviceText
-from clusckpt.design.review.evidence import _ALWAYS_LOSSES
+from clusckpt.design.review.evidence import ALWAYS_LOSSES
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
@@ -90,7 +90,7 @@ def test_page_lists_every_warning_with_its_level() -> None:
     levels = [(name, "warning" if name in losses else level) for name, level in rows]
 
     assert levels == sorted((advice.id, advice.level) for advice in REVIEW_ADVICE)
-    assert losses == {*_ALWAYS_LOSSES, "edit-before-start"}
+    assert losses == {*ALWAYS_LOSSES, "edit-before-start"}
 
 
 def test_microsofts_rules_have_their_numbers():

@@ -19,7 +19,6 @@ from clusckpt.oracle.following.factored.reach import affected_cells
 from clusckpt.oracle.following.factored.routing import Router
 from clusckpt.oracle.following.impossible import TraceFacts
 from clusckpt.reporting.descriptions import describe_event
-from clusckpt.reporting.diagram import is_write
 from clusckpt.testkit.conformance.execution.tolerances import is_unspecified
 from clusckpt.testkit.systems.command_lines import command_line
 from clusckpt_model.rules import Move, rulebook
@@ -271,7 +270,6 @@ def _is_held_back(event):
     ("consumer", "yes", "no"),
     [
         (is_online_trigger, {"starts": "persistent"}, {}),
-        (is_write, {"origin": "application", "changes": {"registry"}}, {"origin": "application"}),
         (lambda event: has_service_status(TraceLine(2, event, 0)), {}, {"origin": "application"}),
         (_is_held_back, {}, {"origin": "environment"}),
     ],

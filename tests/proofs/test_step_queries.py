@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
-from z3 import And, Implies, Not
+from z3 import And, Implies, Not, Or
 
 from clusckpt_proofs.examples.witness_run import checkpoint_program, checkpoint_witness_run, run
 from clusckpt_proofs.proving.decode import argument_names, differences
@@ -15,6 +15,7 @@ from clusckpt_proofs.queries import (
     invariant,
     load_queries,
     step_property,
+    there_exists,
 )
 from clusckpt_proofs.queries.bounded import FiniteRun
 from clusckpt_proofs.queries.building import SYMBOLS
@@ -22,6 +23,7 @@ from clusckpt_proofs.queries.replay import SENTENCES, describe
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import Role
+from tests.support.selection import sampled
 
 SMALL = Bounds(1, 1, 1, 3)
 HOW_TO = Path(__file__).parents[2] / "docs/how-to/query-invariants.md"
@@ -44,22 +46,27 @@ def test_a_step_property_needs_a_step():
     assert (result.verdict, len(result.steps)) == ("violated", 1)
 
 
-def test_step_property_is_proved_with_a_lemma():
+@pytest.mark.parametrize("has_lemma", sampled([1, 0], 1))
+def test_step_property_is_proved_with_a_lemma(has_lemma):
     """Without the lemma, induction fails from an unreachable state."""
 
-    def inside(s, r, p, k):
-        tables = (s.copy, s.backup_copy, s.snapshot)
-        return Implies(Not(s.under(p, k)), And([table(r, p, k) == s.absent() for table in tables]))
+    def shares_a_node(s, r, other, is_held):
+        meet = there_exists(lambda n: And(s.possible(r, n), s.possible(other, n)), n="node")
+        return Implies(And(is_held, other != r), meet)
 
-    @step_property(r="resource", p="key", k="key")
-    def unchanged_outside(s, t, r, p, k):
-        return Implies(Not(s.under(p, k)), t.backup_copy(r, p, k) == s.backup_copy(r, p, k))
+    @invariant(r="resource", other="resource", p="key", k="key")
+    def lemma(s, r, other, p, k):
+        origins = s.copy_origin, s.snapshot_origin, s.backup_copy_origin
+        return shares_a_node(s, r, other, Or([origin(r, p, k, other) for origin in origins]))
 
-    lemma = invariant(inside, r="resource", p="key", k="key")
-    alone = check_invariant(unchanged_outside, bounds=Bounds(1, 1, 2, 1))
+    @step_property(r="resource", other="resource", p="key", k="key")
+    def next_copy(s, t, r, other, p, k):
+        is_new = And(Not(s.copy_origin(r, p, k, other)), t.copy_origin(r, p, k, other))
+        return shares_a_node(t, r, other, is_new)
 
-    assert (alone.verdict, alone.steps) == ("not inductive", ("backup",))
-    assert check_invariant(unchanged_outside, lemmas=[lemma], bounds=SMALL).verdict == "proved"
+    result = check_invariant(next_copy, lemmas=[lemma] * has_lemma, bounds=Bounds(2, 2, 1, 1))
+
+    assert result.verdict == ("proved" if has_lemma else "not inductive")
 
 
 def test_vacuous_step_property_is_unknown():
@@ -71,7 +78,7 @@ def test_vacuous_step_property_is_unknown():
     result = check_invariant(vacuous)
 
     assert result.verdict == "unknown"
-    assert "never met" in result.summary
+    assert "No cluster meets its premise" in result.summary
 
 
 def test_every_action_is_described_with_all_its_effects():

@@ -63,7 +63,7 @@
   source: https://www.mssqltips.com/sqlservertip/3440/registry-check-pointing-in-a-windows-cluster-to-bring-sql-server-online/
   verdict: open
   says:
-  - export the key on every node
+  - Export the key on every node
   - Get-ClusterCheckpoint
 - asked: Our clustered single sign-on service says after a failover that it can't load its secret. I
     restore the secret and it works. Then I fail back, and the first node has the same error. Whichever

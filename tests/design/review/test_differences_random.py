@@ -121,8 +121,13 @@ def test_one_change_is_listed_and_no_collision_of_either_file_is_lost(
         review = clusckpt.review(random.sample([design_path, output_path], 2))
         today = collisions(actual)
 
-        assert (listed_kind, subject) in [(d.kind, d.subject) for d in review.differences]
-        assert {d.subject for d in review.differences} == {subject}
+        # A design without any checkpoint in a group says nothing about that group's checkpoints.
+        members = [own for own in designed.values() if own["group"] == designed["R0"]["group"]]
+        if kind == "registry checkpoint" and not any(own["keys"] for own in members):
+            assert review.differences == ()
+        else:
+            assert (listed_kind, subject) in [(d.kind, d.subject) for d in review.differences]
+            assert {d.subject for d in review.differences} == {subject}
         assert (review.unreadable, review.undecided, review.not_known) == ((), (), ())
         live = [finding for finding in review.findings if finding.conflicts]
         found = [{frozenset(r.resource for r in pair.roots) for pair in f.conflicts} for f in live]

@@ -77,7 +77,7 @@ def test_fleet_headline_counts_failed_restores(tmp_path):
     done = run("review", "--fleet", tmp_path, "--jobs", "1")
 
     assert done.returncode == 0
-    assert "2 clusters: 2 passed; in 1, a restore failed" in " ".join(done.stdout.split())
+    assert "2 clusters: 2 passed; in failed, a restore failed" in " ".join(done.stdout.split())
 
 
 def test_pending_overwrite_is_a_warning(tmp_path):

@@ -114,7 +114,7 @@ def test_an_export_says_why_its_lists_are_not_known():
     done = run("export", "untyped-addresses.yaml", "--to", "cluster", "--stand-ins", "names.json")
 
     assert "resources" in json.loads(done.stdout)["not_known"]
-    assert "different possible owners" in unwrapped(done.stderr)
+    assert "not known, because the files do not pass" in unwrapped(done.stderr)
 
 
 @pytest.mark.parametrize(

@@ -142,7 +142,6 @@ def test_a_finding_on_a_fragment_gets_the_advice_instead_of_a_repair(design, oth
         (block(r"Software\Acme") + block(r"Inc.\Core"), block(INC)),
         (block(f"'{LOG}", f"{CORE}'"), block(CORE)),
         (block(">-", LOG, CORE), block(CORE)),
-        (block(LONG[:73], CORE), block(CORE)),
         (block(LONG[:70], CORE), block(LONG[:70], LOG)),
         (block(f"key: {LONG}", f"  {CORE}"), block(f"key: {LONG}", f"  {LOG}")),
         (block(r"Software\Acme", r"Tools\A"), block(r"Software\Acme", r"Tools\B")),
@@ -182,3 +181,7 @@ def test_an_error_that_missing_quotes_cause_advises_them(design):
 
     assert_facts(group.stderr, "groups[0]", "name", "quotes")
     assert_facts(duplicate.stderr, "comma", "quotes")
+
+
+def test_a_forgotten_dash_after_a_long_line_hides_no_collision(design):
+    assert clusckpt.review(design(block(LONG[:73], CORE), block(CORE))).status == 3

@@ -8,9 +8,8 @@ r"""Find the keys of a YAML design that the syntax may have split, joined or cut
 
 Only the source shows this. As for any doubtful key, the design is read as it is written.
 
-Only unquoted keys that are list items are checked. A mistake that looks like a folded line goes
-unnoticed: a forgotten dash after a line of more than 80 columns, or the same forgotten dash in two
-resources whose lines both look wrapped.
+Only unquoted keys are checked. The same forgotten dash in two resources goes unnoticed if both
+lines look folded.
 """
 
 import re
