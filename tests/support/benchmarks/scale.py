@@ -1,4 +1,4 @@
-"""Time the model, `check` and `review` on clusters of many roles, and on long logs.
+"""Time the model and the commands on clusters of many roles, and on long logs.
 
     python -m tests.support.benchmarks.scale
 
@@ -13,13 +13,16 @@ import sys
 import tempfile
 import time
 import uuid
+from contextlib import closing
 from pathlib import Path
 
 from rich.console import Console
 
 from clusckpt import ReferenceCluster
+from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 
 DATA = Path(__file__).parents[2] / "data" / "scale"
+EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
 CONSOLE = Console(highlight=False, soft_wrap=True)
 KEY = "Software\\Litware"
 
@@ -71,6 +74,50 @@ def day(count):
         yield {"at": now + 1, "call": "Stopped", **run}
 
 
+def design(roles):
+    """Return a design of four nodes, in which every tenth role shares a key with the next."""
+    names = [f"App{number}" for number in range(roles)]
+    keys = [f"Software\\Vendor\\App{number - (number % 10 == 1)}" for number in range(roles)]
+    nodes = ["N1", "N2", "N3", "N4"]
+    return {
+        "format": "clusckpt-cluster/1",
+        "nodes": nodes,
+        "groups": [{"name": name, "owner": nodes[n % 4]} for n, name in enumerate(names)],
+        "resources": [
+            {"name": name, "group": name, "registry_checkpoints": [{"key": key}]}
+            for name, key in zip(names, keys, strict=True)
+        ],
+    }
+
+
+def watched(roles):
+    """Start some roles under `watch`, and write to each and move it."""
+    keys = {f"App{number}": [f"Software\\App{number}"] for number in range(roles)}
+    cluster = SmallCluster(resources=keys, groups={name: f"G{name}" for name in keys})
+    with closing(CheckpointOracle()) as oracle:
+        system = oracle.watch(ReferenceCluster, cluster)
+        for name, (key,) in keys.items():
+            system.online(name)
+            system.set_value("N1", key, "Port", 2)
+            system.move(f"G{name}", "N2")
+
+
+def other_commands(folder, factor):
+    """Time `conform`, `prove`, `explain` and the plugin on `factor` times a usual size."""
+    copier = f"{EXAMPLES / 'replicator.py'}:Replicator"
+    budget = str(20 * factor)
+    command(f"conform with {budget} programs", "conform", "--budget", budget, copier)
+    path = Path(folder, "design.json")
+    roles = 10 * factor
+    path.write_text(json.dumps(design(roles)), "utf-8")
+    query = "--invariant", EXAMPLES / "own_data.py"
+    command(f"prove --design with {roles} roles", "prove", *query, "--design", path)
+    facts = "--key", "Software\\Vendor\\App0", "--then", "failover", "--service", "App0"
+    command(f"explain with {roles} roles", "explain", *facts, "--file", path)
+    watched(1)  # It imports the oracle.
+    CONSOLE.print(f"watch with {roles} roles: {seconds(lambda: watched(roles)):.2f} s")
+
+
 def command(title, *arguments):
     """Print the CPU time and the exit status of a command."""
     before = sum(os.times()[2:4])
@@ -94,6 +141,8 @@ def main():
         for count in (100, 100_000):
             path.write_text("".join(json.dumps(line) + "\n" for line in day(count)), "utf-8")
             command(f"check of a log of {count} lines", "check", path)
+        for factor in (1, 10):
+            other_commands(folder, factor)
     command("review of 50 roles that share ten keys", "review", DATA / "c50x10.json")
     command("an omitted value in 2,000 lines", "check", DATA / "big-tree.jsonl.gz")
     command("a late violation in 300 lines", "check", "--strict", DATA / "late-violation.jsonl.gz")
