@@ -208,29 +208,36 @@ def test_a_start_keeps_its_place_before_the_writes_of_its_lifetime():
     assert verdict(drawn("correct", 14610008, view).text(view)) == "conforms"
 
 
-@pytest.mark.parametrize(
-    ("between", "reason"),
-    [
-        ("4 set N1 5", "nothing-tested"),
-        ("3 poll A Offline, 4 set N1 5", ""),
-        ("3 offline A 0, 4 set N1 5", ""),
-        ("40 set N1 5", ""),
-    ],
-)
-def test_a_write_that_the_stop_may_save_does_not_test_rule_2(between, reason):
-    report = report_on(f"1 Started A N1 1, 2 Stopped A N1, {between}, 50 Started A N1 1")
-
-    assert (report.verdict, report.reason) == ("undecided" if reason else "conforms", reason)
+STARTED = "1 Started A N1 1"
+AGAIN = "200 Started A N1 {}"
+REQUESTED = "1 online A 0, 2 poll A Online N1"
+RESTARTED = "190 online A 0, 199 poll A Online N1, 200 read N1 {}"
 
 
 @pytest.mark.parametrize(
-    ("lines", "reason"),
+    "lines",
     [
-        ("2 set N1 5, 100 set N1 6, 103 poll A Failed N1", "nothing-tested"),
-        ("50 poll A Failed N1, 60 set N1 6, 103 poll A Failed N1", ""),
+        f"{STARTED}, 2 Stopped A N1, 4 set N1 5, {AGAIN}",
+        f"{STARTED}, 2 Stopped A N1, 40 set N1 5, {AGAIN}",
+        f"{STARTED}, 2 Stopped A N1, 3 poll A Offline, 4 set N1 5, {AGAIN}",
+        f"{STARTED}, 2 Stopped A N1, 3 poll G Offline N1, 4 set N1 5, {AGAIN}",
+        f"{STARTED}, 2 Stopped A N1, 3 offline A 0, 4 set N1 5, {AGAIN}",
+        f"{STARTED}, 2-8 offline A 0, 3 Stopped A N1, 10 set N1 5, {AGAIN}",
+        f"{STARTED}, 2-8 offline A 0, 3 set N1 5, {AGAIN}",
+        f"{STARTED}, 2 offline A 997, 3 set N1 5, {AGAIN}",
+        f"{STARTED}, 2 move G N2 997, 3 set N1 5, 9 Started A N2 {{}}",
+        f"{STARTED}, 2 poll A Failed N1, 3 set N1 5, {AGAIN}",
+        f"{STARTED}, 2 Died A, 3 set N1 5, {AGAIN}",
+        f"{REQUESTED}, 3 offline A 997, 4 set N1 5, 9 poll A Offline N1, {RESTARTED}",
+        f"{REQUESTED}, 3 offline A 997, 4 poll A Offline N1, 9 set N1 5, {RESTARTED}",
+        f"{REQUESTED}, 3 offline A 0, 4 set N1 5, {RESTARTED}",
+        f"{REQUESTED}, 3 poll A Failed N1, 4 set N1 5, 9 poll A Online N1, 10 read N1 {{}}",
+        f"{REQUESTED}, 100 set N1 5, 103 poll A Failed N1, 110 poll A Online N1, 111 read N1 {{}}",
     ],
 )
-def test_a_write_before_a_failure_is_shown_does_not_test_rule_2(lines, reason):
-    report = report_on(f"1 online A 0, {lines}, 110 poll A Online N1, 111 read N1 1")
+def test_a_lost_write_tests_rule_2_only_if_its_survival_would_not_pass(lines):
+    lost = report_on(lines.format(1), allow_untested=True)
+    kept = report_on(lines.format(5), allow_untested=True)
 
-    assert (report.verdict, report.reason) == ("undecided" if reason else "conforms", reason)
+    assert lost.verdict == "conforms"
+    assert ("CKPT-OFFLINE-OVERWRITTEN" in lost.rests_on.rules) == (kept.verdict != "conforms")

@@ -4,7 +4,6 @@ from collections.abc import Iterator, Sequence
 from copy import deepcopy
 from functools import partial
 from itertools import chain
-from math import inf
 from typing import Final
 
 from clusckpt.files.traces.trace_line import has_succeeded
@@ -17,23 +16,20 @@ from clusckpt.oracle.coverage.known_values import KnownValues, Values, upwards
 from clusckpt.oracle.coverage.named_roots import added_root, named_root
 from clusckpt.oracle.coverage.overlaps import Overlaps, Write
 from clusckpt.oracle.coverage.refutable import STATE_RULES
+from clusckpt.oracle.coverage.unseen_ends import UnseenEnds
 from clusckpt.oracle.coverage.wrong_copies import Host, Possible, Slot, WrongCopies
 from clusckpt_model.backups import backup_id
-from clusckpt_model.logs.times import STOP_SECONDS
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_model.rules import Rulebook
 from clusckpt_model.state import PENDING, ClusterState
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.states import ResourceState
-from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import UNKNOWN, Header, TraceLine
 
 _RUNNING: Final = {ResourceState.ONLINE, ResourceState.ONLINE_PENDING}
-
-_LOGGED_ENDS: Final = events.Died | events.NodeCrash | events.RestoreClusterDatabase
 
 _UNITS_PER_WRITE: Final = 10
 
@@ -53,7 +49,6 @@ class ReplayedCluster:
         _wrong: by reading name, the values in which a wrong stored copy can differ.
         _crashing: the resources that run until a crash or restore, although the replay ends them.
         _pending: the resources that are still starting or stopping in every run.
-        _may_run_until: by resource, until when it may run although the accepted run has ended it.
         _unfinished: the resources and nodes of the starts that may not have restored their keys.
         _just_started: the resources that the latest line has started, in an unknown order.
         _hindrances: the node and path of each open or protected key, and whether it is open.
@@ -82,7 +77,7 @@ class ReplayedCluster:
         self._wrong: dict[str, WrongCopies] = {}
         self._crashing: set[Folded] = set()
         self._pending: set[Folded] = set()
-        self._may_run_until: dict[Folded, float] = {}
+        self._unseen_ends = UnseenEnds(self._groups, getattr(start, "pending_timeout", None))
         self._unfinished: set[tuple[Folded, Folded]] = set()
         self._just_started: set[Folded] = set()
         self._hindrances: set[tuple[Folded, FoldedPath, bool]] = set()
@@ -149,7 +144,7 @@ class ReplayedCluster:
         """Record the call of a line. Then call `note_hosts` with the states after it."""
         self._just_started.clear()
         source = source_of(line)
-        self._note_ends(line)
+        self._unseen_ends.follow(line)
         if source.returned == UNKNOWN and isinstance(source.event, Write):
             # The run may have left this write out.
             for slot, data in self.values.written_by(source.event).items():
@@ -161,24 +156,6 @@ class ReplayedCluster:
             self._write(line, line.event)
         else:
             self._call(line.event)
-
-    def _note_ends(self, step: TraceLine) -> None:
-        """Follow each stop or inferred death until a line shows that the resource has ended."""
-        line = source_of(step)
-        event = line.event
-        has_finished = line.returned in {0, Status.ERROR_SUCCESS.name}
-        if isinstance(event, events.Stopped) and line.at is not None:
-            self._may_run_until[fold(event.resource)] = (line.done or line.at) + STOP_SECONDS
-        elif isinstance(event, events.OfflineClusterResource) and has_finished:
-            self._may_run_until.pop(fold(event.resource), None)
-        elif isinstance(step.event, events.Died) and not isinstance(event, _LOGGED_ENDS):
-            self._may_run_until[fold(step.event.resource)] = inf
-        for name, state in line.observed.states.items() if line.observed else ():
-            if state in {"Offline", "Failed"}:
-                self._may_run_until.pop(fold(name), None)
-        for name, end in [*self._may_run_until.items()]:
-            if line.at is not None and line.at > end:
-                del self._may_run_until[name]
 
     def _call(self, event: events.AnyEvent) -> None:
         match event:
@@ -340,7 +317,7 @@ class ReplayedCluster:
 
     def _start(self, resource: Folded, node: Folded) -> None:
         self.hosts[resource] = Host(node, is_running=True)
-        self._may_run_until.pop(resource, None)
+        self._unseen_ends.start(resource)
         self._unfinished.add((resource, node))
         self._blocked.discard((resource, node))
         roots = self.roots.by_resource[resource]
@@ -400,6 +377,7 @@ class ReplayedCluster:
         for slot, new in written.items():
             rivals = frozenset(data for other, data in overlapping if other == slot)
             self._write_value(node, slot, new, rivals, is_certain=slot not in uncertain)
+            self._forget_if_maybe_online(line, slot, is_certain=slot not in uncertain)
         if isinstance(event, events.CryptGenKey):
             return
         self.has_waited = False
@@ -451,13 +429,17 @@ class ReplayedCluster:
             if doubted:
                 wrong.widen(slot, doubted)
             wrong.write(node, slot, before, rivals | {new}, hosts)
-            # After `fail`, a write and `online`, the write may be undone. But it may also survive,
-            # if the resource had restarted before it. So neither result tests a rule.
-            # The same holds for a write just after `Stopped`, which the stop may still save, and
-            # for one before the first line that shows a death.
-            for name, host in hosts.items():
-                may_run = name in self.may_restart or name in self._may_run_until
-                if may_run and not host.is_running:
+
+    def _forget_if_maybe_online(self, write: TraceLine, slot: Slot, *, is_certain: bool) -> None:
+        """Let a write test nothing if it is offline in this run, but may be online in another.
+
+        After `fail`, a write and `online`, the write may be undone. But it may also survive, if the
+        resource had restarted before it. The same holds for a write that a stop may still save.
+        """
+        for name, host in self.covering(slot[0]).items():
+            may_run = name in self.may_restart or self._unseen_ends.may_run(name, source_of(write))
+            if not host.is_running and (may_run or not is_certain):
+                for wrong in self._wrong.values():
                     wrong.forget_value(name, slot)
 
     def _delete_roots(self, node: Folded, path: FoldedPath) -> None:
