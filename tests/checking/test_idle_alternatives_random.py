@@ -15,7 +15,8 @@ from tests.support.idle_alternatives import draw_logs, with_times
 
 def by_check(lines):
     trace = parse_trace("\n".join(map(json.dumps, lines)), "log")
-    return {0: "conforms", 1: "violates", 3: "undecided"}[clusckpt.check(trace, strict=True).status]
+    report = clusckpt.check(trace, strict=True, allow_untested=True)
+    return {0: "conforms", 1: "violates", 3: "undecided"}[report.status]
 
 
 def by_timed_check(lines):

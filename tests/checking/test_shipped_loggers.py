@@ -205,10 +205,10 @@ REAL_POWERSHELL = """
 from cluster_log import powershell
 
 
-def check_output(command, text):
+def check_output(command, **options):
     if "Get-" in command[-1]:
         return "Online N1"
-    return subprocess.run([PWSH, *command[1:]], text=text, check=True, capture_output=True).stdout
+    return subprocess.run([PWSH, *command[1:]], check=True, capture_output=True, **options).stdout
 
 
 subprocess.check_output = check_output

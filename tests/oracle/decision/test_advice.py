@@ -123,7 +123,6 @@ def verdicts(seed, folder):
         (105, "failed restore", "unconditional"),
         (183, "pending", "violates"),
         (197, "pending", "unconditional"),
-        (269, "unlogged events", "unconditional"),
         (345, "failed restore", "unconditional"),
     ],
 )

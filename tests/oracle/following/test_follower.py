@@ -79,6 +79,12 @@ def test_every_event_type_is_drawn_and_compared():
     rules = rulebook(with_choice(WINDOWS_OBSERVED_RULES.reading, AmbiguityID.A42, "two-steps"))
     for seed in range(2000):
         header, lines = random_trace(Random(seed), rules)  # noqa: S311 - repeatable
+        if seed % 2:  # The model takes `Alive` as it takes `Observe`, so none is drawn.
+            alive = events.Alive(header.cluster.resources[0].name, header.cluster.nodes[0])
+            lines = [
+                structs.replace(line, event=alive) if line.event == events.Observe() else line
+                for line in lines
+            ]
         if any(type(line.event) in missing and line.returned for line in lines):
             reference, _ = compare(header, lines, rules)
             if reference.kind is not VerdictKind.UNDECIDED:

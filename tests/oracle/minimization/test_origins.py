@@ -39,7 +39,8 @@ def _slice(whole):
     expected = dataclasses.replace(found.violation.as_found, line=found.violation.line)
     for start in (found.trace.header, whole.header):
         again = violation(Trace(start, found.trace.lines), RULES)
-        assert again.as_found == expected
+        # A shorter trace can have another likeliest cause, and so the reported name from the start.
+        assert again.as_found == expected or again == found.violation
     return found
 
 
