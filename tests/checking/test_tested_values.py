@@ -72,7 +72,10 @@ def test_unrelated_writes_before_the_read_keep_the_credit(bug, view, tmp_path):
         ("read", "A", "a"),
     ]
 
-    assert outcome(scenario.log(None), rule, tmp_path) == "credit"
+    # The application's lines alone do not show that the stop has ended before the write.
+    is_tested = (bug, view) != ("offline capture", "app")
+
+    assert outcome(scenario.log(None), rule, tmp_path) == ("credit" if is_tested else "conforms")
     assert outcome(scenario.log(bug), rule, tmp_path) != "credit"
 
 
