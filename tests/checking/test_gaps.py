@@ -15,7 +15,7 @@ from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.logs.times import Gap
 from tests.support.commands import run, unwrapped
 from tests.support.oracle.histories.small_logs import small_log
-from tests.support.oracle.histories.tiny_logs import tiny_log
+from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.simulation.__main__ import drawn, verdict, views_of
 from tests.support.simulation.timestamps import with_one_time
 
@@ -227,6 +227,7 @@ RESTARTED = "190 online A 0, 199 poll A Online N1, 200 read N1 {}"
         f"{STARTED}, 2 offline A 997, 3 set N1 5, {AGAIN}",
         f"{STARTED}, 2 move G N2 997, 3 set N1 5, 9 Started A N2 {{}}",
         f"{STARTED}, 2 poll A Failed N1, 3 set N1 5, {AGAIN}",
+        f"{STARTED}, 2 offline A 997, 20 Stopped A N1, 35 set N1 5, {AGAIN}",
         f"{STARTED}, 2 Died A, 3 set N1 5, {AGAIN}",
         f"{REQUESTED}, 3 offline A 997, 4 set N1 5, 9 poll A Offline N1, {RESTARTED}",
         f"{REQUESTED}, 3 offline A 997, 4 poll A Offline N1, 9 set N1 5, {RESTARTED}",
@@ -241,3 +242,20 @@ def test_a_lost_write_tests_rule_2_only_if_its_survival_would_not_pass(lines):
 
     assert lost.verdict == "conforms"
     assert ("CKPT-OFFLINE-OVERWRITTEN" in lost.rests_on.rules) == (kept.verdict != "conforms")
+
+
+def test_a_stop_of_a_dependency_ends_its_dependent_too():
+    resources = [
+        {"name": "K", "group": "G"},
+        {"name": "A", "group": "G", "dependencies": ["K"], "registry_checkpoints": [{"key": KEY}]},
+    ]
+    lines = STARTED, "2-4 offline K 0", "3 Stopped A N1", "10 set N1 5", AGAIN.format(1)
+
+    assert report_on(tiny_log(*lines, cluster={"resources": resources})).verdict == "conforms"
+
+
+def test_a_write_follows_a_poll_with_the_same_time_and_clock():
+    poll = {"call": "Observe", "at": 3, "clock": "N1", "observed": {"states": {"A": "Offline"}}}
+    lines = STARTED, "2 Stopped A N1", poll | {"done": 3}, "3 set N1 5", AGAIN.format(1)
+
+    assert report_on(tiny_log(*lines)).verdict == "conforms"

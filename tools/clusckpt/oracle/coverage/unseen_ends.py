@@ -5,6 +5,7 @@ change that the next start overwrites. But the stop could as well have saved the
 does not test rule 2. A resource counts as ended only once the lines themselves show that.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from math import inf
 
@@ -14,64 +15,84 @@ from clusckpt.oracle.common.steps import Step, source_of
 from clusckpt_model.logs.times import STOP_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 
 class UnseenEnds:
-    """The resources that have started, and whose end no line has shown.
+    """The resources that have started, and when the lines show that each has ended.
 
     Attributes:
-        _until: for each, the time by which its stop is usually over, or infinity without a stop.
+        _shown: for each, the time by which a line shows it ended, or infinity.
+        _usual: for each that a line shows stopping, the time at which that stop is usually over.
         _logging: the resources that log `Started`, and so cannot restart unseen after a failure.
     """
 
-    def __init__(self, groups: Mapping[Folded, Folded], pending_timeout: float | None) -> None:
-        """Start with every resource offline. `groups` has the group of each resource."""
+    def __init__(
+        self, cluster: Cluster, groups: Mapping[Folded, Folded], pending_timeout: float | None
+    ) -> None:
+        """Start with every resource offline. `groups` has the present group of each resource."""
         self._groups = groups
+        self._dependents = defaultdict[Folded, list[Folded]](list)
+        for resource in cluster.resources:
+            for provider in resource.dependencies:
+                self._dependents[fold(provider)].append(fold(resource.name))
         self._stop_seconds = min(STOP_SECONDS, pending_timeout or inf)
-        self._until: dict[Folded, float] = {}
+        self._shown: dict[Folded, float] = {}
+        self._usual: dict[Folded, float] = {}
         self._logging: set[Folded] = set()
         self._is_timed = False
 
     def may_run(self, resource: Folded, write: TraceLine) -> bool:
         """Return whether a resource may still be running at a write."""
-        if not self._is_timed or resource not in self._until:
+        if not self._is_timed or resource not in self._shown:
             return False
-        return write.at is None or write.at <= self._until[resource]
+        if write.at is None:
+            return self._shown[resource] == inf
+        return write.at < self._shown[resource] and write.at <= self._usual.get(resource, inf)
 
     def start(self, resource: Folded) -> None:
         """Record that the accepted run has started a resource."""
-        self._until[resource] = inf
+        self._shown[resource] = inf
+        self._usual.pop(resource, None)
 
     def follow(self, step: TraceLine) -> None:
         """Take the line of a step, before its call is applied."""
         self._is_timed |= isinstance(step, Step) and step.is_timed
-        if not self._is_timed:  # The calls of any other trace finish, and have one order.
+        if not self._is_timed:  # Any other trace is taken to have one order.
             return
         line = source_of(step)
         name = resource_of(line.event)
         if isinstance(line.event, events.Started):
             self._logging.add(name)
-        elif name in self._until and has_succeeded(line):
-            self._note_call(name, line)
+        elif isinstance(line.event, events.Died):
+            self._end_by(name, line)
+        elif isinstance(line.event, events.Stopped):
+            self._begin_stop(name, line)
+        elif isinstance(line.event, events.OfflineClusterResource) and has_succeeded(line):
+            note = self._begin_stop if may_be_pending(line) else self._end_by
+            for stopped in self._with_dependents(name):
+                note(stopped, line)
         for polled in self._polled_as_ended(line.observed or Observation()):
             self._end_by(polled, line)
 
-    def _note_call(self, name: Folded, line: TraceLine) -> None:
-        is_stop = isinstance(line.event, events.OfflineClusterResource)  # or `Stopped`
-        is_under_way = may_be_pending(line) or isinstance(line.event, events.Stopped)
-        if isinstance(line.event, events.Died) or (is_stop and not is_under_way):
-            self._end_by(name, line)
-        elif is_stop and line.at is not None:
-            usual_end = (line.done or line.at) + self._stop_seconds
-            self._until[name] = min(self._until[name], usual_end)
+    def _with_dependents(self, name: Folded) -> list[Folded]:
+        found = [name]
+        for provider in found:  # The list grows.
+            found += [own for own in self._dependents[provider] if own not in found]
+        return found
+
+    def _begin_stop(self, name: Folded, line: TraceLine) -> None:
+        if line.at is not None:
+            end = (line.done or line.at) + self._stop_seconds
+            self._usual[name] = max(end, self._usual.get(name, end))
 
     def _end_by(self, name: Folded, line: TraceLine) -> None:
         # A step can precede a write although its line is later, so times count where they exist.
         if line.at is None:
-            self._until.pop(name, None)
-        elif name in self._until:
-            self._until[name] = min(self._until[name], line.done or line.at)
+            self._shown.pop(name, None)
+        elif name in self._shown:
+            self._shown[name] = min(self._shown[name], line.done or line.at)
 
     def _polled_as_ended(self, seen: Observation) -> Iterator[Folded]:
         for name, state in seen.states.items():
