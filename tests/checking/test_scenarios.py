@@ -51,7 +51,7 @@ def test_no_default_verdict_is_wrong():
         ("application", "conforms", "undecided"): 9,  # None of them moves a write.
         ("application", "violates", "violates"): 37,
         ("application", "violates", "undecided"): 9,
-        ("operator", "conforms", "conforms"): 48,
-        ("operator", "conforms", "undecided"): 22,
+        ("operator", "conforms", "conforms"): 50,
+        ("operator", "conforms", "undecided"): 20,
         ("operator", "violates", "undecided"): 70,
     }

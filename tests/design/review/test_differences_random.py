@@ -181,7 +181,14 @@ def warnings(document):
 
 def assert_true_of_each_cluster(finding, designed, actual):
     today = severity(actual, finding)
-    applied = severity(actual | designed, finding)
+    with_keys = {own["group"] for own in designed.values() if own["keys"]}
+    # A group keeps its checkpoints if the design lists none in it.
+    kept = {
+        name: own | {"keys": actual[name]["keys"]}
+        for name, own in designed.items()
+        if name in actual and own["group"] not in with_keys
+    }
+    applied = severity(actual | designed | kept, finding)
     alone = severity(designed, finding)
     conditions = {None: today, "applied": applied, "design alone": alone}
     expected = (name for name, own in conditions.items() if own == finding.severity)

@@ -51,4 +51,5 @@ def test_every_kind_of_event_happens() -> None:
 
     check_model(begin, bounded(400, 40))
 
-    assert happened == {kind.__name__ for kind in get_args(AnyEvent)}
+    # `Alive` only dates a line of a log. The model takes it as `Observe`, which is drawn.
+    assert happened == {kind.__name__ for kind in get_args(AnyEvent)} - {"Alive"}
