@@ -56,8 +56,8 @@ def recorded_runs(direct, rounds):
     table = Table("run", "direct", "check", "--strict", "/ (1 + 10 x direct)", title="CPU seconds")
     for path in sorted(RECORDED.glob("*.jsonl")):
         status = int(not path.stem.startswith("ok") or path.stem == "ok-crash-after-stopped")
-        # Only the direct checker takes `exact` to include the subkeys.
-        own = 0 if path.stem == "bad-prune" else status
+        # Only the direct checker takes `exact` to include the subkeys, so `check` is undecided.
+        own = 3 if path.stem == "bad-prune" else status
         commands = ((sys.executable, direct), status), (CHECK, own), ((*CHECK, "--strict"), own)
         times = [
             [seconds(command, path, code) for command, code in commands] for _ in range(rounds)

@@ -1,7 +1,8 @@
-"""Time `clusckpt check` on a timed log, and on the same log with a lost write in its last line.
+"""Time `check --strict` on a timed log, and on the same log with a lost write in its last line.
 
 The log repeats seven writes, a move and a read. With `--role`, the group also has a disk, a network
-name and two addresses.
+name and two addresses. Without `--strict`, the loss is undecided, because a failure between two
+polls could explain it.
 """
 
 import argparse
@@ -58,7 +59,7 @@ def lines_of(count, *, is_lost):
 def check_seconds(path, status):
     """Return the CPU time of the command, which must end with a status."""
     before = os.times()
-    command = [sys.executable, "-m", "clusckpt", "check", str(path)]
+    command = [sys.executable, "-m", "clusckpt", "check", "--strict", str(path)]
     done = subprocess.run(command, stdout=subprocess.DEVNULL, check=False)  # noqa: S603 - our own
     after = os.times()
     assert done.returncode == status

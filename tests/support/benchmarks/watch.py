@@ -28,7 +28,7 @@ def as_pytest_does(record):
     with suppress(RuleBroken):
         record(oracle)
         oracle.check()
-        assert oracle.all_assumptions == ()
+        assert oracle.assumptions == ()
         oracle.warn(fail=True)
     oracle.verdicts()
     oracle.close()
