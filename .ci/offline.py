@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Build a zip file for installing clusckpt on a Windows machine without network access.
 
-    python .ci/offline.py --python 3.12        the Python version on the target machine
+    python .ci/offline.py --python 3.15        the Python version on the target machine
 
 The zip holds the clusckpt wheel, the wheels of its dependencies as pinned in .ci/windows.lock, the
 licences and installation instructions. Building it needs pip and network access, and works on Linux

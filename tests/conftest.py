@@ -3,13 +3,12 @@
 import gc
 import os
 import sys
-from contextlib import suppress
 from unittest.mock import patch
 
 import pytest
-from hypothesis import HealthCheck, given, settings, strategies
+from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
-import tests.support  # noqa: F401 - pytest 7.0 would put an empty module in the place of `tests`
 from clusckpt.secondary_output import RAISE_VARIABLE
 
 pytest_plugins = ["tests.support.selection", "tests.support.costs", "tests.support.missing_tools"]
@@ -33,12 +32,9 @@ os.environ[RAISE_VARIABLE] = "1"
 
 # Hypothesis also draws literals from every project module that is imported, so the examples of a
 # seeded test would depend on the tests that ran before it in the same worker. There is no setting
-# for this. Old releases of Hypothesis lack the feature.
-with suppress(ImportError, AttributeError):
-    from hypothesis.internal.conjecture import providers
-
-    _NO_CONSTANTS = providers.Constants()
-    providers._get_local_constants = lambda: _NO_CONSTANTS  # noqa: SLF001 - see above
+# for this.
+_NO_CONSTANTS = providers.Constants()
+providers._get_local_constants = lambda: _NO_CONSTANTS  # noqa: SLF001 - see above
 
 collect_ignore = [
     "data/queries",  # they are query files, and some import their neighbours
@@ -55,8 +51,6 @@ def pytest_runtest_logreport(report):
 
 def pytest_collection_finish() -> None:
     """Exclude the collected tests from garbage collection, since they live until the end."""
-    # An old Hypothesis warns if its first test comes after `gc.freeze`, and `recwarn` counts that.
-    given(strategies.none())(lambda _: None)()
     gc.freeze()
     gc.set_threshold(100_000, 50)
 

@@ -46,7 +46,7 @@ class ContainerName:
     key: str
 
     @property
-    def canonical(self) -> "ContainerName":
+    def canonical(self) -> ContainerName:
         """The shortest equivalent name, which omits the provider if it is the default."""
         default = DEFAULT_PROVIDERS.get(self.type)
         if default is None or fold(self.provider) != fold(default):

@@ -39,7 +39,7 @@ def _run(*arguments: str | Path) -> Result:
     return CliRunner().invoke(app, [str(argument) for argument in arguments])
 
 
-def _process(*arguments: str | Path) -> "subprocess.CompletedProcess[str]":
+def _process(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
     """Run the command in a subprocess, as a user does."""
     command = [sys.executable, "-c", "from clusckpt.cli import main; main()"]
     return subprocess.run(  # noqa: S603 - our own command

@@ -9,8 +9,6 @@ from clusckpt.cli.app import SUMMARIES
 from tests.support.commands import run
 from tests.support.documents import DOCS
 
-pytestmark = pytest.mark.interface
-
 RUNS = {
     "review cluster.yaml --witness": (1, "Payroll overwrites the data of Billing"),
     "check lost-change.jsonl": (1, "violates CKPT-CAPTURE-ONLINE"),

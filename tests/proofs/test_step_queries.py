@@ -29,7 +29,6 @@ SMALL = Bounds(1, 1, 1, 3)
 HOW_TO = Path(__file__).parents[2] / "docs/how-to/query-invariants.md"
 
 
-@pytest.mark.interface
 def test_a_violation_ends_in_the_violating_step():
     """A step property is not assumed in its own proof, even if it is given as a lemma."""
     query = step_property(lambda s, t, n: Implies(t.up(n), s.up(n)), n="node")

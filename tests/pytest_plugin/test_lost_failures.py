@@ -114,7 +114,6 @@ SUBTESTS = """
 """
 
 
-@pytest.mark.skipif(not hasattr(pytest, "Subtests"), reason="needs pytest 9")
 @pytest.mark.parametrize(
     ("names", "failed", "is_raised_again"),
     [

@@ -77,7 +77,7 @@ def failing_call(system, calls):
                 run_calls(watched, [call])
                 done += 1
             oracle.check()
-        except (RuleBroken, SystemFault):
+        except RuleBroken, SystemFault:
             return done
         oracle.warn(fail=True)
     return None

@@ -78,7 +78,6 @@ def test_verbose_output_and_a_single_test_have_the_details(pytester, options, nu
         assert_facts(line, *facts)
 
 
-@pytest.mark.skipif(not hasattr(pytest, "Subtests"), reason="subtests need pytest 9")
 def test_the_trace_of_a_subtest_counts_once(pytester):
     pytester.makepyfile("""
         from clusckpt import ReferenceCluster

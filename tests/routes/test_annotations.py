@@ -1,10 +1,6 @@
-"""Annotations may name what is imported only under `TYPE_CHECKING`.
-
-That needs no `__future__` import from Python 3.14 on, where `.ci/annotations` runs these tests.
-"""
+"""Annotations may name what is imported only under `TYPE_CHECKING`."""
 
 import re
-import sys
 from pathlib import Path
 
 import pytest
@@ -15,7 +11,6 @@ from tests.support.commands import run
 from tests.support.stateful.machine_runs import machine_summary
 
 REPOSITORY = Path(__file__).resolve().parents[2]
-FUTURE = "" if sys.version_info >= (3, 14) else "from __future__ import annotations\n"
 CLASSES = """
 from typing import TYPE_CHECKING
 from clusckpt import ReferenceCluster
@@ -54,7 +49,7 @@ def backups_are_kept(before, after) -> BoolRef:
 
 def defined(name):
     names = {"__name__": "typed"}
-    exec(FUTURE + CLASSES, names)  # noqa: S102 - the linter rejects such a module for Python 3.11
+    exec(CLASSES, names)  # noqa: S102 - the source is a constant
     return names[name]
 
 
@@ -81,7 +76,7 @@ def test_a_mistake_in_a_typed_constructor_is_explained():
 
 def test_a_typed_query_is_proved(tmp_path):
     path = tmp_path / "typed_query.py"
-    path.write_text(FUTURE + QUERY, "utf-8")
+    path.write_text(QUERY, "utf-8")
     done = run("prove", "--invariant", path, "--reading", "mscs-page")
 
     assert done.returncode == 0, done.stderr

@@ -107,7 +107,6 @@ def test_only_user_supplied_values_are_written():
     assert {1, 2} <= written <= {1, 2, "first on N1", "first"}  # also the initial values
 
 
-@pytest.mark.interface
 def test_pytest_prints_the_report_and_the_warning(tmp_path):
     """Without `wait`, the example replicator cannot test capture."""
     examples = Path(__file__).parents[2] / "docs" / "examples"

@@ -122,7 +122,6 @@ def test_a_finished_shrink_does_not_mention_the_limit():
     assert not any("max_shrinks" in note for note in error.__notes__)
 
 
-@pytest.mark.interface
 @pytest.mark.usefixtures("machine_steps")
 def test_the_limit_applies_to_own_rules():
     """Their preconditions may depend on the system, so a skipped example would be flaky."""
@@ -174,7 +173,6 @@ class DropsOneName(Replicator):
         super().set_value(node, key, name, "" if name == "(Default)" else value)
 
 
-@pytest.mark.interface
 def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
     tested, _ = counting(DropsOneName, max_shrinks=0)
     notes = "\n".join(failure_of(tested).__notes__)
@@ -183,9 +181,7 @@ def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
     assert "(Default)" in str(failure_of(reproduce_failure(version, blob.encode())(tested)))
 
 
-@pytest.mark.parametrize(
-    "system", [pytest.param(NeverSaves, marks=pytest.mark.interface), DropsOneName]
-)
+@pytest.mark.parametrize("system", [NeverSaves, DropsOneName])
 @pytest.mark.usefixtures("machine_steps")
 def test_the_next_run_goes_on_shrinking(monkeypatch, system):
     """Hypothesis would take the saved example as fully shrunk."""
@@ -249,7 +245,6 @@ def test_ctrl_c_prints_the_shortest_failure(printed, method, after):
     assert checked(lines).exit_code == 1
 
 
-@pytest.mark.interface
 def test_ctrl_c_between_examples_prints_the_failure_at_exit():
     """No method of the machine is running then."""
     script = f"import {__name__} as tests; tests.interrupt_between_examples()"

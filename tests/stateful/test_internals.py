@@ -2,11 +2,10 @@
 
 import re
 import runpy
-import sys
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from types import MethodType, SimpleNamespace
+from types import SimpleNamespace
 
 import hypothesis.control
 import hypothesis.core
@@ -29,7 +28,6 @@ from tests.support.stateful.drawn_clusters import check_own_rules, drawing
 from tests.support.stateful.replicators import NeverSaves, Replicator
 
 pytestmark = [
-    pytest.mark.interface,
     pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning"),
 ]
 
@@ -209,21 +207,3 @@ def test_programs_do_not_depend_on_imported_modules(monkeypatch):
         nullcontext,
     )
     assert generated() != first
-
-
-@pytest.mark.parametrize("owner", ["hypothesis", "a debugger"])
-def test_only_the_tracer_of_hypothesis_is_suspended(owner):
-    # Its module and its arguments differ between releases.
-    of_hypothesis = MethodType(lambda *_: None, object.__new__(hypothesis.core.Tracer))
-    tracer = of_hypothesis if owner == "hypothesis" else lambda *_: None
-    earlier = sys.gettrace()
-    sys.settrace(tracer)
-    try:
-        with internals.untraced():
-            inside = sys.gettrace()
-        after = sys.gettrace()
-    finally:
-        sys.settrace(earlier)
-
-    assert inside is (None if owner == "hypothesis" else tracer)
-    assert after is tracer

@@ -19,7 +19,6 @@ from tests.support.machines import bounded
 from tests.support.stateful.replicators import Replicator, machine_for
 
 pytestmark = [
-    pytest.mark.interface,
     pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning"),
 ]
 

@@ -109,9 +109,7 @@ def test_a_correct_system_passes(system):
 
 
 @pytest.mark.gate_cases("Merges", "SavesWhileOffline")
-@pytest.mark.parametrize(
-    "bug", [NeverSaves, pytest.param(Merges, marks=pytest.mark.interface), SavesWhileOffline]
-)
+@pytest.mark.parametrize("bug", [NeverSaves, Merges, SavesWhileOffline])
 @pytest.mark.usefixtures("machine_steps")
 def test_a_bug_shrinks_to_five_steps(bug):
     """The printed reproduction fails in the same way."""
@@ -141,7 +139,6 @@ def test_a_missing_watcher_shows_after_a_crash():
         machine.crash("N1")
 
 
-@pytest.mark.interface
 def test_custom_rules_and_invariants_run():
 
     class Machine(machine_for(Replicator)):

@@ -1,18 +1,15 @@
 """Install clusckpt in each supported way, outside the repository, and run typical commands.
 
-The matrix covers a wheel, an sdist and a git URL (of the last commit); every installed Python; the
-lowest and newest dependency versions; and with and without extras. By default every pair of choices
-is covered, and `--all` runs every combination. Needs network access.
+The matrix covers a wheel, an sdist and a git URL (of the last commit), each with and without
+extras. Needs network access.
 """
 
-import argparse
 import os
 import shutil
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import cycle, product
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -22,10 +19,8 @@ from rich.table import Table
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 DATA = REPOSITORY / "tools" / "clusckpt" / "data"
-PYTHONS = ("python3.11", "python3.12", "python3.13", "python3.14")
 WAYS = ("wheel", "sdist", "git URL")
 EXTRAS = "[fleet,proofs,pytest]"
-BESIDE = (("lowest", ""), ("newest", EXTRAS), ("lowest", EXTRAS), ("newest", ""))
 SCRIPTS = "Scripts" if sys.platform == "win32" else "bin"
 
 JOBS = (
@@ -66,11 +61,9 @@ def test_it(checkpoint_cluster, checkpoint_oracle):
 
 @dataclass(frozen=True, slots=True)
 class Installation:
-    """One point in the matrix: Python, package source, dependency versions and extras."""
+    """One point in the matrix: package source and extras."""
 
-    python: str
     way: str
-    versions: str
     extras: str
 
     def requirement(self, built: Path) -> str:
@@ -78,8 +71,7 @@ class Installation:
         urls = {
             "wheel": next(built.glob("*.whl")).as_uri(),
             "sdist": next(built.glob("*.tar.gz")).as_uri(),
-            # Older releases of pip want a host.
-            "git URL": REPOSITORY.as_uri().replace("file://", "git+file://localhost"),
+            "git URL": f"git+{REPOSITORY.as_uri()}",
         }
         return f"clusckpt{self.extras} @ {urls[self.way]}"
 
@@ -90,7 +82,7 @@ def build(folder: Path) -> None:
     run(hatch, REPOSITORY)
 
 
-def run(command: Sequence[str], folder: Path) -> "subprocess.CompletedProcess[str]":
+def run(command: Sequence[str], folder: Path) -> subprocess.CompletedProcess[str]:
     """Run a command in a folder, without this repository on the Python path."""
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
     return subprocess.run(  # noqa: S603 - our own commands
@@ -101,9 +93,9 @@ def run(command: Sequence[str], folder: Path) -> "subprocess.CompletedProcess[st
 def failures(installation: Installation, built: Path, folder: Path) -> Iterator[str]:
     """Install clusckpt in an empty folder, run the commands, and yield a message per failure."""
     scripts = folder / "environment" / SCRIPTS
-    run([installation.python, "-m", "venv", "--without-pip", "environment"], folder)
+    run([sys.executable, "-m", "venv", "--without-pip", "environment"], folder)
     pip = [
-        installation.python,
+        sys.executable,
         "-m",
         "pip",
         "--python",
@@ -111,9 +103,7 @@ def failures(installation: Installation, built: Path, folder: Path) -> Iterator[
         "install",
         "--quiet",
     ]
-    bounds = ["--constraint", str(REPOSITORY / ".ci" / "lowest.lock")]
-    lowest = bounds if installation.versions == "lowest" else []
-    installed = run([*pip, *lowest, installation.requirement(built), "pytest"], folder)
+    installed = run([*pip, installation.requirement(built), "pytest"], folder)
     if installed.returncode:
         yield f"pip: {installed.stderr.strip().splitlines()[-1]}"
         return
@@ -129,27 +119,10 @@ def failures(installation: Installation, built: Path, folder: Path) -> Iterator[
             yield f"{command}: status {done.returncode} ({' '.join(last)})"
 
 
-def is_python(python: str) -> bool:
-    """Return whether a command runs Python. Some shims exist only to report that it is missing."""
-    return bool(shutil.which(python)) and run([python, "-c", ""], REPOSITORY).returncode == 0
-
-
-def planned(pythons: Sequence[str], *, every: bool) -> list[Installation]:
-    """Return the installations to test: all of them, or enough to cover every pair of choices."""
-    places = list(product(pythons, WAYS))
-    if every:
-        return [Installation(*place, *beside) for place in places for beside in BESIDE]
-    return [Installation(*place, *beside) for place, beside in zip(places, cycle(BESIDE))]
-
-
-def main(arguments: Sequence[str] | None = None) -> int:
+def main() -> int:
     """Test the installations and print a table. Return 1 if any fails."""
-    parser = argparse.ArgumentParser("python -m tests.support.installations", description=__doc__)
-    parser.add_argument("--python", nargs="+", help="interpreters to use; default: all installed")
-    parser.add_argument("--all", action="store_true", help="try every combination")
-    chosen = parser.parse_args(arguments)
-    plan = planned(chosen.python or list(filter(is_python, PYTHONS)), every=chosen.all)
-    table = Table("Python", "from", "versions", "extras", "jobs")
+    plan = [Installation(way, extras) for way in WAYS for extras in ("", EXTRAS)]
+    table = Table("from", "extras", "jobs")
     failed = False
     with TemporaryDirectory() as built:
         build(Path(built))
@@ -158,7 +131,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
                 found = list(failures(installation, Path(built), Path(folder)))
             failed |= bool(found)
             result = "\n".join(found) or "all work"
-            row = installation.python, installation.way, installation.versions, installation.extras
+            row = installation.way, installation.extras
             table.add_row(*map(escape, (*row, result)))
             sys.stderr.write(f"{' '.join(row)}: {result}\n")
     Console().print(table)

@@ -59,25 +59,25 @@ class Var(NamedTuple):
         """Return its value in a state."""
         return state.get(self.table, EMPTY).get(self.name)
 
-    def is_(self, *values: object) -> "Test":
+    def is_(self, *values: object) -> Test:
         """Test for one of some values."""
         return Test(self, values, expected=True)
 
-    def is_not(self, *values: object) -> "Test":
+    def is_not(self, *values: object) -> Test:
         """Test for any other value."""
         return Test(self, values, expected=False)
 
-    def is_below(self, limit: float) -> "Test":
+    def is_below(self, limit: float) -> Test:
         """Test for a number that is less than a limit."""
         return Test(self, Below(limit), expected=True)
 
     @property
-    def is_set(self) -> "Test":
+    def is_set(self) -> Test:
         """The test for any value but None."""
         return self.is_not(None)
 
     @property
-    def is_unset(self) -> "Test":
+    def is_unset(self) -> Test:
         """The test for None."""
         return self.is_(None)
 
@@ -89,7 +89,7 @@ class Test(NamedTuple):
     values: Container[object]
     expected: bool
 
-    def __invert__(self) -> "Test":
+    def __invert__(self) -> Test:
         return Test(self.var, self.values, not self.expected)
 
 
@@ -206,7 +206,7 @@ class Action:
             self.effects += [Effect(var, None, tests) for var in variables]
         return self
 
-    def includes(self, other: "Action", when: Option = ()) -> Self:
+    def includes(self, other: Action, when: Option = ()) -> Self:
         """Add the guards of another action, and its effects under a condition."""
         self.guards += other.guards
         if (tests := _tests(when)) is not None:
@@ -215,7 +215,7 @@ class Action:
             ]
         return self
 
-    def without(self, guard: str) -> "Action":
+    def without(self, guard: str) -> Action:
         """Return a copy that lacks the guards with one name."""
         return replace(self, guards=[other for other in self.guards if other.name != guard])
 

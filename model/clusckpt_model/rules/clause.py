@@ -113,11 +113,11 @@ class Transition(Struct, frozen=True):
     changes: tuple[Change, ...] = ()
     logged: frozenset[LogEntry] = frozenset()
 
-    def to(self, state: ClusterState, *changes: Change, move: Move | None = None) -> "Transition":
+    def to(self, state: ClusterState, *changes: Change, move: Move | None = None) -> Transition:
         """Return this transition extended to a new state."""
         moves = self.moves if move is None else (*self.moves, move)
         return Transition(state, moves, (*self.changes, *changes), self.logged)
 
-    def log(self, entry: LogEntry) -> "Transition":
+    def log(self, entry: LogEntry) -> Transition:
         """Return this transition with an event log entry added."""
         return replace(self, logged=self.logged | {entry})

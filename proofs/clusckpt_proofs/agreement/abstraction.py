@@ -144,7 +144,7 @@ class Abstraction:
         group = self.scope.groups[self._resources.index(resource)]
         return self.scope.folded_nodes.index(state.groups[fold(group)].owner)
 
-    def _lists(self, resources: "HashTrieMap[Folded, Resource]") -> Table:
+    def _lists(self, resources: HashTrieMap[Folded, Resource]) -> Table:
         def listed(name: Folded, key: CheckpointName) -> bool:
             return name in resources and key in resources[name].checkpoints
 

@@ -93,7 +93,7 @@ class ContainerAbstraction(Abstraction):
         tables = self._named(concrete)
         for data, exists in (("keys", "has_container"), ("crypto_copy", "crypto_stored")):
             rows = zip(tables[data], tables[exists], strict=True)
-            tables[data] = tuple(tuple(map(mul, *pair)) for pair in rows)
+            tables[data] = tuple(tuple(map(mul, *pair, strict=True)) for pair in rows)
         return tuple(tables.values())
 
     def instances(self, move: Move) -> list[Instance]:

@@ -82,13 +82,13 @@ class Clause:
         inner = (self.depends(self.by_name[name]) for name in read if name in self.by_name)
         return read.union(*inner)
 
-    def redefined(self, entry: Definition, body: Term) -> "Clause":
+    def redefined(self, entry: Definition, body: Term) -> Clause:
         """Return a copy of the clause with a new body for one update."""
         changed = replace(entry, body=body)
         definitions = tuple(changed if other is entry else other for other in self.definitions)
         return replace(self, definitions=definitions)
 
-    def freed(self, symbol: str) -> "Clause":
+    def freed(self, symbol: str) -> Clause:
         """Return a copy of the clause that leaves a symbol unconstrained."""
         return replace(self, final={**self.final, symbol: symbol + FREE})
 

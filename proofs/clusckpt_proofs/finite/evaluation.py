@@ -40,7 +40,7 @@ class Node(NamedTuple):
 
     kind: str
     sort: str
-    parts: tuple["Node", ...] = ()
+    parts: tuple[Node, ...] = ()
     name: str = ""
     number: int = 0
     sorts: tuple[str, ...] = ()

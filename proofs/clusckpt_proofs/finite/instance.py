@@ -120,7 +120,7 @@ class FiniteInstance:
 
     def example(
         self, wanted: Mapping[str, Condition], action: Action, fixed: Mapping[str, int]
-    ) -> "Example | None":
+    ) -> Example | None:
         """Return a state and arguments in which some `wanted` condition holds, or None.
 
         Raises:

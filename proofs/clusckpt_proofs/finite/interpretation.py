@@ -30,14 +30,14 @@ class Interpretation:
     aliases: Mapping[str, str] = field(default_factory=dict)
     fixed: Mapping[str, int] = field(default_factory=dict)
     """The action parameters that are fixed to a specific element."""
-    original: "Interpretation | None" = None
+    original: Interpretation | None = None
     changed: frozenset[str] = frozenset()
     """The functions that differ from `original`. All others are looked up there."""
     reader: Reader = field(default_factory=Reader)
     _cells: dict[tuple[str, tuple[int, ...]], Value] = field(default_factory=dict)
     _formulas: dict[int, Value] = field(default_factory=dict)
 
-    def mutated(self, clause: Clause, fixed: Mapping[str, int] | None = None) -> "Interpretation":
+    def mutated(self, clause: Clause, fixed: Mapping[str, int] | None = None) -> Interpretation:
         """Return the interpretation of another clause, sharing unchanged values with this one."""
         aliases = {symbol + "_next": name for symbol, name in clause.final.items()}
         changed = {name for name, target in aliases.items() if self.aliases.get(name) != target}

@@ -26,11 +26,11 @@ class Context:
     guard: bool = False
     """Whether the site is the guard or one of its conjuncts."""
 
-    def inside(self, *, guard: bool = False) -> "Context":
+    def inside(self, *, guard: bool = False) -> Context:
         """Return the context of a subterm."""
         return self if self.guard == guard else replace(self, guard=guard)
 
-    def binding(self, variables: list[Term]) -> "Context":
+    def binding(self, variables: list[Term]) -> Context:
         """Return the context inside a quantifier over `variables`."""
         return replace(self, elements=(*self.elements, *variables), guard=False)
 

@@ -25,7 +25,7 @@ class Score:
         """Return the findings with any of these outcomes."""
         return [finding for finding in self.findings if finding.fate in fates]
 
-    def part(self, *, of_history: bool) -> "Score":
+    def part(self, *, of_history: bool) -> Score:
         """Return the score of the mutants of history variables, or of all other mutants."""
         return Score(tuple(entry for entry in self.findings if entry.of_history == of_history))
 

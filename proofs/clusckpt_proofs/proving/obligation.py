@@ -102,13 +102,13 @@ class Obligation:
         except CLAUSE_ERRORS as error:
             return failure(error)
 
-    def verdict(self) -> "Verdict":
+    def verdict(self) -> Verdict:
         """Discharge the obligation and return its timed verdict."""
         start = perf_counter()
         answer = self.answer()
         return self.to_verdict(answer, perf_counter() - start)
 
-    def to_verdict(self, answer: Answer, seconds: float) -> "Verdict":
+    def to_verdict(self, answer: Answer, seconds: float) -> Verdict:
         """Combine an answer with the name, kind and rules of this obligation."""
         return Verdict(self.name, self.kind, self.rules, answer.result, seconds, answer.story)
 

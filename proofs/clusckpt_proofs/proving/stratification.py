@@ -30,7 +30,7 @@ class _BoundVariable:
     depends_on: frozenset[str]
 
 
-def sort_graph(system: TransitionSystem) -> "nx.DiGraph[str]":
+def sort_graph(system: TransitionSystem) -> nx.DiGraph[str]:
     """Return the sort graph of a system's symbols and asserted formulas."""
     graph: nx.DiGraph[str] = nx.DiGraph()
     graph.add_edges_from(_symbol_edges(system))

@@ -81,7 +81,7 @@ class Place:
         self.given = given or Constraints()
         self.search = task.search(bounds.scope, z3.Not(self.formula), self.given)
 
-    def violations(self, depth: int, deadline: float) -> Iterator["Violation"]:
+    def violations(self, depth: int, deadline: float) -> Iterator[Violation]:
         """Yield some of the shortest violating runs, if they have at most `depth` steps."""
         runs = self.search.shortest_runs(min(depth, self.bounds.steps), deadline)
         for run in islice(runs, MAX_REPLAYS):

@@ -178,7 +178,7 @@ class Design:
         return any(member.real_hosts for member in self.members)
 
     @cached_property
-    def without_idle_nodes(self) -> "Design":
+    def without_idle_nodes(self) -> Design:
         """The design that `alone` and `possible` are about in the formula of a query."""
         groups = place_groups(self.cluster)
         members = (

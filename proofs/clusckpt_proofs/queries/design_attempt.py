@@ -70,7 +70,7 @@ class _PartPlace(Place):
     """A part of a design. Its runs count only if they violate the formula on the whole design."""
 
     def __init__(
-        self, attempt: "DesignAttempt", part: DesignPart, written: Term, *, is_first: bool
+        self, attempt: DesignAttempt, part: DesignPart, written: Term, *, is_first: bool
     ) -> None:
         """Prepare two searches for a violation of the formula `written`, as the user wrote it.
 

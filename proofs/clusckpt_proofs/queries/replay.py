@@ -172,7 +172,7 @@ def violating_trace(
         checked_header(title, cluster.header)
         trace, steps = replay_on_model(cluster, run.steps, title, exactly=False)
         return trace if violates(replace(run, steps=steps), formula, is_step=is_step) else None
-    except (ValueError, UnusableInput):
+    except ValueError, UnusableInput:
         return None
 
 

@@ -118,5 +118,5 @@ def _model_faults(task: Task, text: str, file: File) -> Iterator[Finding]:
 def _decode_run(content: bytes) -> Run | None:
     try:
         return msgspec.json.decode(content, type=Run)
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         return None

@@ -31,14 +31,14 @@ class Atom:
     """A name, alone or applied to arguments."""
 
     name: str
-    arguments: tuple["Formula", ...] = ()
+    arguments: tuple[Formula, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class Negation:
     """A negated formula."""
 
-    part: "Formula"
+    part: Formula
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +46,7 @@ class Junction:
     """Two or more parts, joined by a logical or arithmetic operator."""
 
     sign: str
-    parts: tuple["Formula", ...]
+    parts: tuple[Formula, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,8 +54,8 @@ class Relation:
     """An equation, inequation, inequality, equivalence or implication."""
 
     sign: str
-    left: "Formula"
-    right: "Formula"
+    left: Formula
+    right: Formula
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,15 +64,15 @@ class Binder:
 
     sign: str
     variables: str
-    body: "Formula"
+    body: Formula
 
 
 @dataclass(frozen=True, slots=True)
 class Cases:
     """Values with conditions. The first true condition selects the value, or else `otherwise`."""
 
-    cases: tuple[tuple["Formula", "Formula"], ...]
-    otherwise: "Formula"
+    cases: tuple[tuple[Formula, Formula], ...]
+    otherwise: Formula
 
 
 Formula = Atom | Negation | Junction | Relation | Binder | Cases

@@ -19,7 +19,7 @@ class _Chooses:
         self._ambiguity = ambiguity
         self._choice = choice
 
-    def __get__(self, reading: "ChoicePredicates | None", _owner: type) -> bool:
+    def __get__(self, reading: ChoicePredicates | None, _owner: type) -> bool:
         if reading is None:
             message = "a predicate needs a reading, not the class"
             raise AttributeError(message)

@@ -148,7 +148,7 @@ class Reading(ChoicePredicates):
             return f"<Reading {self.name}: like {base.name}>"
         return f"<Reading {self.name}>"
 
-    def _differences(self, other: "Reading") -> list[str]:
+    def _differences(self, other: Reading) -> list[str]:
         choices = {**LATER_QUESTIONS, **self.choices}
         changed = [
             f"{key}={choices.get(key)!r}" for key in AmbiguityID if choices.get(key) != other[key]
@@ -163,7 +163,7 @@ class Reading(ChoicePredicates):
         """Hash by content, since the mappings have no hash of their own."""
         return hash((self.name, tuple(sorted(self.choices.items())), self.product))
 
-    def __reduce__(self) -> tuple[type["Reading"], tuple[object, ...]]:
+    def __reduce__(self) -> tuple[type[Reading], tuple[object, ...]]:
         """Pickle and copy the mappings as dictionaries, since a read-only view allows neither."""
         return Reading, (self.name, self.summary, {**self.choices}, {**self.reasons}, self.product)
 

@@ -142,7 +142,7 @@ class Program:
     history: bool = False
 
     @cached_property
-    def compilation(self) -> "Compilation":
+    def compilation(self) -> Compilation:
         """The compiled clauses, shared by programs that differ only in their rigid symbols."""
         return compilation(self.specification, self.reading, self.scope, self.history)
 

@@ -29,7 +29,7 @@ class WorkerCrashed(RuntimeError):
 
 def in_parallel(
     work: Callable[[Task], Outcome], tasks: Sequence[Task], jobs: int
-) -> Generator[tuple[int, Outcome], None, None]:
+) -> Generator[tuple[int, Outcome]]:
     """Apply `work` to each task, and yield `(index, result)` pairs as they complete.
 
     With one job or one portion, no process is started and results are yielded in order.

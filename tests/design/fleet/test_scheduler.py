@@ -49,7 +49,6 @@ def rows(answers: list[ClusterResult]) -> list[tuple[str, int, tuple[FindingRow,
     return [(one.cluster.cluster, one.cluster.status, one.findings) for one in ordered]
 
 
-@pytest.mark.interface
 def test_results_are_complete_after_a_worker_is_killed(address: str) -> None:
     """The results equal those of a local run, without losses or duplicates."""
     clusters = [cluster(f"{at:02}", colliding() if at % 3 else sound()) for at in range(40)]

@@ -13,8 +13,6 @@ from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 from tests.support.design.fleet.cases import cluster, colliding
 
-pytestmark = pytest.mark.interface
-
 
 @pytest.mark.parametrize("kind", [ClusterRow, FindingRow])
 def test_jsonl_and_parquet_have_the_same_rows(tmp_path: Path, kind: type[msgspec.Struct]) -> None:

@@ -27,7 +27,9 @@ APART, TOGETHER = ("N1", "N2"), ("N1", "N1")
 
 def design(*resources, owners=APART):
     """Four nodes that can host everything; `owners` are those of the groups, in order."""
-    groups = tuple(map(Group, dict.fromkeys(member.group for member in resources), owners))
+    groups = tuple(
+        map(Group, dict.fromkeys(member.group for member in resources), owners, strict=False)
+    )
     members = tuple(replace(member, possible_owners=NODES) for member in resources)
     return Cluster(CLUSTER_FORMAT, NODES, groups, members)
 

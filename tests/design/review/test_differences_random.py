@@ -88,7 +88,7 @@ def meetings(resources):
         owners = {GROUPS[first["group"]], GROUPS[second["group"]]}
         common = hosts[first["group"]] & hosts[second["group"]]
         for key, other in product(first["keys"], second["keys"]):
-            if common and all(map(str.__eq__, key.split("\\"), other.split("\\"))):
+            if common and all(map(str.__eq__, key.split("\\"), other.split("\\"), strict=False)):
                 yield {(a, key), (b, other)}, min(len(owners - {node}) for node in common)
 
 

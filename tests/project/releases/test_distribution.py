@@ -50,15 +50,14 @@ def asked(package: str) -> list[Requirement]:
         return []
 
 
-@pytest.mark.parametrize("python", ["3.11", "3.12", "3.13"])
-def test_the_windows_lock_is_complete(python: str) -> None:
+def test_the_windows_lock_is_complete() -> None:
     """The lock has every Windows dependency, at the versions in .ci/requirements.lock."""
     windows = {
         "extra": "",
         "os_name": "nt",
         "platform_system": "Windows",
-        "python_full_version": f"{python}.0",
-        "python_version": python,
+        "python_full_version": "3.15.0",
+        "python_version": "3.15",
         "sys_platform": "win32",
     }
     lock = pinned("windows.lock")
@@ -82,7 +81,7 @@ folder = pathlib.Path(sys.argv[sys.argv.index(option) + 1])
 """
 
 
-def zipped(folder: Path, python: str) -> "subprocess.CompletedProcess[str]":
+def zipped(folder: Path, python: str) -> subprocess.CompletedProcess[str]:
     """Build the offline zip with a mock pip that only reports its arguments."""
     (folder / "pip").mkdir()
     (folder / "pip" / "__init__.py").touch()  # or an installed pip would be found first
@@ -99,9 +98,9 @@ def zipped(folder: Path, python: str) -> "subprocess.CompletedProcess[str]":
 
 def test_offline_zip_has_wheels_licenses_and_instructions(tmp_path: Path) -> None:
     """The wheels are those for the selected Python version."""
-    made = Path(zipped(tmp_path, "3.12").stdout.strip())
+    made = Path(zipped(tmp_path, "3.15").stdout.strip())
 
-    assert made == tmp_path / "clusckpt-9.9-python3.12-win_amd64.zip"
+    assert made == tmp_path / "clusckpt-9.9-python3.15-win_amd64.zip"
     with zipfile.ZipFile(made) as packed:
         ours, theirs = "clusckpt-9.9-py3-none-any.whl", "z3_solver-5.whl"
         licenses = ["LICENSE", "cytoscape-3.35.1.LICENSE"]
@@ -109,7 +108,7 @@ def test_offline_zip_has_wheels_licenses_and_instructions(tmp_path: Path) -> Non
         assert b"--no-index --find-links . clusckpt-9.9-py3-none-any.whl\r\n" in packed.read(
             "INSTALL.txt"
         )
-        assert b"--python-version=3.12 --platform=win_amd64" in packed.read(theirs)
+        assert b"--python-version=3.15 --platform=win_amd64" in packed.read(theirs)
 
 
 def test_missing_wheel_prevents_the_offline_zip(tmp_path: Path) -> None:
@@ -121,9 +120,8 @@ def test_missing_wheel_prevents_the_offline_zip(tmp_path: Path) -> None:
     assert list(tmp_path.glob("*.zip")) == []
 
 
-def test_minimum_versions_lock_matches_lower_bounds() -> None:
-    """The lowest tested version of each dependency is the lowest allowed one."""
-    lock = pinned("lowest.lock")
+def test_each_lower_bound_is_the_tested_release() -> None:
+    lock = pinned("requirements.lock")
     bounds = {
         canonicalize_name(one.name): Version(str(one.specifier).removeprefix(">="))
         for one in asked("clusckpt")

@@ -10,8 +10,6 @@ from clusckpt_proofs.recheck.solvers import (
     with_assertions,
 )
 
-pytestmark = pytest.mark.interface
-
 GOOD = """; clusckpt: the answer is unsat
 (set-logic ALL)
 (declare-fun a () Bool)
@@ -77,7 +75,6 @@ def test_unknown_symbol_gives_neither_sat_nor_unsat(name: str) -> None:
 @pytest.mark.parametrize("name", SOLVERS)
 @pytest.mark.parametrize(("fact", "answer"), [("(up n)", "sat"), ("(not (up n))", "unsat")])
 def test_each_solver_decides_a_quantified_formula(name, fact, answer):
-    """The gate runs this on the lowest and the newest release of each solver."""
     text = (
         "(set-logic ALL)(declare-sort Node 0)(declare-fun up (Node) Bool)(declare-fun n () Node)"
         f"(assert (or (up n) (forall ((m Node)) (up m))))(assert {fact})(check-sat)"

@@ -95,7 +95,7 @@ def plain(cluster: Cluster) -> set[str]:
     owners = {one.name: set(one.possible_owners or ()) for one in cluster.resources}
     for one, other in combinations(roots, 2):
         if owners[one] & owners[other] and any(
-            map(_overlap, *zip(*product(roots[one], roots[other]), strict=True))
+            map(_overlap, *zip(*product(roots[one], roots[other]), strict=True), strict=True)
         ):
             graph.add_edge(one, other)
     return set(graph)

@@ -174,7 +174,10 @@ def width_table(folder, check, rounds, sizes=SIZES):
             if above and above[0] < resources * roots:
                 growth = _ratio(base, above[1]), f"{memory / above[2]:.1f}"
             ratios = map(
-                _ratio, (minimized, report, plugin, plugin_wrong), (base, base, base, report)
+                _ratio,
+                (minimized, report, plugin, plugin_wrong),
+                (base, base, base, report),
+                strict=True,
             )
             table.add_row(
                 workload, f"{resources} x {roots}", f"{median(base):.2f}", *growth, *ratios

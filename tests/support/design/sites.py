@@ -195,7 +195,9 @@ def _table(rows):
         return ""
     lines = [[*rows[0]], ["-" * len(title) for title in rows[0]], *(row.values() for row in rows)]
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
-    return "".join(" ".join(map(str.ljust, line, widths)).rstrip() + "\n" for line in lines)
+    return "".join(
+        " ".join(map(str.ljust, line, widths, strict=True)).rstrip() + "\n" for line in lines
+    )
 
 
 FORMS = {"output.txt": as_pasted, "collected.json": as_collected, "design.json": as_design}

@@ -33,5 +33,5 @@ def has_all(now, then):
     if isinstance(now, dict) and isinstance(then, dict):
         return all(name in now and has_all(now[name], value) for name, value in then.items())
     if isinstance(now, list) and isinstance(then, list):
-        return len(now) == len(then) and all(map(has_all, now, then))
+        return len(now) == len(then) and all(map(has_all, now, then, strict=True))
     return now == then

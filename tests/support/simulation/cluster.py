@@ -52,7 +52,7 @@ class Resource:
     state: str = "Offline"
     is_wanted: bool = False
     watch: object = None  # a token that lasts from the restore to the end of that run
-    process: "Process | None" = None
+    process: Process | None = None
     copies: dict = field(default_factory=dict)
     older_copies: dict = field(default_factory=dict)
     mishap: str | None = None  # what goes wrong at its next start or stop

@@ -1,6 +1,6 @@
 """Record which statements a test executes.
 
-A probe is a call before a statement. Probes cost much less than coverage.py does on Python 3.11,
+A probe is a call before a statement. Probes cost much less than coverage.py does,
 where it would make most tests too slow to count as quick.
 """
 

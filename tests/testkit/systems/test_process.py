@@ -28,7 +28,7 @@ def marked(token: str) -> set[int]:
         try:
             if token.encode() in (entry / "environ").read_bytes():
                 found.add(int(entry.name))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             continue
     return found - {os.getpid()}
 

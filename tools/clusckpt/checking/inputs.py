@@ -54,7 +54,7 @@ def is_review_input(path: Path) -> bool:
         if "clusckpt-trace" in contents.text or '"call"' in contents.text:
             return False
         return any(reader.recognises(contents) for reader in ALL_READERS)
-    except (OSError, ValueError, UnusableInput):
+    except OSError, ValueError, UnusableInput:
         return False
 
 

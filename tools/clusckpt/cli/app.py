@@ -62,7 +62,7 @@ WITH_JOBS: Final = {"review", "gallery", "prove"}
 """The commands that have the option `--jobs`."""
 
 USAGE_ERROR: Any = typer.BadParameter.__base__
-"""Click's `UsageError`, which Typer does not export. It also covers unknown options."""
+"""Typer's `UsageError`, which it does not export. It also covers unknown options."""
 
 
 @contextmanager
@@ -177,7 +177,7 @@ class Command(_HelpMixin, TyperCommand):
         with hiding_names(_typed_paths(ctx.params.values())):
             try:
                 return self._run(ctx)
-            except (typer.Exit, USAGE_ERROR, OutputClosed):
+            except typer.Exit, USAGE_ERROR, OutputClosed:
                 raise
             except Exception as error:  # noqa: BLE001 - it must be printed within this block
                 raise typer.Exit(_print_failure(error)) from None

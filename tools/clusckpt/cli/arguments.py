@@ -71,7 +71,7 @@ def _is_file(path: Path) -> bool:
     """Return whether a file exists. An invalid name is reported later, when the file is opened."""
     try:
         return path.is_file()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 

@@ -244,7 +244,7 @@ def _check_with_progress(trace: TraceFile, options: CheckOptions) -> CheckedTrac
     with ExitStack() as stack:
 
         @cache
-        def status() -> "Status":
+        def status() -> Status:
             return stack.enter_context(stderr_console().status("checking"))
 
         def searching(spent: int, units: int) -> None:

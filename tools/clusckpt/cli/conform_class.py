@@ -6,7 +6,8 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, redirect_stdout, suppress
 from importlib import import_module
-from importlib.machinery import SourceFileLoader
+from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.util import module_from_spec
 from pathlib import Path
 from traceback import extract_tb
 from types import ModuleType
@@ -84,11 +85,14 @@ def _import_file(path: Path) -> ModuleType:
     sys.path.append(str(folder))
     name = ".".join((*packages, path.stem))
     # A file such as `copy.py` must not replace a module that is in use.
-    module = ModuleType(f"{name}_under_test" if name in sys.modules else name)
-    module.__file__ = str(path)
-    module.__package__ = ".".join(packages)
-    sys.modules[module.__name__] = module
-    SourceFileLoader(module.__name__, str(path)).exec_module(module)
+    if name in sys.modules:
+        name = f"{name}_under_test"
+    loader = SourceFileLoader(name, str(path))
+    spec = ModuleSpec(name, loader, origin=str(path))
+    spec.has_location = True
+    module = module_from_spec(spec)
+    sys.modules[name] = module
+    loader.exec_module(module)
     return module
 
 

@@ -1,4 +1,4 @@
-"""Help output that looks the same under every supported version of Typer."""
+"""Help output with plain metavars and two columns."""
 
 import sys
 from collections.abc import Iterator, Sequence
@@ -34,18 +34,14 @@ def with_metavar(param: Any, ctx: Any) -> Any:  # noqa: ANN401 - typer's own typ
     if param.default is None and param.show_default is True:
         param.show_default = False
     if param.param_type_name == "argument":
-        if hasattr(param, "display_type_rich"):
-            param.metavar = (param.metavar or param.name.upper()).strip("[].")
+        param.metavar = (param.metavar or param.name.upper()).strip("[].")
     elif param.metavar is None:
         param.metavar = "" if param.is_flag else _default_metavar(param, ctx)
     return param
 
 
 def _default_metavar(param: Any, ctx: Any) -> str:  # noqa: ANN401 - typer's own types
-    if hasattr(param, "display_type"):
-        name: str = param.display_type(ctx).strip("<>").removeprefix("list[").removesuffix("]")
-    else:  # Older versions of Typer use Click's types.
-        name = "|".join(getattr(param.type, "choices", ())) or param.type.name
+    name: str = param.display_type(ctx).strip("<>").removeprefix("list[").removesuffix("]")
     return name if "|" in name else METAVARS.get(name.lower().removesuffix(" range"), "NAME")
 
 
@@ -82,9 +78,8 @@ def _usage(param: Any) -> str:  # noqa: ANN401 - typer's own type
 def _description(param: Any) -> str:  # noqa: ANN401 - typer's own type
     """Return the help of a parameter, with its range, and its default unless that is empty."""
     parts = [param.help]
-    limits = getattr(param, "type", param)  # Older versions of Typer use Click's types.
     for word, attribute in (("minimum", "min"), ("maximum", "max")):
-        if limit := getattr(limits, attribute, None):
+        if limit := getattr(param, attribute, None):
             parts.append(f"[{word}: {limit}]")
     default = param.show_default if isinstance(param.show_default, str) else param.default
     is_plain = isinstance(default, str | int | float) and not isinstance(default, bool)

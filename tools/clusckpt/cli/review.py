@@ -298,8 +298,6 @@ def validate_options(context: typer.Context) -> None:
     """
     sources = {name: context.get_parameter_source(name) for name in context.params}
     given = {name for name, source in sources.items() if source and source.name == "COMMANDLINE"}
-    if not context.params["files"]:
-        given.discard("files")  # Some versions of Click report an absent argument as given.
     fleet = "fleet" in given
     wrong = sorted(given & (SINGLE_CLUSTER_PARAMETERS if fleet else FLEET_PARAMETERS))
     if wrong:

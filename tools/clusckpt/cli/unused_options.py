@@ -22,8 +22,7 @@ def warn_of_unused_options(context: typer.Context) -> None:
     for param in context.command.params:
         source = context.get_parameter_source(str(param.name))
         value = context.params[str(param.name)]
-        # Some versions of Click report an absent argument as given.
-        if source and source.name == "COMMANDLINE" and value not in (None, (), []):
+        if source and source.name == "COMMANDLINE":
             given[written_name(param, value)] = value
     if given.get("--format") == "text":  # A mode without formats prints text.
         del given["--format"]

@@ -62,7 +62,7 @@ class Facts:
         values = {field.name: getattr(self, field.name) for field in fields(self)}
         return {name: value for name, value in values.items() if value is not None}
 
-    def over(self, weaker: "Facts") -> "Facts":
+    def over(self, weaker: Facts) -> Facts:
         """Return these facts, completed by those of a weaker source.
 
         >>> Facts(online=False).over(Facts(online=True, listed=True)).known()
@@ -70,7 +70,7 @@ class Facts:
         """
         return replace(weaker, **self.known())  # type: ignore[arg-type]
 
-    def agrees_with(self, other: "Facts") -> bool:
+    def agrees_with(self, other: Facts) -> bool:
         """Return whether no fact has different values in the two."""
         return self.over(other) == other.over(self)
 

@@ -22,7 +22,7 @@ _BETWEEN_QUESTIONS: Final = re.compile(r"(?<=[?)]) (?=[A-Z][^.?]*\?)")
 def format_answer(
     answer: Answer,
     logs: Sequence[str] = (),
-    compared: Sequence["Comparison"] = (),
+    compared: Sequence[Comparison] = (),
     errors: Sequence[str] = (),
 ) -> str:
     """Return the whole answer. Commands are never wrapped."""
@@ -79,7 +79,7 @@ def _instructions(answer: Answer) -> Iterator[str]:
         yield from _wrap("Replace each <...> placeholder before you run the commands.")
 
 
-def _differences(comparison: "Comparison") -> Iterator[str]:
+def _differences(comparison: Comparison) -> Iterator[str]:
     first, second = map(escaped, comparison.titles)
     for key, value, here, there in comparison.rows[:MAX_ROWS]:
         yield f"  {escaped(key)}  {escaped(value)}".rstrip()

@@ -225,7 +225,7 @@ class _LossWatcher:
 
 def _incident(
     header: Header,
-    losses: "_Losses",
+    losses: _Losses,
     loss: _Loss,
     state: ResourceState | None,
     states: Sequence[ClusterState],

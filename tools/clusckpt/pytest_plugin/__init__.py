@@ -136,8 +136,7 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
         assume_failures=_is_on(request.config, "clusckpt_assume_failures"),
         strict=_is_on(request.config, "clusckpt_strict"),
         allow_untested=request.node.get_closest_marker("checkpoint_untested") is not None,
-        # If a request has failed, pytest 7 gives the next one our fixture instead of the project's.
-        default_cluster=cache(partial(configured_cluster, request)),
+        default_cluster=partial(configured_cluster, request),
     )
     fail_undecided = _is_on(request.config, "clusckpt_fail_undecided")
     test = CheckedTest(request.node, oracle, fail_undecided=fail_undecided)
@@ -167,7 +166,7 @@ def pytest_runtest_teardown(item: pytest.Item) -> None:
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
-) -> Generator[None, Any, None]:
+) -> Generator[None, Any]:
     """Attach the oracle's verdicts to a test before pytest creates its report."""
     test = _RUNNING.pop(item, None) if call.when == "teardown" else _RUNNING.get(item)
     if test:

@@ -8,7 +8,7 @@ from typing import Final
 import pytest
 
 _STEPS: Final = ("state = ", "state.", "# skipped operations", "# … ", "# These steps")
-_STEP_TITLES: Final = ("Falsifying example:", "Failing test case:")
+_STEP_TITLE: Final = "Failing test case:"
 
 
 def pytest_runtest_makereport(
@@ -32,7 +32,7 @@ def pytest_runtest_makereport(
     tests = [note for note in notes if note.startswith(PASTE_TITLE)]
     if not steps and not tests:
         return None
-    error.__notes__ = [note for note in notes if note not in {*steps, *tests, *_STEP_TITLES}]
+    error.__notes__ = [note for note in notes if note not in {*steps, *tests, _STEP_TITLE}]
     try:
         report = pytest.TestReport.from_item_and_call(item, call)
     finally:

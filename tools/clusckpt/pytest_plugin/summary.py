@@ -48,18 +48,18 @@ def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
     return PROPERTY_NAME, f"{verdict}: {', '.join(rules)}"
 
 
-def add_note(item: "pytest.Item", text: str) -> None:
+def add_note(item: pytest.Item, text: str) -> None:
     """Put a note on one test into the summary. Unlike a warning, it cannot fail the test."""
     add_general_note(item, f"{item.nodeid}: {text}")
 
 
-def add_general_note(item: "pytest.Item", text: str) -> None:
+def add_general_note(item: pytest.Item, text: str) -> None:
     """Record a note on a class or an option that a test uses. Its property names no test."""
     if (NOTE_PROPERTY, text) not in item.user_properties:
         item.user_properties.append((NOTE_PROPERTY, text))
 
 
-def add_survival_note(item: "pytest.Item", reason: str) -> None:
+def add_survival_note(item: pytest.Item, reason: str) -> None:
     """Record the reason, if any, why no write of a test had to survive. It has no colon."""
     if reason:
         item.user_properties.append((SURVIVAL_PROPERTY, f"{reason}: {item.nodeid}"))

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator, Sequence
-from os.path import commonprefix
 from typing import Final
 
 from clusckpt.messages import escaped, whole_words
@@ -74,7 +73,7 @@ def around_difference(text: str, other: str, width: int) -> str:
     text = escaped(text)
     if len(text) <= width:
         return text
-    shared = len(commonprefix((text, escaped(other))))  # noqa: RUF071 - these are not paths
+    shared = shared_length(text, escaped(other))
     start = without_middle(text[:shared], max(width // 2, width - len(text) + shared))
     shown = start + text[shared:]
     if len(shown) <= width:
@@ -113,3 +112,15 @@ def wrapped_items(lead: str, items: Sequence[str], width: int) -> Iterator[str]:
             line = "  "
         line += text + (", " if index + 1 < len(items) else "")
     yield f"{line}."
+
+
+def shared_length(first: str, second: str) -> int:
+    """Return the length of the longest common prefix of two texts.
+
+    >>> shared_length("Node1", "Node20"), shared_length("Node", "Node1")
+    (4, 4)
+    """
+    for index, (ours, theirs) in enumerate(zip(first, second, strict=False)):
+        if ours != theirs:
+            return index
+    return min(len(first), len(second))

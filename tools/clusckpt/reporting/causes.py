@@ -37,7 +37,7 @@ class CanRecord(Enum):
     ANYTHING = auto()
 
     @classmethod
-    def of(cls, observes: Collection[str], *, is_adapter: bool) -> "CanRecord":
+    def of(cls, observes: Collection[str], *, is_adapter: bool) -> CanRecord:
         """Return what a generated test could observe in addition to some parts of the state."""
         return cls.STORED_COPIES if is_adapter and "stored" not in observes else cls.NOTHING
 
@@ -78,7 +78,7 @@ class CauseText(NamedTuple):
     causes: tuple[str, ...]
 
     @classmethod
-    def of(cls, text: str) -> "CauseText":
+    def of(cls, text: str) -> CauseText:
         r"""Split the text that `describe_cause` returns.
 
         >>> CauseText.of("At line 2, N1 has no key.\nit was lost (CKPT-LOCAL-REGISTRY)").label

@@ -47,7 +47,7 @@ def report_date() -> date:
         return datetime.now(UTC).date()
     try:
         return datetime.fromtimestamp(int(seconds), UTC).date()
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         place = "SOURCE_DATE_EPOCH"
         problem = f"invalid time {quoted(seconds)}"
         allowed = "whole seconds since 1970-01-01"

@@ -53,7 +53,7 @@ class Lane:
         """The x coordinate of the centre of the lane."""
         return self.x + self.width / 2
 
-    def short_title(self, others: Iterable["Lane"]) -> str:
+    def short_title(self, others: Iterable[Lane]) -> str:
         """Return the title, truncated to the width of the lane."""
         titles = (escaped(lane.title) for lane in others)
         return wrap_name(escaped(self.title), titles, self.width, 1, TITLE_SIZE * BOLD)[0]

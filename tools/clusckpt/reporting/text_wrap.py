@@ -7,10 +7,10 @@ a line may end early but never overflows its box.
 import unicodedata
 from collections.abc import Iterable
 from functools import cache
-from os.path import commonprefix
 from typing import Final
 
 from clusckpt.messages import whole_words
+from clusckpt.reporting.abbreviation import shared_length
 
 TEXT_SIZE: Final = 14
 """The default font size in a diagram, in pixels."""
@@ -55,8 +55,7 @@ def wrap_name(
     *lines, last = wrap_text(name, width, max_lines, size)
     if not last.endswith("…"):
         return [*lines, last]
-    starts = (commonprefix((name, other)) for other in others if other != name)  # noqa: RUF071 - names
-    shared = max(map(len, starts), default=0)
+    shared = max((shared_length(name, other) for other in others if other != name), default=0)
     if shared >= len("".join((*lines, last))) - 1:
         head = name if len(name) <= shared + 2 else f"{name[: shared + 1]}…"
         half = (width / size - _width("…")) / 2

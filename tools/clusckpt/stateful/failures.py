@@ -45,13 +45,13 @@ class Failure:
     decide: Callable[[], RuleBroken] | None = None
     """Tries the open choices on a violation, if that has yet to be done."""
 
-    def decided(self) -> "Failure":
+    def decided(self) -> Failure:
         """Return the failure with the error that remains after the open choices are tried."""
         if self.decide is None:
             return self
         return replace(self, error=self.decide(), decide=None)
 
-    def has_other_steps_than(self, original: "Failure") -> bool:
+    def has_other_steps_than(self, original: Failure) -> bool:
         """Return whether the printed steps of an original failure no longer fit this one."""
         return self.is_shrunk or self.trace is not original.trace
 
@@ -130,7 +130,7 @@ class Artifacts:
     def _save_if_possible(self, text: str, suffix: str) -> Path | None:
         try:
             return self._save(text, suffix)
-        except (OSError, UnusableInput, ValueError):  # `trace_notes` gives the reason.
+        except OSError, UnusableInput, ValueError:  # `trace_notes` gives the reason.
             return None
 
     def _save(self, text: str, suffix: str) -> Path | None:

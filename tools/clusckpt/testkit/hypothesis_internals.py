@@ -15,7 +15,6 @@
 | `generate_mutations_from` | Mutations are drawn before they are skipped, which is slower. |
 | `Shrinker.explain` | With a subclass's own rules, shrinking always runs to its limit. |
 | `cleanup` | Under `@given`, a violation of `checkpoint_oracle` also fails the later examples. |
-| the `Tracer` that `sys.gettrace` returns | A failing `@given` test takes four times as long. |
 | `_current_build_context` | Inside `@given`, `conform` fails the health check for nested tests. |
 | `_get_local_constants`, `CONSTANTS_CACHE` | `conform` depends on which modules are imported. |
 
@@ -137,21 +136,6 @@ def outside_example() -> Iterator[None]:
         with suppress(Exception):
             present = vars(sys.modules["hypothesis.control"])["_current_build_context"]
             stack.enter_context(present.with_value(None))
-        yield
-
-
-@contextmanager
-def untraced() -> Iterator[None]:
-    """Suspend the tracer with which Hypothesis finds the lines that only failing examples run.
-
-    A debugger or a coverage tool keeps its tracer.
-    """
-    tracer = sys.gettrace()
-    owner = type(getattr(tracer, "__self__", None))
-    with ExitStack() as stack:
-        if owner.__module__.startswith("hypothesis."):
-            stack.callback(sys.settrace, tracer)
-            sys.settrace(None)
         yield
 
 

@@ -24,7 +24,7 @@ def colliding(name: str = "", *, owners: tuple[str, ...] | None = NODES, key: st
         Resource(one, one, possible_owners=owners, registry_checkpoints=(RegistryCheckpoint(key),))
         for one in "AB"
     )
-    groups = tuple(map(Group, "AB", NODES))
+    groups = tuple(map(Group, "AB", NODES, strict=False))
     return msgspec.json.encode(Cluster(CLUSTER_FORMAT, NODES, groups, tuple(resources), name))
 
 
@@ -37,7 +37,9 @@ def sound(name: str = "") -> bytes:
 def cluster(place: str, *contents: bytes) -> ClusterFiles:
     """A cluster with one file, or with several in a folder."""
     paths = [place] if len(contents) == 1 else [f"{place}/{at}" for at in range(len(contents))]
-    return ClusterFiles(place, tuple(map(FileContents, paths, contents)), fingerprint=f"of {place}")
+    return ClusterFiles(
+        place, tuple(map(FileContents, paths, contents, strict=True)), fingerprint=f"of {place}"
+    )
 
 
 def written(folder: Path, **contents: bytes) -> Path:

@@ -91,7 +91,7 @@ def collisions(cluster: Cluster, *, replicates: bool) -> set[Collision]:
         for a, b in combinations(services, 2)
         if runs[a.name] & written[b.name] or runs[b.name] & written[a.name]
         for first, second in product(a.registry_checkpoints, b.registry_checkpoints)
-        if all(map(str.__eq__, first.key.split("\\"), second.key.split("\\")))
+        if all(map(str.__eq__, first.key.split("\\"), second.key.split("\\"), strict=False))
     }
 
 

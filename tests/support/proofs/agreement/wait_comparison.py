@@ -61,7 +61,7 @@ def compare_waits(program: Program, start: Concrete, codes: CallCodes = USUAL) -
     return WaitComparison(len(steps), len(stuck), tuple(sorted(stuck ^ cyclic)))
 
 
-def reachable(program: Program, start: Concrete) -> "nx.DiGraph[Concrete]":
+def reachable(program: Program, start: Concrete) -> nx.DiGraph[Concrete]:
     """Return the graph of states reachable from the first one, with an edge for each step."""
     graph: nx.DiGraph[Concrete] = nx.DiGraph()
     graph.add_node(start)
@@ -75,7 +75,7 @@ def reachable(program: Program, start: Concrete) -> "nx.DiGraph[Concrete]":
     return graph
 
 
-def stuck_states(program: Program, steps: "nx.DiGraph[Concrete]") -> Iterator[Concrete]:
+def stuck_states(program: Program, steps: nx.DiGraph[Concrete]) -> Iterator[Concrete]:
     """Return the states in which an issued control code can never return."""
     issued = {state: frozenset(_issued(_tables(program, state))) for state in steps}
     backward = steps.reverse(copy=False)

@@ -56,11 +56,11 @@ class Provider(NamedTuple):
         match = _FOLDERS.fullmatch(SEPARATOR.join(self))
         return match and match.lastgroup
 
-    def is_same(self, other: "Provider") -> bool:
+    def is_same(self, other: Provider) -> bool:
         """Return whether the model takes two providers for one."""
         return (self.type, self.resolved) == (other.type, other.resolved)
 
-    def why_maybe_same(self, other: "Provider") -> str:
+    def why_maybe_same(self, other: Provider) -> str:
         """Return why one name under two providers may be one container, or an empty string."""
         if self.is_same(other):
             return ""

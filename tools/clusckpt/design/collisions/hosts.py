@@ -33,7 +33,7 @@ class Reach:
     hosts: Hosts
     written: Hosts
 
-    def shared_with(self, other: "Reach") -> Hosts:
+    def shared_with(self, other: Reach) -> Hosts:
         """Return the nodes on which one resource can be online and receive the other's copies."""
         return all_hosts(
             (common_hosts(self.hosts, other.written), common_hosts(self.written, other.hosts))

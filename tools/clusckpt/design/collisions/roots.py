@@ -24,7 +24,7 @@ class Root:
     kind: CheckpointKind
     folded: FoldedPath
 
-    def covers(self, key: "Root") -> bool:
+    def covers(self, key: Root) -> bool:
         """Return whether a key or container is this root or lies under it."""
         if self.kind is not key.kind:
             return False

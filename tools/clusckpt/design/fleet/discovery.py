@@ -174,7 +174,7 @@ def _matching(folder: Path, pattern: str) -> list[Path]:
         return []
     try:
         return sorted(set(folder.glob(pattern)) - {folder})
-    except (NotImplementedError, ValueError):
+    except NotImplementedError, ValueError:
         return []
 
 

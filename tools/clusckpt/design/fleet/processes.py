@@ -50,7 +50,7 @@ EXIT_TIMEOUT_S = 5.0
 
 def review_in_processes(
     clusters: Iterator[ClusterFiles], task: Task, jobs: int, timeout_s: float
-) -> Generator[ClusterResult, None, None]:
+) -> Generator[ClusterResult]:
     """Review clusters in worker processes, and yield the results as they complete.
 
     Args:
@@ -113,7 +113,7 @@ class _Worker:
             if self.pipe.poll():
                 result: ClusterResult | None = self.pipe.recv()
                 return result
-        except (EOFError, OSError):
+        except EOFError, OSError:
             self.process.join(EXIT_TIMEOUT_S)
             if self.deadline == inf:
                 raise _startup_error(self.process) from None

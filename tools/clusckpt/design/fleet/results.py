@@ -36,7 +36,7 @@ _SETUP_STATEMENTS = (
     "COMMIT",
 )
 
-ResultStream = Generator[ClusterResult, None, None]
+ResultStream = Generator[ClusterResult]
 """Cluster results in any order. Closing the generator stops the remaining workers."""
 
 Executor = Callable[[Iterator[ClusterFiles]], ResultStream]

@@ -34,7 +34,7 @@ CONNECTED_AFTER_S = 20
 
 def review_on_scheduler(
     clusters: Iterator[ClusterFiles], task: Task, address: str, timeout_s: float
-) -> Generator[ClusterResult, None, None]:
+) -> Generator[ClusterResult]:
     """Review clusters on Dask workers, and yield the results as they complete.
 
     Args:
@@ -119,7 +119,7 @@ def _review(
         return unfinished(
             cluster, "every worker that tried to review it died", "see the worker logs"
         )
-    except (TimeoutError, CancelledError):
+    except TimeoutError, CancelledError:
         raise
     except Exception as error:  # a review never raises: this is the installation there
         raise UnusableInput(
@@ -131,7 +131,7 @@ def _review(
         ) from error
 
 
-def _wait_for_result(client: Client, sent: "Future[ClusterResult]") -> ClusterResult:
+def _wait_for_result(client: Client, sent: Future[ClusterResult]) -> ClusterResult:
     while True:
         try:
             return sent.result(CONNECTED_AFTER_S)

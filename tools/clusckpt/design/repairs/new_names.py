@@ -110,7 +110,9 @@ def why_fixed(root: FoldedPath) -> str:
     ('many programs keep their keys under it', '')
     """
     named = _without_aliases(root)
-    overlapping = [(path, fixed) for path, fixed in _PATHS if all(map(str.__eq__, path, named))]
+    overlapping = [
+        (path, fixed) for path, fixed in _PATHS if all(map(str.__eq__, path, named, strict=False))
+    ]
     for path, fixed in overlapping:
         if len(path) <= len(named):
             return f"{fixed.reader} expects this name ({fixed.source})"

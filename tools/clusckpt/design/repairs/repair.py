@@ -85,7 +85,7 @@ class Repair:
     fewest: bool = True
     choices: tuple[str, ...] = ()
     plan: Plan = field(default=(), compare=False)
-    by_owners: "Repair | None" = field(default=None, compare=False)
+    by_owners: Repair | None = field(default=None, compare=False)
 
 
 def repair_design(
@@ -169,7 +169,7 @@ def _with_plans(
             return Repair(refusal=f"with {what}, replay on the model does not show that {violated}")
         return replace(repair, plan=tuple(step for _, step in steps))
 
-    return list(map(planned, causes, repairs))
+    return list(map(planned, causes, repairs, strict=True))
 
 
 def _by_names(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:

@@ -144,7 +144,10 @@ def _on_two_nodes(
     if index.may_share_node(conflict):
         placements.append((_NODES[0], _NODES[0]))
     empty = Cluster(CLUSTER_FORMAT, _NODES, (), resources, platform=index.cluster.platform)
-    return [structs.replace(empty, groups=tuple(map(Group, groups, on))) for on in placements]
+    return [
+        structs.replace(empty, groups=tuple(map(Group, groups, on, strict=True)))
+        for on in placements
+    ]
 
 
 def _on_own_nodes(

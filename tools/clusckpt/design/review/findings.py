@@ -80,7 +80,7 @@ class Finding:
     rests_on_design: bool = False
     condition: Condition | None = None
     severity_if_applied: Severity | None = None
-    real_parts: tuple["Finding", ...] = ()
+    real_parts: tuple[Finding, ...] = ()
     proposed: frozenset[Conflict] = frozenset()
     design_repair: Repair | None = None
     is_ended: bool = False

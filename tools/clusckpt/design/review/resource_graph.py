@@ -15,7 +15,7 @@ from clusckpt_model.names import fold
 from clusckpt_spec.formats.review import SEVERITIES
 
 
-def graph_of(review: Review) -> "nx.Graph[str]":
+def graph_of(review: Review) -> nx.Graph[str]:
     """Return every resource, with an edge for each pair that collides or may collide."""
     cluster = review.given.cluster
     graph = WritableGraph()

@@ -187,9 +187,7 @@ def invalid_name_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Ite
 class KnownNames:
     """A case-insensitive set of a cluster's node, group or resource names."""
 
-    def __init__(
-        self, kind: str, names: Iterable[str], deleted: "KnownNames | None" = None
-    ) -> None:
+    def __init__(self, kind: str, names: Iterable[str], deleted: KnownNames | None = None) -> None:
         """Store the names in their original spelling. The other arguments are for messages."""
         self._deleted = deleted
         self._kind = kind

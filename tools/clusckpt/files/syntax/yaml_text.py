@@ -161,7 +161,7 @@ def _indented_with_tab(text: str, index: int) -> int | None:
 def _syntax_error(error: yaml.YAMLError, text: str, path: str) -> UnusableInput:
     mark = getattr(error, "problem_mark", None)
     reason = getattr(error, "problem", None) or getattr(error, "reason", None) or "unknown reason"
-    if "nesting depth" in reason:  # Newer versions of PyYAML have their own depth limit.
+    if "nesting depth" in reason:  # PyYAML has its own depth limit.
         return depth_error(path, 1 if mark is None else mark.line + 1)
     if mark is not None and (line := _indented_with_tab(text, mark.line)):
         problem = "invalid JSON or YAML (tab in the indentation)"

@@ -350,7 +350,7 @@ def reject_garbled_names(text: str, path: str, number: int) -> None:
         return
     try:
         fields = msgspec.json.decode(text, type=dict[str, object])
-    except (msgspec.MsgspecError, RecursionError):
+    except msgspec.MsgspecError, RecursionError:
         return  # The caller reports the syntax.
     fields.pop("extra", None)
     names = [fields.get(name) for name in _NAME_FIELDS]

@@ -69,7 +69,7 @@ def printed_bytes(kind: str, data: str) -> bytes | None:
         return None
     try:
         return _ENCODERS.get(kind, bytes.fromhex)(data)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 

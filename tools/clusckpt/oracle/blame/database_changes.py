@@ -56,7 +56,7 @@ class _Backup(NamedTuple):
     line: TraceLine
     lists: _Lists
     stored: dict[CheckpointHistory, Slots]
-    doubts: dict[CheckpointHistory, dict[object, "_SuspectChange"]]
+    doubts: dict[CheckpointHistory, dict[object, _SuspectChange]]
 
 
 @dataclass

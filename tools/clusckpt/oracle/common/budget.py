@@ -32,7 +32,7 @@ class Budget:
 
     units: int
     progress: Progress | None = None
-    outer: "Budget | None" = None
+    outer: Budget | None = None
     spent: int = 0
     _next_report: int = 0
 

@@ -38,10 +38,10 @@ class NoLikelyState(Exception):
 class Provenance:
     """The last two rules that changed each part of a state, with logical timestamps."""
 
-    latest: "HashTrieMap[tuple[Part, Folded, Where], tuple[tuple[int, RuleID], ...]]"
+    latest: HashTrieMap[tuple[Part, Folded, Where], tuple[tuple[int, RuleID], ...]]
     clock: int = 0
 
-    def after(self, changes: Iterable[Change]) -> "Provenance":
+    def after(self, changes: Iterable[Change]) -> Provenance:
         """Return the provenance with further changes recorded."""
         latest = self.latest
         clock = self.clock

@@ -32,7 +32,7 @@ class TraceSource(Flag):
     """`conform` or the machine, which has judged its own evidence, or a test before 0.19.0."""
 
     @classmethod
-    def of(cls, header: Header) -> "TraceSource":
+    def of(cls, header: Header) -> TraceSource:
         """Return the source that a header states."""
         if is_from_system(header):
             return cls.WATCH if header.from_test else cls.SAVED

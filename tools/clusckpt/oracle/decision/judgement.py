@@ -63,9 +63,9 @@ class Judgement:
     deciding: tuple[str, ...]
     open_choices: tuple[OpenChoice, ...] = ()
     all_tried: bool = True
-    undoubted: "Judgement | None" = field(default=None, compare=False, repr=False)
+    undoubted: Judgement | None = field(default=None, compare=False, repr=False)
 
-    def doubted(self, reason: Reason) -> "Judgement":
+    def doubted(self, reason: Reason) -> Judgement:
         """Return this judgement as undecided. Its violations are kept, as possible ones."""
         kind = VerdictKind.CONFORMS if self.has_passed else self.deciding_report.kind
         reports = {
@@ -76,7 +76,7 @@ class Judgement:
         }
         return replace(self, reports=reports, open_choices=(), undoubted=self)
 
-    def withheld(self, reason: Reason) -> "Judgement":
+    def withheld(self, reason: Reason) -> Judgement:
         """Return this judgement as undecided. A report keeps its violation only as a detail."""
         reports = dict(self.doubted(reason).reports)
         for name, report in reports.items():
@@ -86,7 +86,7 @@ class Judgement:
         return Judgement(reports, self.deciding)
 
     @property
-    def by_the_rules(self) -> "Judgement":
+    def by_the_rules(self) -> Judgement:
         """Whether the rules allow the trace, however little it shows."""
         return self.undoubted or self
 

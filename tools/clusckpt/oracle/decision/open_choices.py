@@ -169,7 +169,7 @@ class Conflict:
     choices: Mapping[AmbiguityID, str]
     explained: int
 
-    def blaming(self, changes: Sequence[tuple[AmbiguityID, str]]) -> "Conflict":
+    def blaming(self, changes: Sequence[tuple[AmbiguityID, str]]) -> Conflict:
         """Add some choices, unless the conflict already has one of them."""
         has_one = any(name in self.choices for name, _ in changes)
         return self if has_one else Conflict({**self.choices, **dict(changes)}, self.explained)

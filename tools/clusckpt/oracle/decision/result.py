@@ -69,7 +69,7 @@ class Decision:
         """The findings under the reading of the deciding report."""
         return self.findings[self.judgement.deciding_report.reading]
 
-    def with_assumptions(self) -> "Decision":
+    def with_assumptions(self) -> Decision:
         """Add what a pass needs if the ordinary run does not explain it under any reading."""
         if not self.has_passed:
             return self

@@ -117,7 +117,7 @@ def _may_depend_on_data(header: Header, line: TraceLine, part: Part | None) -> b
     return not (is_fixed and is_from_class(header))
 
 
-def _about_call(line: TraceLine, places: "_Places") -> Iterator[A]:
+def _about_call(line: TraceLine, places: _Places) -> Iterator[A]:
     """Yield the ambiguities about the result of a control code or a backup call."""
     event = line.event
     if isinstance(event, _BACKUP):

@@ -58,7 +58,7 @@ class Position:
     """A follower just before or just after a line. Its watchers share one sample state."""
 
     def __init__(
-        self, follower: ProductFollower, line: TraceLine, same: "Position | None" = None
+        self, follower: ProductFollower, line: TraceLine, same: Position | None = None
     ) -> None:
         """Sample nothing until a watcher asks. `same` is this position, seen from another line."""
         self.follower = follower

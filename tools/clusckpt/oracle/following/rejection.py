@@ -87,7 +87,7 @@ class FollowerResult:
         """The first rejection."""
         return self.rejections[0] if self.rejections else None
 
-    def of_run(self, steps: Sequence[TraceLine]) -> "FollowerResult":
+    def of_run(self, steps: Sequence[TraceLine]) -> FollowerResult:
         """Return this result with the order in which the steps of a history were followed."""
         return replace(self, run=steps)
 

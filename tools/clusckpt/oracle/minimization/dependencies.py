@@ -282,7 +282,7 @@ def _restrict_header(header: Header, relevant: frozenset[Entity]) -> Header:
 
 
 def _restrict_resource(
-    resource: Resource, cluster: Cluster, relevant: frozenset[Entity], key_index: "_KeyIndex"
+    resource: Resource, cluster: Cluster, relevant: frozenset[Entity], key_index: _KeyIndex
 ) -> Resource:
     """Return a resource with only its relevant roots, containers and dependencies."""
     roots = resource.registry_checkpoints

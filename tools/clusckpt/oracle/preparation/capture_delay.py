@@ -32,7 +32,7 @@ _MAX_HELD_LINES: Final = 100_000
 
 def with_capture_delay(
     trace: PreparedTrace, lines: Iterable[TraceLine], *, is_ordinary: bool
-) -> "WithCaptureDelay":
+) -> WithCaptureDelay:
     """Return some lines of a trace with the delay of its ordinary run, or of every run."""
     seconds = trace.capture_delay(is_ordinary=is_ordinary) if trace.rules.delays_captures else None
     return WithCaptureDelay(lines, inf if seconds is None else seconds + (trace.header.skew or 0))

@@ -189,7 +189,7 @@ def _value_fault(answer: str, key: str, name: str) -> str | None:
         return _printed_fault(answer, key, name)
     try:
         value = msgspec.json.decode(answer.encode(), type=WrittenValue)
-    except (msgspec.DecodeError, UnicodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeError, RecursionError:
         return _VALUE
     fault = value_fault(value)
     return None if fault is None else fault.allowed
@@ -235,7 +235,7 @@ def _roots_fault(answer: str) -> str | None:
         return None
     try:
         roots = _parse_roots(answer)
-    except (msgspec.DecodeError, UnicodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeError, RecursionError:
         return f"a JSON list of strings with each backslash doubled, or {_UNSEEN}"
     return next((fault.allowed for root in roots if (fault := key_fault(root))), None)
 

@@ -17,7 +17,7 @@ from clusckpt_spec.formats.values import RawValue, WrittenKey, WrittenTree, Writ
 class _Key:
     name: str = ""
     values: dict[Folded, tuple[str, WrittenValue]] = field(default_factory=dict)
-    subkeys: "dict[Folded, _Key]" = field(default_factory=dict)
+    subkeys: dict[Folded, _Key] = field(default_factory=dict)
 
 
 class MemoryCopier(Copier):

@@ -74,7 +74,7 @@ def _reject_other_parameters(
     __tracebackhide__ = True
     try:
         found = signature(function)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return
     try:
         found.bind(*parameters)

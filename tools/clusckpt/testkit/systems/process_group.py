@@ -85,7 +85,7 @@ class ProcessGroup:
                     os.killpg(self.leader, what)
                 else:
                     os.kill(survivor.pid, what)
-            except (ProcessLookupError, PermissionError):
+            except ProcessLookupError, PermissionError:
                 continue
 
 
@@ -114,7 +114,7 @@ def _command(entry: Path) -> str:
 def _group_exists(leader: int) -> bool:
     try:
         os.killpg(leader, 0)
-    except (AttributeError, OSError):
+    except AttributeError, OSError:
         return False
     return True
 

@@ -124,7 +124,7 @@ def decode_response(line: bytes, *, expects_null: bool = False) -> Response | No
     """
     try:
         response = msgspec.json.decode(line, type=Response)
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         return None
     if response.error is not None:
         return response if response.result in (msgspec.UNSET, _NULL) else None

@@ -89,7 +89,7 @@ class SmallCluster:
                 advice = f"for example, use {name}={EXAMPLES[name]}"
                 raise UnusableInput(FIXTURE_NAME, None, error.came, error.allowed, advice) from None
 
-    def __call__(self, **changes: Any) -> "SmallCluster":  # noqa: ANN401 - as `replace` takes them
+    def __call__(self, **changes: Any) -> SmallCluster:  # noqa: ANN401 - as `replace` takes them
         """Return a copy with some fields replaced.
 
         Raises:

@@ -1,5 +1,5 @@
 // A minimal clusckpt-adapter/1 adapter with an in-memory cluster. It follows Microsoft's page
-// "Checkpointing" literally: changes are captured at once. Needs Node.js 20 or later, no packages:
+// "Checkpointing" literally: changes are captured at once. Needs Node.js 26 or later, no packages:
 //   clusckpt conform --reading mscs-page -- node adapter.js
 // Not supported: other calls, dependencies, key containers, other views, input_bytes, host_node.
 "use strict";

@@ -63,7 +63,7 @@ class Versions:
     listings: tuple[Cluster, ...] = ()
     disagreements: tuple[Difference, ...] = ()
 
-    def converted(self, convert: Callable[[Cluster], Cluster]) -> "Versions":
+    def converted(self, convert: Callable[[Cluster], Cluster]) -> Versions:
         """Return the versions with a function applied to each cluster."""
         return with_fields(
             self,

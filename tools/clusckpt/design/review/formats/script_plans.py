@@ -29,7 +29,7 @@ from clusckpt_spec.formats.review import Finding
 class Calls:
     """A script block. Each call is a function of the script, and its arguments."""
 
-    calls: Sequence[tuple[str, Sequence["Data"]]]
+    calls: Sequence[tuple[str, Sequence[Data]]]
 
 
 Data = str | Calls | Sequence["Data"] | Mapping[str, "Data"]

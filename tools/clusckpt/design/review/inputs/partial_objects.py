@@ -35,7 +35,7 @@ class Statement(NamedTuple):
     values: tuple[str, ...]
     path: str
 
-    def agrees_with(self, other: "Statement") -> bool:
+    def agrees_with(self, other: Statement) -> bool:
         """Return whether two values are equal, apart from their order and case."""
         return {*map(fold, self.values)} == {*map(fold, other.values)}
 
@@ -54,7 +54,7 @@ class Expression(NamedTuple):
         parts += (name for name in self.names.values if fold(name) not in stated)
         return Statement(tuple(parts), self.names.path)
 
-    def differs_in_operators(self, other: "Expression") -> bool:
+    def differs_in_operators(self, other: Expression) -> bool:
         """Return whether two expressions combine the same names in different ways."""
         has_same_names = self.names.agrees_with(other.names)
         return has_same_names and not self.statement.agrees_with(other.statement)

@@ -108,7 +108,7 @@ class ReviewInput:
     lost_groups: Mapping[str, frozenset[str]] = field(default_factory=dict)
     open_groups: frozenset[Folded] = frozenset()
 
-    def of_real_cluster(self, versions: Versions) -> "ReviewInput":
+    def of_real_cluster(self, versions: Versions) -> ReviewInput:
         """Return the input for the cluster that exists, on which no script has run."""
         files = dict(zip(self.files, self.facts, strict=False))
         proposals = {path for path, f in files.items() if f.is_design or f.changes} - {WITHOUT_FILE}
@@ -120,20 +120,20 @@ class ReviewInput:
             without_container=(),
         )
 
-    def of_designed_cluster(self, versions: Versions) -> "ReviewInput":
+    def of_designed_cluster(self, versions: Versions) -> ReviewInput:
         """Return the input for the designed cluster. Damaged output hides nothing of a design."""
         files = dict(zip(self.files, self.facts, strict=False))
         has_design = any(facts.is_design for facts in self.facts)
         outputs = {path for path, facts in files.items() if has_design and is_output(facts)}
         return self._of_version(versions.designed, outputs)
 
-    def _of_version(self, cluster: Cluster, unrelated_files: Container[str]) -> "ReviewInput":
+    def _of_version(self, cluster: Cluster, unrelated_files: Container[str]) -> ReviewInput:
         parts = tuple(part for part in self.unreadable if part.path not in unrelated_files)
         return dataclasses.replace(
             self, cluster=cluster, unreadable=parts, differences=(), versions=None
         )
 
-    def for_advice(self) -> "ReviewInput":
+    def for_advice(self) -> ReviewInput:
         """Return the input for warnings. An omitted role has no checkpoint of another group."""
         if not self.omitted_roles:
             return self

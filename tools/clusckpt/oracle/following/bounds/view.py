@@ -127,7 +127,7 @@ class View:
         self._relaxation: object = None
         self._earlier: Observation | None = None
 
-    def copy(self) -> "View":
+    def copy(self) -> View:
         """Return a view that can follow a line without affecting this one."""
         other = copy(self)
         states = self.states

@@ -71,7 +71,7 @@ SAMPLE_ROWS: Final = 128
 _SMALL_CELL: Final = 4
 
 
-def _cost(rows: "Rows") -> int:
+def _cost(rows: Rows) -> int:
     """Estimate the cost of exploring one shape: more checkpoints, more and slower steps."""
     size = next((len(shape.cell.checkpoints) for shape, _ in rows), 0)
     return max(1, size * size // (_SMALL_CELL * _SMALL_CELL))
@@ -97,10 +97,10 @@ class CellStates:
     model: Transitions
     precision: Precision = Precision.EXACT
     is_planned: bool = False
-    _closures: "dict[Context, CellStates | None]" = field(default_factory=dict, init=False)
-    _steps: "dict[object, dict[Label, CellStates]]" = field(default_factory=dict, init=False)
+    _closures: dict[Context, CellStates | None] = field(default_factory=dict, init=False)
+    _steps: dict[object, dict[Label, CellStates]] = field(default_factory=dict, init=False)
 
-    def with_rows(self, rows: Rows) -> "CellStates":
+    def with_rows(self, rows: Rows) -> CellStates:
         """Return a copy of this cell with the given rows in place of its own.
 
         Raises:
@@ -118,7 +118,7 @@ class CellStates:
         """The number of shapes, weighted by their cost."""
         return len({shape for shape, _ in self.rows}) * _cost(self.rows)
 
-    def covers(self, other: "CellStates") -> bool:
+    def covers(self, other: CellStates) -> bool:
         """Whether these states allow every future that the others allow."""
         rows = self.rows
         relaxed = self.model.relaxed
@@ -130,7 +130,7 @@ class CellStates:
         spend(count)
         return True
 
-    def closed(self, context: Context) -> "CellStates":
+    def closed(self, context: Context) -> CellStates:
         """Add every state that restores and captures can reach."""
         if self.is_planned:
             return self
@@ -183,7 +183,7 @@ class CellStates:
                 raise TooManyCandidates
         return rows
 
-    def step(self, context: Context, event: AnyEvent) -> "dict[Label, CellStates]":
+    def step(self, context: Context, event: AnyEvent) -> dict[Label, CellStates]:
         """Return the states after an event, grouped by what they mean for the control state."""
         if (known := self._steps.get((context, event))) is not None:
             return known
@@ -274,7 +274,7 @@ class CellStates:
 
     def written(
         self, context: Context, top: Place, tree: Tree, keys: tuple[FoldedPath, ...]
-    ) -> "CellStates":
+    ) -> CellStates:
         """Return the states after writes to `keys` that leave `tree` at `top`."""
         spend(10 * len(self.rows))
         rows: Rows = {}
@@ -362,7 +362,7 @@ class CellStates:
             raise TooManyCandidates
         return [(opaque_state(row)[0], history) for row, history in dict(rows).items()]
 
-    def changed(self, change: Callable[[ClusterState], ClusterState]) -> "CellStates":
+    def changed(self, change: Callable[[ClusterState], ClusterState]) -> CellStates:
         """Apply a function to each state. It must not look inside a variable."""
         model = self.model
         rows = {}
@@ -374,7 +374,7 @@ class CellStates:
             )
         return self.with_rows(rows)
 
-    def matching(self, seen: Observation) -> "CellStates":
+    def matching(self, seen: Observation) -> CellStates:
         """Keep the states that agree with an observation of this cell."""
         rows = self.rows
         for place, key in observed_keys(seen):

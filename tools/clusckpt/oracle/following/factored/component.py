@@ -91,18 +91,18 @@ class Product(Struct, frozen=True):
     cells: dict[Cell, CellStates]
     stale: tuple[Cell, ...] = ()
 
-    def updated(self, cells: dict[Cell, CellStates], control: Candidate | None = None) -> "Product":
+    def updated(self, cells: dict[Cell, CellStates], control: Candidate | None = None) -> Product:
         """Return the product with other states for some cells."""
         return Product(control or self.control, self.cells | cells, (*self.stale, *cells))
 
-    def with_plan(self, cells: Collection[Cell], *, is_planned: bool = True) -> "Product":
+    def with_plan(self, cells: Collection[Cell], *, is_planned: bool = True) -> Product:
         """Set whether some cells take only the restores and captures that `ordering` planned."""
         chosen = {cell: states for cell, states in self.cells.items() if cell in cells}
         return self.updated(
             {c: CellStates(s.rows, s.model, s.precision, is_planned) for c, s in chosen.items()}
         )
 
-    def covers(self, other: "Product") -> bool:
+    def covers(self, other: Product) -> bool:
         """Whether each cell's states include those of another product."""
         mine = self.cells
         return all(
@@ -118,7 +118,7 @@ class Component(Struct, frozen=True):
     model: Transitions
     precision: Precision = Precision.EXACT
 
-    def with_products(self, products: list[Product]) -> "Component":
+    def with_products(self, products: list[Product]) -> Component:
         """Return a copy of this component with the given products in place of its own."""
         spend(5 + 5 * len(products))
         if self.is_sample:
@@ -152,7 +152,7 @@ class Component(Struct, frozen=True):
             tuple(product.control.state for product in self.products)
         )
 
-    def begin_line(self) -> "Component":
+    def begin_line(self) -> Component:
         """Forget the outcome and the log entries of the previous line."""
         spend(30 + 5 * len(self.products))
         products = []
@@ -172,7 +172,7 @@ class Component(Struct, frozen=True):
         max_controls: int = MAX_PRODUCTS,
         excluded: tuple[type[AnyEvent], ...] = (),
         failover_restarts: bool = False,
-    ) -> "Component":
+    ) -> Component:
         """Add every state that the cluster service can reach by itself.
 
         In a sample, only the cells take steps here; `sampling` advances the control state.
@@ -248,7 +248,7 @@ class Component(Struct, frozen=True):
                 ]
         return products
 
-    def settled(self, event: AnyEvent, *, is_partial: bool, is_class: bool) -> "Component":
+    def settled(self, event: AnyEvent, *, is_partial: bool, is_class: bool) -> Component:
         """Keep the states in which a call has finished, or all if it cannot finish.
 
         Raises:
@@ -285,7 +285,7 @@ class Component(Struct, frozen=True):
         lists: ClusterState | None = None,
         *,
         slow_move: bool = False,
-    ) -> "Component":
+    ) -> Component:
         """Apply an event to the control state, and keep the outcomes that return `status`.
 
         `lists` has the checkpoint lists of the cells, for a control code that reads them.
@@ -338,7 +338,7 @@ class Component(Struct, frozen=True):
             ),
         )
 
-    def step_cell(self, cell: Cell, event: AnyEvent, status: int | None) -> "Component":
+    def step_cell(self, cell: Cell, event: AnyEvent, status: int | None) -> Component:
         """Apply an event to one cell, and keep the outcomes that return `status`."""
         if self.products and cell not in self.products[0].cells:
             return self.step(event, status)
@@ -357,7 +357,7 @@ class Component(Struct, frozen=True):
                     products.append(product.updated({cell: states}, control))
         return self.with_products(products)
 
-    def step_cells(self, cells: Iterable[Cell], event: AnyEvent) -> "Component":
+    def step_cells(self, cells: Iterable[Cell], event: AnyEvent) -> Component:
         """Apply an event to each given cell that is not coupled, ignoring the event's status."""
         products = []
         for product in self.products:
@@ -371,7 +371,7 @@ class Component(Struct, frozen=True):
             products.append(product.updated(changed))
         return self.with_products(products)
 
-    def map_cells(self, change: Callable[[CellStates], CellStates]) -> "Component":
+    def map_cells(self, change: Callable[[CellStates], CellStates]) -> Component:
         """Apply a function to the states of every cell."""
         once = cache(change)
         return self.with_products(
@@ -381,7 +381,7 @@ class Component(Struct, frozen=True):
             ]
         )
 
-    def without_backup(self, path: Folded) -> "Component":
+    def without_backup(self, path: Folded) -> Component:
         """Forget a backup. States that differ only in its contents become one."""
 
         def forgotten(state: ClusterState) -> ClusterState:
@@ -397,7 +397,7 @@ class Component(Struct, frozen=True):
         ]
         return self.with_products(products).map_cells(lambda states: states.changed(forgotten))
 
-    def with_precision(self, precision: Precision) -> "Component":
+    def with_precision(self, precision: Precision) -> Component:
         """Drop the states that a lower precision does not keep."""
 
         def reduced(states: CellStates) -> CellStates:

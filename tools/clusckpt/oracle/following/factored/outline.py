@@ -65,7 +65,7 @@ class Outline:
         self.restores_can_fail = rules.reading.missing_copy_is_fatal
         self.persistent: dict[Folded, bool | None] = dict.fromkeys(direct, False)
 
-    def copy(self) -> "Outline":
+    def copy(self) -> Outline:
         """Return an outline that can record lines without affecting this one."""
         other = copy(self)
         other.failed = set(self.failed)

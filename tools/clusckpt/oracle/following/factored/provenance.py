@@ -40,7 +40,7 @@ class ChangeLog(Struct, frozen=True, cache_hash=True):
     """
 
     recent: tuple[Change, ...] = ()
-    earlier: "ChangeLog | None" = None
+    earlier: ChangeLog | None = None
     links: int = 0
 
     @property

@@ -25,7 +25,7 @@ class Restarts(NamedTuple):
             return False
         return state.resources[name].state is expected and state.owner_of(name) == self.node
 
-    def has_expired_since(self, earlier: "Restarts") -> bool:
+    def has_expired_since(self, earlier: Restarts) -> bool:
         """Return whether some deadline has passed between an earlier line and this one."""
         late = (name for name, is_in_time in self.is_in_time.items() if not is_in_time)
         return any(map(earlier.is_in_time.get, late))

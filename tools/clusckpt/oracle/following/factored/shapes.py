@@ -62,7 +62,7 @@ class Shape:
     """
 
     cell: Cell
-    source: "ClusterState | Shape"
+    source: ClusterState | Shape
     naming: Naming | None = None
 
     @cached_property
@@ -142,7 +142,7 @@ def _numbered_node(
 
 def _numbering(
     cell: Cell, known: Sequence[RegistryKey]
-) -> tuple["_TreeMapper", dict[RegistryKey, int]]:
+) -> tuple[_TreeMapper, dict[RegistryKey, int]]:
     numbers = {tree: number for number, tree in enumerate(known)}
     return _TreeMapper(cell, lambda tree: as_tree(numbers.setdefault(tree, len(numbers)))), numbers
 

@@ -91,7 +91,7 @@ class FactoredStates:
     is_trial: bool = False
     is_class: bool = False
 
-    def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
+    def with_components(self, changed: Mapping[int, Component]) -> FactoredStates:
         """Return a copy with some components replaced."""
         return FactoredStates(
             {**self.components, **changed},
@@ -113,7 +113,7 @@ class FactoredStates:
 
     def mapped(
         self, numbers: Iterable[int], change: Callable[[Component], Component]
-    ) -> "FactoredStates":
+    ) -> FactoredStates:
         """Apply a function to some components, and name the one that overflows."""
         changed = {}
         for number in numbers:
@@ -136,7 +136,7 @@ class FactoredStates:
 
     def after(
         self, line: TraceLine, earlier: Observation | None = None
-    ) -> tuple["FactoredStates", Rejection | None]:
+    ) -> tuple[FactoredStates, Rejection | None]:
         """Return the states after a line; if there are none, the nearest ones and the rejection."""
         is_refuted = isinstance(line, Step) and line.is_refuted
         return LineApplier(self, line, self.route(line)).result(earlier, trusts_sample=is_refuted)

@@ -61,7 +61,7 @@ class Version(Struct, frozen=True, cache_hash=True):
         spend(3 * len(indexes))
         return [(index, trees[index]) for index in indexes]
 
-    def narrowed(self, indexes: tuple[int, ...]) -> "dict[Tree, Tree]":
+    def narrowed(self, indexes: tuple[int, ...]) -> dict[Tree, Tree]:
         """Return the substitution that limits this variable to some of its options."""
         earlier = self.earlier
         later = self.later
@@ -82,7 +82,7 @@ class Version(Struct, frozen=True, cache_hash=True):
             substitution[self] = first
         return substitution
 
-    def split(self, tree: RegistryKey) -> "list[dict[Tree, Tree]]":
+    def split(self, tree: RegistryKey) -> list[dict[Tree, Tree]]:
         """Split this variable into the cases "is `tree`" and "is not"; empty if it never is."""
         if tree not in self.versions.distinct:
             return []
@@ -92,7 +92,7 @@ class Version(Struct, frozen=True, cache_hash=True):
             (equal if hash(option) == hash(tree) and option == tree else other).append(index)
         return [self.narrowed(tuple(part)) for part in (other, equal) if equal and part]
 
-    def cases(self) -> "list[dict[Tree, Tree]]":
+    def cases(self) -> list[dict[Tree, Tree]]:
         """Return one substitution for each distinct tree that this variable can be."""
         by_tree = defaultdict(list)
         for index, tree in self.options():

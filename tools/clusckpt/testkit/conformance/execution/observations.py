@@ -204,7 +204,7 @@ def decisive_parts(run: CheckedRun, line: TraceLine, asked: ObserveParams) -> Ob
     """
     try:
         states = list(_possible_states(run, line))
-    except (TooManyCandidates, TooManyOrders):
+    except TooManyCandidates, TooManyOrders:
         return asked
     views = [observation_of(StateView(state), asked, reading) for state, reading in states]
     seen: list[JsonData] = msgspec.to_builtins(views)

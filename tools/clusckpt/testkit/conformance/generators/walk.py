@@ -228,7 +228,7 @@ class Walk:
         others = [pair for pair in self._pairs if pair != (self._resource, self._root)]
         return pick(others, self._choices.focus * 16 % 256) if others else None
 
-    def _focused(self, pair: _Pair, part: "_Part") -> Bursts:
+    def _focused(self, pair: _Pair, part: _Part) -> Bursts:
         """Apply a part of a step to another resource and root."""
         own = self._resource, self._root
         self._resource, self._root = pair

@@ -56,7 +56,7 @@ class Sandbox:
     prefix: str = _SOFTWARE
 
     @classmethod
-    def under(cls, text: str | None) -> "Sandbox":
+    def under(cls, text: str | None) -> Sandbox:
         """Return the sandbox for a user's key prefix, or the default one.
 
         Raises:

@@ -77,7 +77,7 @@ class _CheckpointedData:
     """The written keys that are not under any root."""
 
     @staticmethod
-    def of(program: Program, moved: Sequence[Transfer]) -> "_CheckpointedData":
+    def of(program: Program, moved: Sequence[Transfer]) -> _CheckpointedData:
         platform = program.start.cluster.platform
         roots = dict.fromkeys(
             (fold(resource), key_path(key, view, platform))

@@ -58,7 +58,7 @@ class Progress(msgspec.Struct):
         self.refusals[name] = dict(execution.refusals)
         self.times[name] = _timestamp(datetime.now(UTC))
 
-    def difference(self, new: "Progress", *, selects: bool) -> str:
+    def difference(self, new: Progress, *, selects: bool) -> str:
         """Return why a new run is not a continuation of this one, or an empty string.
 
         `selects` is true if the new run names cases, which no earlier release could do.

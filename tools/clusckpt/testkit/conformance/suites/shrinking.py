@@ -131,7 +131,7 @@ class Shrinker:
             ):
                 shrink_program(best.program, still_fails)
                 best = replace(best, is_shrunk=True)
-        except (_LimitReached, SystemLost):
+        except _LimitReached, SystemLost:
             pass
         except KeyboardInterrupt as interrupt:
             self.interrupt = interrupt
