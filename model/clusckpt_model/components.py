@@ -4,12 +4,9 @@ networkx provides this too, but importing it takes longer than checking a short 
 """
 
 from collections.abc import Iterable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-def connected_components(edges: Iterable[tuple[T, T]]) -> list[set[T]]:
+def connected_components[T](edges: Iterable[tuple[T, T]]) -> list[set[T]]:
     """Return the connected components. Pass an isolated vertex as an edge to itself.
 
     >>> connected_components([(1, 2), (3, 3), (4, 2)])

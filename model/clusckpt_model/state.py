@@ -11,7 +11,6 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cache
 from operator import attrgetter
-from typing import TypeAlias
 
 from msgspec import Struct
 from rpds import HashTrieMap
@@ -209,7 +208,7 @@ class Resource(CachedHash):
     __hash__ = CachedHash.__hash__
 
 
-Copies: TypeAlias = "HashTrieMap[tuple[Folded, CheckpointName], Copy]"
+type Copies = HashTrieMap[tuple[Folded, CheckpointName], Copy]
 """The stored copies on the quorum, by resource and checkpoint."""
 
 

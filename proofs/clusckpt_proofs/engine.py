@@ -4,7 +4,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import lru_cache, partial
 from itertools import product
-from typing import TypeVar
 
 from clusckpt_proofs.examples.container_checks import container_checks
 from clusckpt_proofs.examples.counterexamples import counterexample_obligations
@@ -42,7 +41,6 @@ GENERATORS: tuple[Generator, ...] = (
 )
 """The functions that generate the obligations of a specification under a reading."""
 
-Outcome = TypeVar("Outcome")
 
 ProgressCallback = Callable[[int, int], None]
 """Called with the number of newly discharged obligations and the total number."""
@@ -129,7 +127,7 @@ def check_rule_formulas(
         yield from (check.verdict() for check in _of_rule(checks, only))
 
 
-def map_batches(
+def map_batches[Outcome](
     work: Callable[[Sequence[Obligation]], list[Outcome]],
     readings: Sequence[Reading],
     only: RuleID | None,
@@ -169,7 +167,7 @@ class _BatchRequest:
     positions: tuple[int, ...]
 
 
-def _run_batch(
+def _run_batch[Outcome](
     work: Callable[[Sequence[Obligation]], list[Outcome]], request: _BatchRequest
 ) -> list[Outcome]:
     selected = _cached_obligations(request.readings, request.only)

@@ -5,7 +5,7 @@ covers the seven rules, for trees and key containers.
 """
 
 from collections.abc import Callable, Sequence
-from typing import TypeVar, get_args
+from typing import get_args
 
 from hypothesis import strategies as st
 from hypothesis.stateful import (
@@ -25,8 +25,6 @@ from tests.support import strategies
 from tests.support.monitors.monitor import Violation
 from tests.support.monitors.run import Run
 from tests.support.strategies import NODES, choices, picks
-
-Item = TypeVar("Item")
 
 ADDS = (
     ControlCode.ADD_REGISTRY_CHECKPOINT,
@@ -394,5 +392,5 @@ class ModelMachine(RuleBasedStateMachine):
         return [(name, entry) for name, entry in self._checkpoints() if entry.root]
 
 
-def pick(items: Sequence[Item], choice: int) -> Item:
+def pick[Item](items: Sequence[Item], choice: int) -> Item:
     return items[choice % len(items)]

@@ -5,15 +5,15 @@ Guards and effects are data, so that a search can find out why an action is not 
 
 from collections.abc import Callable, Container, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Final, NamedTuple, Self, TypeAlias
+from typing import Any, Final, NamedTuple, Self
 
 from rpds import HashTrieMap
 
 from clusckpt_spec.formats.events import AnyEvent, Observe
 
-Table: TypeAlias = Mapping[Any, Any]
+type Table = Mapping[Any, Any]
 
-State: TypeAlias = Mapping[Hashable, Table]
+type State = Mapping[Hashable, Table]
 """The values by table and name. A variable that is absent has the value None. It never changes."""
 
 EMPTY: Final[Table] = {}
@@ -151,10 +151,10 @@ class InTime(NamedTuple):
         return deadlines is None or min(deadlines.values()) >= self.time
 
 
-Condition: TypeAlias = Guard | NoneOf | InTime
+type Condition = Guard | NoneOf | InTime
 
 
-Option: TypeAlias = Test | bool | Sequence[object]
+type Option = Test | bool | Sequence[object]
 """A test, something that the log alone decides, or a flat list of both that must all hold."""
 
 

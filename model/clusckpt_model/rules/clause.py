@@ -8,7 +8,7 @@ the rule that an observation violates.
 
 from collections.abc import Callable, Iterator
 from enum import StrEnum
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -18,12 +18,10 @@ from clusckpt_model.registry import RegistryKey
 from clusckpt_model.state import CheckpointName, ClusterState
 from clusckpt_spec.register.record import RuleID
 
-Function = TypeVar("Function", bound=Callable[..., Any])
-
 _CLAUSES: dict[Callable[..., Any], tuple[RuleID, ...]] = {}
 
 
-def clause(*rules: RuleID) -> Callable[[Function], Function]:
+def clause[Function: Callable[..., Any]](*rules: RuleID) -> Callable[[Function], Function]:
     """Return a decorator that registers a function as implementing the given rules.
 
     The decorator raises `ValueError` for a function that is a clause already.

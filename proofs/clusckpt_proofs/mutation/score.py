@@ -4,15 +4,11 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TypeVar
 
 from clusckpt_proofs.mutation.classification import Fate
 from clusckpt_proofs.mutation.findings import Finding, run_task
 from clusckpt_proofs.mutation.tasks import Task, fingerprint
 from clusckpt_spec.system.workers import in_parallel
-
-Item = TypeVar("Item")
-Outcome = TypeVar("Outcome")
 
 
 @dataclass(frozen=True)
@@ -73,7 +69,7 @@ def run_mutation_tests(
     return Score(tuple(finding for findings in results for finding in findings))
 
 
-def _map_in_order(
+def _map_in_order[Item, Outcome](
     work: Callable[[Item], Outcome],
     items: Sequence[Item],
     jobs: int,

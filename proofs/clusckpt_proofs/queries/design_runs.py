@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import accumulate, groupby, product
 from operator import attrgetter
-from typing import Final, TypeVar
+from typing import Final
 
 from msgspec import structs
 from msgspec.structs import replace
@@ -36,8 +36,6 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import replicates
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.terms import Term
-
-_Data = TypeVar("_Data")
 
 _SORTS = {action.name: [sort for _, sort in action.parameters] for action in CHECKPOINTS.actions}
 
@@ -406,7 +404,7 @@ class DesignRun:
         )
 
 
-def _without(by_key: Mapping[str, _Data], keys: Collection[str]) -> dict[str, _Data]:
+def _without[Data](by_key: Mapping[str, Data], keys: Collection[str]) -> dict[str, Data]:
     return {key: data for key, data in by_key.items() if key not in keys}
 
 

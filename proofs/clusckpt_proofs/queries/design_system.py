@@ -16,7 +16,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
 from itertools import combinations, permutations, product
-from typing import Final, TypeVar
+from typing import Final
 
 import z3
 from z3 import And, ForAll, If, Implies, Not, Or
@@ -53,8 +53,6 @@ NEAREST_ROOT: Final = z3.Function("design_nearest_root", unbounded().key, z3.Int
 """The position of the deepest root at or above a key, or -1."""
 
 IS_ROOT: Final = z3.Function("design_is_root", unbounded().key, z3.BoolSort())
-
-_Value = TypeVar("_Value", bound=Hashable)
 
 
 @invariant(RuleID.MOVE_GROUP, r="resource")
@@ -137,7 +135,9 @@ class DesignTerms:
         selected = [_SELECTED(r) for r in parameters if r.sort() == s.sorts.resource]
         return ForAll(parameters, Implies(And(selected), body))
 
-    def classes(self, r: Term, of: Callable[[Member], _Value]) -> Iterator[tuple[Term, _Value]]:
+    def classes[Value: Hashable](
+        self, r: Term, of: Callable[[Member], Value]
+    ) -> Iterator[tuple[Term, Value]]:
         """Yield conditions on `r` that cover all members, each with its value of `of`."""
         return ((r == constant, of(member)) for member, constant in self.resources.items())
 
@@ -230,7 +230,9 @@ class ProofFacts(DesignTerms):
         *parent, name = folded_path(root)
         return bisect_left(self.roots, (*parent, f"{name}\0"), key=folded_path) - 1
 
-    def classes(self, r: Term, of: Callable[[Member], _Value]) -> Iterator[tuple[Term, _Value]]:
+    def classes[Value: Hashable](
+        self, r: Term, of: Callable[[Member], Value]
+    ) -> Iterator[tuple[Term, Value]]:
         """Group the members by `of`. For each group, yield "`r` is in it" and the value of `of`."""
         numbers = defaultdict(list)
         for number, member in enumerate(self.design.members):

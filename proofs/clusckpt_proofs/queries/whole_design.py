@@ -207,7 +207,8 @@ class WholeDesign:
         return [other for other, group in self._group.items() if group == self._group[name]]
 
     def _rigid_entry(self, symbol: str, arguments: tuple[Element, ...]) -> Element:  # noqa: PLR0911
-        match symbol, *arguments:
+        term: tuple[Element, ...] = (symbol, *arguments)
+        match term:
             case "under", above, below:
                 return lies_under(above, below)
             case "claims", name, root:
@@ -242,7 +243,8 @@ class WholeDesign:
         return False
 
     def _first_entry(self, symbol: str, arguments: tuple[Element, ...]) -> Element:
-        match symbol, *arguments:
+        term: tuple[Element, ...] = (symbol, *arguments)
+        match term:
             case "owner", name:
                 return self._first_owner[name]
             case "checkpoint" | "stored", name, root:

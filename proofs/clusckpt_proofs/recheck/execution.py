@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 import msgspec
 import z3
@@ -89,9 +89,6 @@ class Named(Protocol):
     def name(self) -> str: ...  # noqa: D102 - the name
 
 
-NamedType = TypeVar("NamedType", bound=Named)
-
-
 class Execution:
     """An executed run: its compiled system, its schedule and all its states."""
 
@@ -161,7 +158,7 @@ class Execution:
         return state
 
 
-def find_named(name: str, entries: Iterable[NamedType]) -> NamedType:
+def find_named[NamedType: Named](name: str, entries: Iterable[NamedType]) -> NamedType:
     """Return the action or claim with the given name.
 
     Raises:

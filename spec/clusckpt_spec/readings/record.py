@@ -8,7 +8,7 @@ RestoreLocally.
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, fields, replace
-from typing import Final, Literal, TypeVar
+from typing import Final, Literal
 
 from clusckpt_spec.ambiguities.choices import LATER_QUESTIONS
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -171,10 +171,8 @@ class Reading(ChoicePredicates):
 BUILT_IN: Final[dict[str, Reading]] = {}
 """The built-in readings by name. They are built from this module, so the package fills it."""
 
-Answer = TypeVar("Answer")
 
-
-def track_choices(
+def track_choices[Answer](
     function: Callable[[Reading], Answer], reading: Reading
 ) -> tuple[Answer, Mapping[AmbiguityID, str]]:
     """Call a function with a reading, and return its result and the choices that it read.

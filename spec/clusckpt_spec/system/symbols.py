@@ -13,7 +13,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, fields, replace
 from enum import StrEnum
 from functools import cache
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 import z3
 
@@ -134,9 +134,6 @@ class Symbols:
         return replace(self, **changed)
 
 
-StateType = TypeVar("StateType", bound=Symbols)
-
-
 @memoized
 def declarations(state_type: type[Symbols]) -> tuple[Declaration, ...]:
     """Return the symbols of a state type, in declaration order."""
@@ -160,7 +157,7 @@ def mutable_symbols(state_type: type[Symbols]) -> tuple[Declaration, ...]:
     return tuple(entry for entry in declarations(state_type) if entry.role is not Role.RIGID)
 
 
-def declare(
+def declare[StateType: Symbols](
     state_type: type[StateType], sorts: Sorts, reading: Reading, suffix: str = ""
 ) -> StateType:
     """Return a state of fresh Z3 symbols. Mutable symbols get `suffix`, such as `_next`."""

@@ -7,7 +7,7 @@ several calls into Z3. Without memoization, those calls take longer than solving
 from collections.abc import Callable
 from functools import wraps
 from itertools import product
-from typing import Any, Final, TypeVar, TypeVarTuple
+from typing import Any, Final, TypeVarTuple
 
 import z3
 
@@ -18,13 +18,14 @@ Sort = Any
 """A z3 sort."""
 
 Arguments = TypeVarTuple("Arguments")
-Answer = TypeVar("Answer")
 
 MAX_MEMOIZED: Final = 50_000
 """The maximum number of cached results per function. A full cache is cleared."""
 
 
-def memoized(function: Callable[[*Arguments], Answer]) -> Callable[[*Arguments], Answer]:
+def memoized[*Arguments, Answer](
+    function: Callable[[*Arguments], Answer],
+) -> Callable[[*Arguments], Answer]:
     """Like `functools.cache`, for arguments that are terms, where `==` builds an equation.
 
     >>> children = memoized(z3.ExprRef.children)

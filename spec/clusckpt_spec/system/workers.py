@@ -10,10 +10,6 @@ from concurrent.futures.process import BrokenProcessPool
 from contextlib import contextmanager, suppress
 from multiprocessing import resource_tracker
 from threading import Thread
-from typing import TypeVar
-
-Task = TypeVar("Task")
-Outcome = TypeVar("Outcome")
 
 
 class WorkerCrashed(RuntimeError):
@@ -27,7 +23,7 @@ class WorkerCrashed(RuntimeError):
         )
 
 
-def in_parallel(
+def in_parallel[Task, Outcome](
     work: Callable[[Task], Outcome], tasks: Sequence[Task], jobs: int
 ) -> Generator[tuple[int, Outcome]]:
     """Apply `work` to each task, and yield `(index, result)` pairs as they complete.

@@ -7,7 +7,7 @@ a key would differ from its own spelling in another file.
 import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import Final, TypeVar
+from typing import Final
 
 from clusckpt.files.syntax.source_text import (
     ENCODING_ADVICE,
@@ -37,7 +37,6 @@ _COMMENT_OR_LOST_QUOTE: Final = re.compile(
     r"<#(?s:.*?)(?:#>|\Z)|(?<!\S)#.*|\w\ufffd++(?=\w)|(?P<quote>\ufffd)"
 )
 """A lost character is no quote if it is in a comment, or within a word."""
-_Item = TypeVar("_Item")
 
 
 def with_encoding_as_cause(part: Unread, lines: Sequence[str] = ()) -> Unread:
@@ -109,12 +108,12 @@ def _report(name: str, text: str) -> Unread:
     return Unread(line, cut(name), _REASON, next_step=ENCODING_ADVICE)
 
 
-def _whole(item: _Item) -> _Item | None:
+def _whole[Item](item: Item) -> Item | None:
     """Return a name, or a structure of names, unless it has lost a character."""
     return None if REPLACEMENT_CHARACTER in repr(item) else item
 
 
-def _whole_items(items: Iterable[_Item]) -> tuple[_Item, ...]:
+def _whole_items[Item](items: Iterable[Item]) -> tuple[Item, ...]:
     return tuple(item for item in items if _whole(item) is not None)
 
 

@@ -16,7 +16,7 @@ from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS, Reading
-from clusckpt_spec.readings.record import Answer, track_choices
+from clusckpt_spec.readings.record import track_choices
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +71,7 @@ def evidence(
             yield Evidence(ambiguity, frozenset(supported), frozenset(refuted))
 
 
-def record_ambiguities(
+def record_ambiguities[Answer](
     function: Callable[[Rulebook], Answer], reading: Reading
 ) -> tuple[Answer, Sequence[AmbiguityID]]:
     """Call a function with a reading's rulebook; return the result and the ambiguities consulted.

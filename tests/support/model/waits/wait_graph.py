@@ -19,7 +19,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from itertools import pairwise
-from typing import TypeAlias
 
 import networkx as nx
 
@@ -170,7 +169,7 @@ class DllEntryPoint:
 Waiter = Caller | ClusterService | ResourceMonitor | DllEntryPoint
 
 
-WaitForGraph: TypeAlias = "nx.DiGraph[Waiter]"
+type WaitForGraph = nx.DiGraph[Waiter]
 Wait = tuple[Waiter, Waiter, str]
 """Who waits, for whom, and why."""
 

@@ -2,15 +2,12 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Generic, TypeVar
 
 from clusckpt_model.key_filters import effective_excludes, fold_paths, ignores_subkeys
 from clusckpt_model.names import Folded, FoldedPath, Path, fold, fold_path, lies_under, parse_path
 from clusckpt_model.registry import canonical
 from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.readings import MSCS, Product
-
-_T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,31 +23,31 @@ class ResourceKey:
         return fold(self.resource.group)
 
 
-class KeyIndex(Generic[_T]):
+class KeyIndex[T]:
     """Items by registry key. A lookup costs the depth of the key plus the size of the result."""
 
     def __init__(self) -> None:
         """Create an empty index."""
-        self._at: dict[FoldedPath, list[_T]] = {}
-        self._below: dict[FoldedPath, list[_T]] = {}
+        self._at: dict[FoldedPath, list[T]] = {}
+        self._below: dict[FoldedPath, list[T]] = {}
 
-    def add(self, path: Path, item: _T) -> None:
+    def add(self, path: Path, item: T) -> None:
         """Store an item under a key."""
         folded = fold_path(path)
         self._at.setdefault(folded, []).append(item)
         for length in range(len(folded)):
             self._below.setdefault(folded[:length], []).append(item)
 
-    def covering(self, path: Path) -> list[_T]:
+    def covering(self, path: Path) -> list[T]:
         """Return the items at or above a key, topmost first."""
         folded = fold_path(path)
         return [item for end in range(len(folded) + 1) for item in self._at.get(folded[:end], ())]
 
-    def below(self, path: Path) -> list[_T]:
+    def below(self, path: Path) -> list[T]:
         """Return the items strictly below a key."""
         return self._below.get(fold_path(path), [])
 
-    def overlapping(self, path: Path) -> list[_T]:
+    def overlapping(self, path: Path) -> list[T]:
         """Return the items at, above or below a key."""
         return self.covering(path) + self.below(path)
 

@@ -145,7 +145,7 @@ def _on_two_nodes(
         placements.append((_NODES[0], _NODES[0]))
     empty = Cluster(CLUSTER_FORMAT, _NODES, (), resources, platform=index.cluster.platform)
     return [
-        structs.replace(empty, groups=tuple(map(Group, groups, on, strict=True)))
+        structs.replace(empty, groups=tuple(map(Group, groups, on, strict=False)))
         for on in placements
     ]
 

@@ -8,7 +8,7 @@ affects the result.
 
 import re
 from collections.abc import Mapping
-from typing import Final, TypeVar
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -24,8 +24,6 @@ HIVE: Final = re.compile(
     re.IGNORECASE | re.VERBOSE,
 )
 """Matches the hive at the start of a key, or the hive alone."""
-
-Value = TypeVar("Value")
 
 
 def without_hive(key: str) -> str:
@@ -91,7 +89,7 @@ def observation_without_hives(observed: Observation) -> Observation:
     return replace(observed, registry=registry, stored=stored, logged=logged)
 
 
-def _keys_without_hives(tree: Mapping[str, Value]) -> dict[str, Value]:
+def _keys_without_hives[Value](tree: Mapping[str, Value]) -> dict[str, Value]:
     """Remove the prefix from each key. If that makes a duplicate, keep it for validation."""
     return {
         key if (named := without_hive(key)) in tree else named: value for key, value in tree.items()

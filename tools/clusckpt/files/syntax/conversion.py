@@ -8,7 +8,7 @@ import re
 from collections.abc import Mapping
 from copy import copy
 from functools import cache
-from typing import Final, TypeVar, cast
+from typing import Final, cast
 
 import msgspec
 
@@ -125,8 +125,6 @@ def _child_type(info: msgspec.inspect.Type, step: str | int) -> msgspec.inspect.
             return None
 
 
-Structure = TypeVar("Structure")
-
 SEE_FORMAT_DOCS = "see docs/reference/formats.md for the format"
 _MAKE_A_LIST = "put the value in square brackets to make it a list"
 
@@ -136,7 +134,7 @@ _MISSING = re.compile(r"Object missing required field `(.*?)`")
 _UNKNOWN = "Object contains unknown field `"
 
 
-def to_struct(content: object, kind: type[Structure], source: Source) -> Structure:
+def to_struct[Structure](content: object, kind: type[Structure], source: Source) -> Structure:
     """Convert parsed data to a structure, without type coercion.
 
     Raises:

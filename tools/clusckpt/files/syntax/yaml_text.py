@@ -30,7 +30,7 @@ _QUOTES = "fix the syntax at that position; quote text that contains special cha
 _SPACES = "replace the tabs at the start of the line with spaces"
 _TAB = re.compile(r"[ -]*\t")
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-_IMPLICIT: dict[str, list[tuple[str, re.Pattern[str]]]] = yaml.SafeLoader.yaml_implicit_resolvers
+_IMPLICIT = yaml.SafeLoader.yaml_implicit_resolvers
 _CONSTRUCTOR = yaml.constructor.SafeConstructor()
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from clusckpt.importers.checkpoint_list import NEXT_COLUMN
 from clusckpt.importers.core_groups import CORE_GROUP_TYPES
@@ -52,10 +52,7 @@ _SHOWS: Final[dict[str, Shown]] = {
 }
 """The optional properties that say where a resource can run."""
 
-_Value = TypeVar("_Value")
 _AVAILABILITY_GROUP = "SQL Server Availability Group"
-
-_Entry = TypeVar("_Entry", GroupFacts, ResourceFacts)
 
 
 @dataclass(slots=True)
@@ -168,9 +165,9 @@ class Inventory:
         )
         self.groups.append(group)
 
-    def _optional(
-        self, read: Callable[[CmdletObject, str], _Value], obj: CmdletObject, name: str
-    ) -> _Value | None:
+    def _optional[Value](
+        self, read: Callable[[CmdletObject, str], Value], obj: CmdletObject, name: str
+    ) -> Value | None:
         """Read an optional property. If it is unreadable, report that and return None."""
         try:
             return read(obj, name)
@@ -225,7 +222,7 @@ def _is_core_group(obj: CmdletObject) -> bool:
     return is_marked or str(obj.properties.get("grouptype")).lower() in CORE_GROUP_TYPES
 
 
-def _latest(entries: list[_Entry], *fields: str) -> list[_Entry]:
+def _latest[Entry: (GroupFacts, ResourceFacts)](entries: list[Entry], *fields: str) -> list[Entry]:
     """Clear the given fields in each entry if a later entry for the same name sets them."""
     known: set[tuple[Folded, str]] = set()
     latest = []

@@ -8,7 +8,7 @@ and after every event.
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Final, Generic
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -24,7 +24,7 @@ from clusckpt.oracle.common.candidates import (
 from clusckpt.oracle.common.partial_order import ONLINE
 from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.common.reasons import Reason, out_of_work, too_many_states
-from clusckpt.oracle.following.explicit.state_set import ExplicitStates, States
+from clusckpt.oracle.following.explicit.state_set import ExplicitStates, StateSet
 from clusckpt.oracle.following.rejection import FollowerResult, Rejection, broken_guard
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.initial import initial_state
@@ -41,7 +41,7 @@ MAX_VIOLATIONS: Final = 100
 
 
 @dataclass
-class Progress(Generic[States]):
+class Progress[States: StateSet]:
     """Everything about a follower that changes as it reads lines.
 
     `explained` counts the lines before the first violation. `why_undecided` is set once the
@@ -56,7 +56,7 @@ class Progress(Generic[States]):
     calls: Mapping[int, Folded] = field(default_factory=dict)
 
 
-class BaseFollower(ABC, Generic[States]):
+class BaseFollower[States: StateSet](ABC):
     """Checks a trace line by line under one reading, with any representation of the state set.
 
     By default, the first violation ends the check. With `keep_going`, the follower accepts the

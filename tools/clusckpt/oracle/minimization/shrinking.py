@@ -4,7 +4,6 @@ A node, group or resource is never removed if an event names it or the rest of t
 """
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import TypeVar
 
 import msgspec
 
@@ -12,10 +11,8 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.events import AnyEvent
 
-T = TypeVar("T")
 
-
-def minimal_subsequence(
+def minimal_subsequence[T](
     items: Sequence[T], predicate: Callable[[tuple[T, ...]], bool]
 ) -> tuple[T, ...]:
     """Return a subsequence that satisfies a predicate and from which no one item can be removed.
@@ -39,7 +36,7 @@ def minimal_subsequence(
     return remaining
 
 
-def _remove_chunks(
+def _remove_chunks[T](
     items: tuple[T, ...], size: int, predicate: Callable[[tuple[T, ...]], bool]
 ) -> tuple[T, ...]:
     start = 0

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator
 from importlib.metadata import version
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -24,8 +23,6 @@ from clusckpt_spec.formats.adapter import (
 )
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation
-
-T = TypeVar("T")
 
 _NONE = "none"
 _OBSERVES: tuple[Observable, ...] = (
@@ -139,7 +136,7 @@ class ConsoleSystem:
                 if not self._dialogue.rewind(first):
                     raise
 
-    def run_with_undo(self, work: Callable[[], T]) -> T:
+    def run_with_undo[T](self, work: Callable[[], T]) -> T:
         """Run `work`, and restart it whenever the person undoes an answer.
 
         Earlier answers are replayed without asking again.
@@ -151,7 +148,7 @@ class ConsoleSystem:
                 self._dialogue.rewind(0)
                 self._start = None
 
-    def _up(self, asked: dict[str, T]) -> dict[str, T]:
+    def _up[T](self, asked: dict[str, T]) -> dict[str, T]:
         return {node: request for node, request in asked.items() if fold(node) not in self._down}
 
     def close(self) -> None:

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import TypeVar
 
 from clusckpt.oracle.following import copy_of
 from clusckpt_model.backups import backup_id, manifest
@@ -31,9 +30,6 @@ def written_key(key: RegistryKey | None, names: Iterable[str]) -> ObservedKey:
         return None
     found = ((name, key.values.get(fold(name))) for name in names)
     return {name: None if value is None else written_value(value) for name, value in found}
-
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,7 +96,7 @@ def observation_of(view: StateView, wanted: ObserveParams, reading: Reading) -> 
     )
 
 
-def _on_active_nodes(state: ClusterState, asked: Mapping[str, T]) -> list[tuple[str, T]]:
+def _on_active_nodes[T](state: ClusterState, asked: Mapping[str, T]) -> list[tuple[str, T]]:
     return [
         (name, request)
         for name, request in asked.items()

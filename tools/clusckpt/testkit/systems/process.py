@@ -4,7 +4,7 @@ import time
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from importlib.metadata import version
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -50,8 +50,6 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import LEAST_STATUS, MOST_STATUS, Observation
 from clusckpt_spec.formats.values import WrittenValue
-
-T = TypeVar("T")
 
 
 def answer_error(answer: Answer) -> str | None:
@@ -391,7 +389,7 @@ class ProcessSystem:
         if running is not None:
             running.process.end()
 
-    def _ask(self, method: str, parameters: Parameters, kind: type[T]) -> T:
+    def _ask[T](self, method: str, parameters: Parameters, kind: type[T]) -> T:
         """Send a request and decode its result; any fault but a refusal ends the process."""
         if self._running is None:
             detail = "the adapter is not running"

@@ -2,7 +2,7 @@
 
 import re
 from contextlib import suppress
-from typing import Final, Literal, TypeVar
+from typing import Final, Literal
 
 import msgspec
 
@@ -13,8 +13,6 @@ from clusckpt.messages import closest, cut, format_value, quoted
 from clusckpt.testkit.systems.rpc import Response, RpcError
 from clusckpt_spec.formats.values import MIN_SIGNED_DWORD
 
-T = TypeVar("T")
-
 _JSON_ERRORS: Final = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
 _MEMBERS: Final = Response.__struct_fields__
 _members_of = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
@@ -24,7 +22,7 @@ class InvalidResult(ValueError):
     """The result in a response does not match the schema for its method."""
 
 
-def decode_result(response: Response, kind: type[T]) -> T:
+def decode_result[T](response: Response, kind: type[T]) -> T:
     """Decode the result of a response. Null for an optional field means that it is left out.
 
     Raises:
@@ -85,7 +83,7 @@ class _Result(msgspec.Struct):
         return error_at("adapter", None, location, Fault(fault.came, allowed, fault.advice))
 
 
-def _converted(content: object, kind: type[T]) -> T:
+def _converted[T](content: object, kind: type[T]) -> T:
     try:
         return to_struct(content, kind, _Result(content))
     except UnusableInput as error:

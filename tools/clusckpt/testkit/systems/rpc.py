@@ -7,7 +7,7 @@ import json
 import re
 from collections.abc import Callable
 from enum import IntEnum
-from typing import IO, Any, Final, Literal, TypeVar
+from typing import IO, Any, Final, Literal
 
 import msgspec
 
@@ -169,8 +169,6 @@ def split_trailing_response(
     return None
 
 
-T = TypeVar("T")
-
 Method = Callable[[msgspec.Raw], Any]
 
 
@@ -278,7 +276,7 @@ def _call_handler(system: SystemUnderTest, call: str) -> Method:
     return method
 
 
-def _parameters(given: msgspec.Raw, kind: type[T]) -> T:
+def _parameters[T](given: msgspec.Raw, kind: type[T]) -> T:
     try:
         return msgspec.json.decode(given, type=kind)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:

@@ -8,7 +8,6 @@ cached, because programs with a common prefix reach the same states.
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import TypeAlias
 
 import msgspec
 
@@ -28,7 +27,7 @@ from clusckpt_spec.register import RuleID
 MAX_STATES = 600
 """A program that reaches more possible states than this produces no test vector."""
 
-Note: TypeAlias = RuleID | str
+type Note = RuleID | str
 """A rule that determined an outcome, or the name of an action that was taken."""
 
 Notes = frozenset[Note]

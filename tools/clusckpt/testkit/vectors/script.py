@@ -2,7 +2,6 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import AnyEvent
@@ -24,7 +23,7 @@ class PlannedEvent:
     draw: int = 0
 
 
-Program: TypeAlias = tuple[PlannedEvent, ...]
+type Program = tuple[PlannedEvent, ...]
 
 
 @dataclass(frozen=True, slots=True)

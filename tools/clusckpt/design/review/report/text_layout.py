@@ -3,7 +3,6 @@
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import TypeVar
 
 from rich.cells import cell_len
 from rich.console import Console, ConsoleOptions, RenderableType
@@ -28,8 +27,6 @@ MAX_SMALL_REVIEW = 20
 
 MAX_DETAILED = 3
 """The number of findings printed in detail in a larger review. The others get one line each."""
-
-_T = TypeVar("_T")
 
 
 def is_small(findings: Sequence[Finding]) -> bool:
@@ -64,7 +61,7 @@ def review_command(review: ReviewDocument, options: str) -> str:
     return f"clusckpt review {options} {shell_command(review.files)}"
 
 
-def visible_items(items: Sequence[_T], limit: int = MAX_LINES) -> Sequence[_T]:
+def visible_items[T](items: Sequence[T], limit: int = MAX_LINES) -> Sequence[T]:
     """Return a short list in full, or the beginning of a long one.
 
     >>> len(visible_items(range(20))), len(visible_items(range(21)))

@@ -1,7 +1,7 @@
 """The interface of a follower's set of possible states, and its explicit implementation."""
 
 from dataclasses import dataclass, replace
-from typing import Protocol, Self, TypeVar
+from typing import Protocol, Self
 
 from clusckpt.oracle.common.candidates import Candidate
 from clusckpt.oracle.following.explicit.line import apply_line
@@ -24,9 +24,6 @@ class StateSet(Protocol):
 
     def samples(self, line: TraceLine, /) -> list[Candidate]:
         """Return some of the states, complete in everything that a line mentions."""
-
-
-States = TypeVar("States", bound=StateSet)
 
 
 @dataclass(frozen=True, slots=True)

@@ -25,7 +25,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field
 from functools import lru_cache
 from itertools import islice
-from typing import Final, TypeVar
+from typing import Final
 
 from clusckpt.oracle.common.budget import spend
 from clusckpt.oracle.common.candidates import TooManyCandidates
@@ -471,10 +471,7 @@ def opaque_state(row: Row) -> tuple[ClusterState, dict[Tree, Tree]]:
     return shape.filled(filled), dict(zip(filled, trees, strict=True))
 
 
-_T = TypeVar("_T")
-
-
-def both_ends(items: list[_T], count: int) -> list[_T]:
+def both_ends[T](items: list[T], count: int) -> list[T]:
     """Return the first and last items: the states with the least and the most progress."""
     return items if len(items) <= count else items[: count // 2] + items[-count // 2 :]
 

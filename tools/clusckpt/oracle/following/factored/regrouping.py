@@ -16,7 +16,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import reduce
 from math import prod
-from typing import TypeVar
 
 from rpds import HashTrieMap
 
@@ -50,8 +49,6 @@ from clusckpt.oracle.following.factored.provenance import NO_HISTORY, ChangeLog
 from clusckpt.oracle.following.factored.transitions import Precision, Transitions
 from clusckpt_model.names import Folded
 from clusckpt_model.state import CheckpointName, ClusterState
-
-_T = TypeVar("_T")
 
 
 def initial_components(
@@ -103,7 +100,7 @@ def _split(state: ClusterState, layout: Layout) -> Iterator[tuple[Cell, ClusterS
     yield UNCOVERED, cell_data(without_cell(state, union_of(names)), UNCOVERED)
 
 
-def combinations(sets: Sequence[Sequence[_T]], precision: Precision) -> Iterable[tuple[_T, ...]]:
+def combinations[T](sets: Sequence[Sequence[T]], precision: Precision) -> Iterable[tuple[T, ...]]:
     """Return the Cartesian product; when sampling, only its first and last element.
 
     Raises:

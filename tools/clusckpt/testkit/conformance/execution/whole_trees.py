@@ -6,7 +6,7 @@ a null for each of those names that it lacks, and the rest of the kit needs no s
 
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
-from typing import Final, NamedTuple, NoReturn, TypeVar
+from typing import Final, NamedTuple, NoReturn
 
 from msgspec.structs import replace
 
@@ -21,8 +21,6 @@ from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
 VALUES_NOT_CHECKED: Final = "extra values were not checked: declare whole_trees in initialize"
 
 _NULL_ADVICE: Final = "send {} for a key without values, because null means that it does not exist"
-
-T = TypeVar("T")
 
 
 def null_key_notes(keys: Sequence[str]) -> list[str]:
@@ -161,7 +159,7 @@ def _completed_key(values: ObservedKey, names: Iterable[str]) -> ObservedKey:
     return named
 
 
-def _by_folded_name(named: Mapping[str, T]) -> dict[Folded, T]:
+def _by_folded_name[T](named: Mapping[str, T]) -> dict[Folded, T]:
     folded = {}
     for name, item in named.items():
         if fold(name) in folded:

@@ -21,7 +21,7 @@ from collections.abc import Callable, Collection, Generator, Iterable, Mapping, 
 from functools import partial
 from itertools import chain, permutations
 from random import Random
-from typing import Final, TypeVar
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -50,7 +50,6 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenValue
 from clusckpt_spec.register import RuleID
 
-_T = TypeVar("_T")
 _Pair = tuple[str, str]
 _Burst = Sequence[AnyEvent]
 _Edit = tuple[list[_Burst], list[_Burst]]
@@ -98,7 +97,7 @@ class Walk:
         self._one_value = next(is_off)
         self._keeps_roots_equal = all([next(is_off), next(is_off)])
 
-        def enabled(weights: Mapping[_T, int]) -> list[_T]:
+        def enabled[T](weights: Mapping[T, int]) -> list[T]:
             kept = [item for item in weights if not next(is_off) or item in _ALWAYS_ON]
             return [item for item in kept for _ in range(weights[item])]
 

@@ -7,7 +7,7 @@ give that tree to another node before it makes the change itself.
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from random import Random
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -33,8 +33,6 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.formats.values import WrittenValue
-
-_T = TypeVar("_T")
 
 Bursts = Iterator[Sequence[AnyEvent]]
 """Calls to make. Nothing needs to be observed between the calls of one burst."""
@@ -65,7 +63,7 @@ class Choices(NamedTuple):
         return self.seed_high << 8 | self.seed_low
 
 
-def pick(options: Sequence[_T], byte: int) -> _T:
+def pick[T](options: Sequence[T], byte: int) -> T:
     """Select an option. A smaller byte selects an earlier one, which lets a shrinker search."""
     return options[byte * len(options) >> 8]
 
