@@ -8,7 +8,6 @@ outcome is reported.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -229,7 +228,7 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
 """The incidents, in the order of their numbers."""
 
 
-INCIDENTS: Final[Mapping[str, Incident]] = MappingProxyType(
+INCIDENTS: Final[Mapping[str, Incident]] = frozendict(
     {record.id: record for record in INCIDENT_RECORDS}
 )
 """Every incident by its ID."""

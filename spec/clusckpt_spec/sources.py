@@ -14,7 +14,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from enum import StrEnum
 from functools import cache
 from pathlib import Path
-from types import MappingProxyType
 from typing import Any, Final
 
 import msgspec
@@ -73,7 +72,7 @@ class UnknownSource(LookupError):
 def sources() -> Mapping[str, Source]:
     """Return every source by its ID, in the order of the table."""
     table = msgspec.toml.decode(_TABLE.read_bytes(), type=dict[str, dict[str, Any]])
-    return MappingProxyType(
+    return frozendict(
         {key: msgspec.convert({"id": key, **entry}, Source) for key, entry in table.items()}
     )
 

@@ -6,7 +6,6 @@ the names in `__all__`.
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.ambiguities.calls import CALL_AMBIGUITIES, CRYPTO_AMBIGUITIES
@@ -32,7 +31,7 @@ __all__ = [
 
 _NUMBERS: Final = {identifier: number for number, identifier in enumerate(AmbiguityID)}
 
-AMBIGUITIES: Final[Mapping[AmbiguityID, Ambiguity]] = MappingProxyType(
+AMBIGUITIES: Final[Mapping[AmbiguityID, Ambiguity]] = frozendict(
     {
         record.id: record
         for record in sorted(

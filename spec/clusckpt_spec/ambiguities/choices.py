@@ -5,7 +5,6 @@ from them and overrides, with a reason, the choices that its source decides.
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -13,7 +12,7 @@ from clusckpt_spec.ambiguities.record import AmbiguityID
 __all__ = ["DEFAULT_CHOICES", "LATER_QUESTIONS", "OUT_OF_ALPHABET"]
 
 
-DEFAULT_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
+DEFAULT_CHOICES: Final[Mapping[AmbiguityID, str]] = frozendict(
     {
         AmbiguityID.A1: "eventual",
         AmbiguityID.A2: "saved",
@@ -66,7 +65,7 @@ DEFAULT_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
 """One choice name per ambiguity, in order of their numbers."""
 
 
-LATER_QUESTIONS: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
+LATER_QUESTIONS: Final[Mapping[AmbiguityID, str]] = frozendict(
     {AmbiguityID.A45: "followed", AmbiguityID.A46: "either"}
 )
 """The ambiguities added after the first release, with the choice for readings that omit them.
@@ -75,7 +74,7 @@ An older reading file thus keeps its meaning, whatever its base reading now choo
 """
 
 
-OUT_OF_ALPHABET: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
+OUT_OF_ALPHABET: Final[Mapping[AmbiguityID, str]] = frozendict(
     {
         AmbiguityID.A34: (
             "No call reveals the storage format, and the list of backup files does not depend on "

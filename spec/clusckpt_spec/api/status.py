@@ -5,10 +5,9 @@ Sources: the control-code pages (MsCS), [MS-CMRP] 3.1.4.x, win32 system error co
 
 from collections.abc import Mapping
 from enum import IntEnum
-from types import MappingProxyType
 from typing import Final
 
-OUTSIDE_ERRORS: Final[Mapping[str, int]] = MappingProxyType(
+OUTSIDE_ERRORS: Final[Mapping[str, int]] = frozendict(
     {
         "ERROR_ACCESS_DENIED": 5,
         "ERROR_SHARING_PAUSED": 70,

@@ -8,7 +8,6 @@ because it can happen in every state.
 import re
 from dataclasses import dataclass
 from enum import StrEnum
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.prose.markdown import render_template
@@ -276,7 +275,7 @@ LATER: Final = Lane(
 LANES: Final = (RESOURCE, AT_ONCE, LATER)
 """The diagrams, from top to bottom."""
 
-_MEANINGS: Final = MappingProxyType(
+_MEANINGS: Final = frozendict(
     {
         Effect.CAPTURED: "the owner's tree replaces the stored copy",
         Effect.RESTORED: "the stored copy replaces the owner's tree",

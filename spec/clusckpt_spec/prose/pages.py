@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from inspect import cleandoc
 from itertools import product
-from types import MappingProxyType
 from typing import Any, Final
 
 from clusckpt_spec.ambiguities import AMBIGUITIES, OUT_OF_ALPHABET, AmbiguityID
@@ -65,7 +64,7 @@ OVERVIEW: Final = "README.md"
 SHOWN: Final = ("write", "restore", "complete_online", "begin_offline", "delete")
 """The actions that the introduction to the detailed model shows."""
 
-GRADES: Final[Mapping[Grade, str]] = MappingProxyType(
+GRADES: Final[Mapping[Grade, str]] = frozendict(
     {
         Grade.DOCUMENTED: "One published document states it.",
         Grade.DOCUMENTED_TWICE: "At least two published documents state it independently.",
@@ -76,7 +75,7 @@ GRADES: Final[Mapping[Grade, str]] = MappingProxyType(
 )
 """What each grade of evidence means."""
 
-ORIGINS: Final = MappingProxyType(
+ORIGINS: Final = frozendict(
     {
         Origin.PAGE: "Rules from Microsoft's Checkpointing page",
         Origin.KB174070: "Rules from KB174070",
@@ -86,7 +85,7 @@ ORIGINS: Final = MappingProxyType(
 )
 """The heading of each family of rules."""
 
-_SYSTEMS: Final = MappingProxyType(
+_SYSTEMS: Final = frozendict(
     {
         "checkpoints": "Checkpoints",
         "calls": "Control code calls",

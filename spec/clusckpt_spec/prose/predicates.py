@@ -6,7 +6,6 @@ calling the same predicates, so they cannot drift from the clauses.
 
 from collections.abc import Callable, Collection, Mapping
 from inspect import cleandoc
-from types import MappingProxyType
 from typing import Final
 
 import z3
@@ -27,7 +26,7 @@ from clusckpt_spec.system.terms import Term
 PRIME: Final = "\N{PRIME}"
 """The suffix of a post-state symbol."""
 
-HELPERS: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = MappingProxyType(
+HELPERS: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = frozendict(
     {
         State: (
             predicates.online,
@@ -67,7 +66,7 @@ HELPERS: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = Mappin
 )
 """The helper predicates of each state type, in the order in which they are documented."""
 
-PARAMETER_SORTS: Final = MappingProxyType(
+PARAMETER_SORTS: Final = frozendict(
     {
         "r": "resource",
         "resource": "resource",
@@ -155,12 +154,12 @@ def _define(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Defi
     )
 
 
-_DEFINITIONS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
+_DEFINITIONS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = frozendict(
     {state_type: _define_all(state_type, "") for state_type in HELPERS}
 )
 """The predicate definitions of each state type."""
 
-_PRIMED_DEFINITIONS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
+_PRIMED_DEFINITIONS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = frozendict(
     {
         state_type: tuple(
             after

@@ -6,7 +6,6 @@ other vendors' products. Start reading at `record`. The names in `__all__` are p
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.readings.named import (
@@ -50,10 +49,10 @@ _IN_ORDER: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED, VCS_REGREP, 
 
 BUILT_IN.update((reading.name, reading) for reading in _IN_ORDER)
 
-READINGS: Final[Mapping[str, Reading]] = MappingProxyType(BUILT_IN)
+READINGS: Final[Mapping[str, Reading]] = frozendict(BUILT_IN)
 """Every built-in reading, by name."""
 
-READING_SOURCES: Final[Mapping[str, tuple[str, ...]]] = MappingProxyType(
+READING_SOURCES: Final[Mapping[str, tuple[str, ...]]] = frozendict(
     {
         MSCS_PAGE.name: ("mscs-checkpointing",),
         KB174070.name: ("kb174070", "mscs-checkpointing"),

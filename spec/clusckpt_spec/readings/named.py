@@ -5,7 +5,6 @@ Readings therefore differ only where their sources do, and every override has a 
 """
 
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.ambiguities.choices import DEFAULT_CHOICES
@@ -48,8 +47,8 @@ def named(
     return Reading(
         name=name,
         summary=summary,
-        choices=MappingProxyType({**DEFAULT_CHOICES, **decided}),
-        reasons=MappingProxyType(reasons | dict(product_reasons or {})),
+        choices=frozendict({**DEFAULT_CHOICES, **decided}),
+        reasons=frozendict(reasons | dict(product_reasons or {})),
         product=product,
     )
 

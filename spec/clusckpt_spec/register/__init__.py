@@ -6,7 +6,6 @@ look up the text. Start reading at `record`. Other packages may use the names in
 
 import difflib
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
@@ -26,7 +25,7 @@ __all__ = [
     "rule",
 ]
 
-RULES: Final[Mapping[RuleID, Rule]] = MappingProxyType(
+RULES: Final[Mapping[RuleID, Rule]] = frozendict(
     {
         record.id: record
         for record in (*PAGE_RULES, *KB174070_RULES, *CONTROL_CODE_RULES, *CONTEXT_RULES)

@@ -10,7 +10,6 @@ exists.
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import StrEnum
-from types import MappingProxyType
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
 
@@ -198,5 +197,5 @@ REQUIRED = frozenset(LinkKind) - {LinkKind.INCIDENT, LinkKind.PROPERTY}
 Incidents do not cover every rule, and properties are run by marked tests.
 """
 
-PENDING: Mapping[tuple[RuleID, LinkKind], str] = MappingProxyType({})
+PENDING: Mapping[tuple[RuleID, LinkKind], str] = frozendict()
 """Required links that are known to be missing, each with the reason."""

@@ -8,7 +8,6 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
-from types import MappingProxyType
 
 import msgspec
 
@@ -233,8 +232,8 @@ def _apply_to_base(file: ReadingFile) -> Reading:
     return Reading(
         name=file.name,
         summary=file.summary,
-        choices=MappingProxyType({**base.choices, **LATER_QUESTIONS, **decided}),
-        reasons=MappingProxyType({**known, **file.reasons}),
+        choices=frozendict({**base.choices, **LATER_QUESTIONS, **decided}),
+        reasons=frozendict({**known, **file.reasons}),
         product=_apply_to_product(base.product, file.product),
     )
 

@@ -6,13 +6,12 @@ such as "reboot", the error message suggests which events to write.
 
 import re
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 
-_CMDLETS: Final[Mapping[str, type[AnyEvent]]] = MappingProxyType(
+_CMDLETS: Final[Mapping[str, type[AnyEvent]]] = frozendict(
     {
         "startclusterresource": events.OnlineClusterResource,
         "stopclusterresource": events.OfflineClusterResource,
@@ -33,7 +32,7 @@ _CHECKPOINT_ADVICE: Final = (
     'CLUSCTL_RESOURCE_{}_REGISTRY_CHECKPOINT and the key as "input"'
 )
 
-_ALTERNATIVES: Final[Mapping[str, str]] = MappingProxyType(
+_ALTERNATIVES: Final[Mapping[str, str]] = frozendict(
     {
         "startclustergroup": "use one OnlineClusterResource event for each resource in the group",
         "stopclustergroup": "use one OfflineClusterResource event for each resource in the group",

@@ -4,7 +4,6 @@ import re
 from collections.abc import Container, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from types import MappingProxyType
 
 from clusckpt.importers.pasted_text import ELLIPSES
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
@@ -43,7 +42,7 @@ class Table:
     columns: Columns
     output: CommandOutput
     skipped: set[int]
-    _above: tuple[int, Mapping[str, str]] = 0, MappingProxyType({})
+    _above: tuple[int, Mapping[str, str]] = 0, frozendict()
     """The number and the cells of the last line that belongs to a row."""
     _widest: int = 0
     """The least width of the last column."""

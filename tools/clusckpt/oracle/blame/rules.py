@@ -6,7 +6,6 @@ copies, a wrong copy becomes visible only after a restore; see `capture_or_resto
 """
 
 from collections.abc import Iterable, Mapping
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt.oracle.common.calls import is_online_trigger, resource_of
@@ -301,7 +300,7 @@ def _rule_of_copy(event: events.Event | None, where: Where) -> RuleID | None:
     return _UNCHANGED_COPY_RULES.get(type(event))
 
 
-_SUBSTITUTES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
+_SUBSTITUTES: Final[Mapping[RuleID, RuleID]] = frozendict(
     {
         RuleID.INSTANCES: RuleID.OFFLINE_OVERWRITTEN,
         RuleID.KB_RESTORE_AT_ONLINE: RuleID.RESTORE_BEFORE_ONLINE,
@@ -311,7 +310,7 @@ _SUBSTITUTES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
         RuleID.ROOT_DELETED: RuleID.CAPTURE_ONLINE,
     }
 )
-_SUBSTITUTES_WITHOUT_COPIES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
+_SUBSTITUTES_WITHOUT_COPIES: Final[Mapping[RuleID, RuleID]] = frozendict(
     {
         **_SUBSTITUTES,
         RuleID.CAPTURE_ONLINE: RuleID.RESTORE_BEFORE_ONLINE,

@@ -6,7 +6,6 @@ records its policy in the `conform` field of its traces, and only this module re
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from types import MappingProxyType
 from typing import Self
 
 import msgspec
@@ -137,7 +136,7 @@ def with_choice(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Readin
     >>> with_choice(MSCS_PAGE, AmbiguityID.A43, "since-2008").name
     'mscs-page with A43 since-2008'
     """
-    choices: Mapping[AmbiguityID, str] = MappingProxyType({**reading.choices, ambiguity: choice})
+    choices: Mapping[AmbiguityID, str] = frozendict({**reading.choices, ambiguity: choice})
     return replace(reading, name=f"{reading.name} with {ambiguity} {choice}", choices=choices)
 
 

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt.testkit.systems.system import SystemUnderTest
@@ -46,7 +45,7 @@ class GalleryCase:
 
 _SETTLED: Final = "a call returns only after its effects have completed"
 
-UNOBSERVABLE_BUGS: Final[Mapping[str, str]] = MappingProxyType(
+UNOBSERVABLE_BUGS: Final[Mapping[str, str]] = frozendict(
     {
         "accept a second online request": (
             f"{_SETTLED}, so no request finds a resource that is still coming online"
@@ -66,7 +65,7 @@ UNOBSERVABLE_BUGS: Final[Mapping[str, str]] = MappingProxyType(
 )
 """Planted bugs that an adapter cannot reveal. The agreement check or a monitor detects them."""
 
-UNOBSERVABLE_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
+UNOBSERVABLE_CHOICES: Final[Mapping[AmbiguityID, str]] = frozendict(
     {
         **OUT_OF_ALPHABET,
         AmbiguityID.A3: f"{_SETTLED}, so no change happens while a resource is pending",
@@ -78,7 +77,7 @@ UNOBSERVABLE_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
 )
 """Ambiguities for which a conformance run cannot refute any choice."""
 
-UNOBSERVABLE: Final[Mapping[str, str]] = MappingProxyType(
+UNOBSERVABLE: Final[Mapping[str, str]] = frozendict(
     {
         **UNOBSERVABLE_BUGS,
         **{

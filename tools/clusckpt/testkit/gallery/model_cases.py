@@ -11,7 +11,6 @@ name. Each entry was checked against the program that reveals the bug.
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt.testkit.gallery.case import UNOBSERVABLE_BUGS, GalleryCase
@@ -31,7 +30,7 @@ _R = RuleID
 _RESTORED = "the observed tree or container differs from what a restore would leave"
 _VIEW = "the add takes its initial copy from the wrong tree"
 
-ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
+ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = frozendict(
     {
         "lose checkpoints in a backup": {
             _R.RESTORE_BEFORE_ONLINE: "an online after the database restore finds no copy",

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from types import MappingProxyType
 from typing import Final
 
 from clusckpt.testkit import MAX_SHRINKS_OF_A_CLASS
@@ -82,7 +81,7 @@ def _faulted_result(case: GalleryCase, fault: str) -> Showing:
     )
 
 
-GALLERY_CASES: Final[Mapping[str, GalleryCase]] = MappingProxyType(
+GALLERY_CASES: Final[Mapping[str, GalleryCase]] = frozendict(
     {
         case.name: case
         for case in (
