@@ -25,8 +25,8 @@ _MAX_CLAIMS: Final = 32
 """A line that shows more is left to the minimizer, which first finds out what is wrong."""
 
 _TREES: Final = (Part.REGISTRY, Part.COPY)
-_EXISTS = object()
-_UNCHANGED = object()
+_EXISTS = sentinel("_EXISTS")
+_UNCHANGED = sentinel("_UNCHANGED")
 
 
 def relevant_steps(
