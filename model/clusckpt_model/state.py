@@ -4,8 +4,6 @@ All types are immutable and compared by value. A checkpoint has two parts: an en
 resource's checkpoint list (in the cluster database) and a stored copy (on the quorum).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

@@ -5,13 +5,9 @@ Start reading at `proving`, then `examples` and `engine`. Other packages may use
 engine.
 """
 
-from importlib import import_module
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from clusckpt_proofs.engine import PROVED_READINGS, obligations, prove
-    from clusckpt_proofs.proving.obligation import Kind, Obligation, Result, Verdict
-    from clusckpt_proofs.queries import check_invariant
+lazy from clusckpt_proofs.engine import PROVED_READINGS, obligations, prove
+lazy from clusckpt_proofs.proving.obligation import Kind, Obligation, Result, Verdict
+lazy from clusckpt_proofs.queries import check_invariant
 
 __all__ = [
     "PROVED_READINGS",
@@ -23,22 +19,3 @@ __all__ = [
     "obligations",
     "prove",
 ]
-
-_ORIGINS = {
-    "PROVED_READINGS": "engine",
-    "obligations": "engine",
-    "prove": "engine",
-    "check_invariant": "queries",
-    "Kind": "proving.obligation",
-    "Obligation": "proving.obligation",
-    "Result": "proving.obligation",
-    "Verdict": "proving.obligation",
-}
-
-
-def __getattr__(name: str) -> object:
-    """Import a public name on first use, or raise AttributeError."""
-    if name not in _ORIGINS:
-        message = f"module {__name__!r} has no attribute {name!r}"
-        raise AttributeError(message)
-    return getattr(import_module(f"{__name__}.{_ORIGINS[name]}"), name)

@@ -2,8 +2,8 @@
 
 The layers of a package are the modules and sub-packages right under it, lowest first. A module
 may import from its own layer and from those before it. The package's own `__init__` and
-`__main__` are above all its layers. Imports are read from the source, never run, so one in a
-function or under `TYPE_CHECKING` counts as much as one at the top.
+`__main__` are above all its layers. Imports are read from the source, never run, so a lazy one
+counts as much as any other.
 """
 
 import ast
@@ -117,7 +117,7 @@ FORBIDDEN = {
 }
 """Lower layers that a layer must not import either."""
 
-IN_FUNCTIONS_ONLY = {("clusckpt", "cli", "clusckpt_proofs")}
+LAZY_ONLY = {("clusckpt", "cli", "clusckpt_proofs")}
 """The exceptions: (package, layer, other package), an import that is allowed inside a function."""
 
 
@@ -158,7 +158,7 @@ class Import(Name):
     """An imported name, with its line and whether the import is inside a function."""
 
     line: int
-    in_function: bool
+    is_lazy: bool
 
 
 def modules_of(package: str) -> list[Module]:
@@ -184,7 +184,8 @@ def _imports(module: Module) -> Iterator[Import]:
     while pending:
         node, in_function = pending.pop()
         for target in _targets(node, module):
-            yield Import(target, getattr(node, "lineno", 0), in_function)
+            is_lazy = in_function or bool(getattr(node, "is_lazy", False))
+            yield Import(target, getattr(node, "lineno", 0), is_lazy)
         inside = in_function or isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
         pending.extend((child, inside) for child in ast.iter_child_nodes(node))
 
@@ -219,10 +220,10 @@ def wrong_packages(module: Module) -> list[str]:
         if package not in PACKAGES or package in allowed:
             continue
         place = f"{module.name}:{found.line}"
-        if (module.package, module.layer, package) not in IN_FUNCTIONS_ONLY:
+        if (module.package, module.layer, package) not in LAZY_ONLY:
             faults.append(f"{place}: may not import {found.name}")
-        elif not found.in_function:
-            faults.append(f"{place}: may import {found.name} only in a function")
+        elif not found.is_lazy:
+            faults.append(f"{place}: may import {found.name} only lazily")
     return faults
 
 
@@ -360,7 +361,7 @@ def test_packages_are_found(package: str) -> None:
         (
             "clusckpt.cli.prove",
             "from clusckpt_proofs import engines",
-            "clusckpt.cli.prove:1: may import clusckpt_proofs.engines only in a function",
+            "clusckpt.cli.prove:1: may import clusckpt_proofs.engines only lazily",
         ),
         (
             "clusckpt_model.state.cluster",

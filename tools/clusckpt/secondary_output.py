@@ -14,6 +14,8 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from types import TracebackType
 from typing import Final
+lazy import traceback
+lazy from importlib import metadata
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.messages import cut, escaped
@@ -103,9 +105,6 @@ def _cause(error: Exception) -> str:
 
 def describe_internal_error(error: Exception) -> str:
     """Return a one-line message for an unexpected exception; print the traceback if enabled."""
-    import traceback  # noqa: PLC0415 - slow to import, and rarely needed
-    from importlib import metadata  # noqa: PLC0415 - as above
-
     if os.environ.get(TRACEBACK_VARIABLE) and not hides_names():
         traceback.print_exception(error)
     detail = f" ({described(cut(str(error)), 'its text is hidden')})" if str(error) else ""

@@ -4,8 +4,6 @@ The model calls these clauses only through its rulebook. Replacing one clause th
 model with exactly one bug, which is how the gallery plants bugs.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields, replace
 from functools import cache, cached_property
 

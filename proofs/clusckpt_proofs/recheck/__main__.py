@@ -18,6 +18,11 @@ from clusckpt_proofs.recheck.older_versions import (
     summarize_differences,
 )
 from clusckpt_spec.system.workers import WorkerCrashed, in_parallel
+lazy from clusckpt_proofs.recheck import coverage
+lazy from clusckpt_proofs.recheck.checking import check_files
+lazy from clusckpt_proofs.recheck.directory import file_faults, load
+lazy from clusckpt_proofs.recheck.expectation import fingerprint, required_obligations
+lazy from clusckpt_proofs.recheck.solvers import versions
 
 DESCRIPTION = """Verify the certificates written by `clusckpt prove --certificates`, independently
 of the proof engine. Run Z3 and cvc5 on every SMT-LIB file, replay every run, and compare the
@@ -64,13 +69,6 @@ def recheck(directory: Path, jobs: int, milliseconds: int, console: Console) -> 
         Unusable: if the manifest is missing or invalid.
         WorkerCrashed: if a worker process exits unexpectedly.
     """
-    # Imported late, because these modules need cvc5.
-    from clusckpt_proofs.recheck import coverage
-    from clusckpt_proofs.recheck.checking import check_files
-    from clusckpt_proofs.recheck.directory import file_faults, load
-    from clusckpt_proofs.recheck.expectation import fingerprint, required_obligations
-    from clusckpt_proofs.recheck.solvers import versions
-
     manifest = load(directory)
     coverage.require_readings(manifest)
     solver_versions = ", ".join(f"{name} {version}" for name, version in versions().items())

@@ -4,8 +4,6 @@ A checkpoint has two parts: an entry in the resource's checkpoint list (`checkpo
 cluster database) and the data (`stored` and `copy`, kept on the quorum resource).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from z3 import And, BoolVal, Or

@@ -19,6 +19,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
+lazy from clusckpt.oracle.minimization import slice_of
 
 SLICEABLE: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
 """The verdicts for which a slice is computed: no built-in reading allows the trace."""
@@ -39,8 +40,6 @@ def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | Non
     report = checked.judgement.deciding_report
     if checked.judgement.kind not in SLICEABLE or report.violation is None:
         return checked
-    from clusckpt.oracle.minimization import slice_of  # noqa: PLC0415 - a pass needs none
-
     found = slice_of(
         _prepared(checked),
         report,

@@ -18,6 +18,8 @@ from clusckpt.oracle.common import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.preparation import with_capture_delay
 from clusckpt.secondary_output import failed_outputs, secondary_output
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+lazy from clusckpt.explain.answer import explain
+lazy from clusckpt.explain.output import format_answer
 
 MAX_SEARCHED_LINES: Final = 100
 """If a trace has no slice, only this many lines are searched, unless `--diagnose` asks for more."""
@@ -46,9 +48,6 @@ def _diagnosed(checked: CheckedTrace, *, with_recovery: bool, is_requested: bool
         ):
             incident = _lost_setting(checked, limit)
         if incident and with_recovery:
-            from clusckpt.explain.answer import explain  # noqa: PLC0415 - for a lost setting only
-            from clusckpt.explain.output import format_answer  # noqa: PLC0415 - as above
-
             with secondary_output(f"build recovery steps for {checked.path}", requested=False):
                 recovery = format_answer(explain(incident))
     return replace(

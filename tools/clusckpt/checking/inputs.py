@@ -10,6 +10,8 @@ from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.messages import shell_command
 from clusckpt_spec.formats.check import UnreadableTrace
 from clusckpt_spec.formats.trace import TRACE_FORMAT
+lazy from clusckpt.importers.detection import ALL_READERS
+lazy from clusckpt.importers.reader import FileContents
 
 MAX_SNIFFED_BYTES: Final = 1 << 20
 """How much of a file is read to recognize its format."""
@@ -40,9 +42,6 @@ def unreadable_error(entry: UnreadableTrace) -> UnusableInput:
 
 def is_review_input(path: Path) -> bool:
     """Return whether an importer recognizes the start of a file."""
-    from clusckpt.importers.detection import ALL_READERS  # noqa: PLC0415 - for errors only
-    from clusckpt.importers.reader import FileContents  # noqa: PLC0415 - as above
-
     try:
         if not path.is_file():  # A pipe cannot be read twice.
             return False

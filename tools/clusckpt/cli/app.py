@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from importlib import import_module
 from pathlib import Path
 from typing import Annotated, Any, Final
+lazy from importlib import metadata
 
 import typer
 from typer.core import TyperCommand, TyperGroup
@@ -228,8 +229,6 @@ app = typer.Typer(
 
 def _print_version(value: bool) -> None:  # noqa: FBT001 - as typer calls it
     if value:
-        from importlib import metadata  # noqa: PLC0415 - slow to import, and nothing else needs it
-
         typer.echo(f"clusckpt {metadata.version('clusckpt')}")
         raise typer.Exit
 

@@ -5,11 +5,12 @@ from contextlib import ExitStack
 from enum import StrEnum
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import msgspec
 import typer
 from rich.console import Console
+lazy from rich.status import Status
 
 from clusckpt.checking import CheckedTrace, CheckOptions, check_trace, document_of, read_trace
 from clusckpt.checking.options import ALL, checked_budget
@@ -30,9 +31,11 @@ from clusckpt.oracle.coverage import NUMBERED
 from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import rule
-
-if TYPE_CHECKING:
-    from rich.status import Status
+lazy from clusckpt.checking import html
+lazy from clusckpt.checking import pseudonyms as hidden
+lazy from clusckpt.checking import slices as slice_files
+lazy from clusckpt.checking.diagnosis import with_diagnoses
+lazy from clusckpt.checking.junit import junit
 
 
 class CheckFormat(StrEnum):
@@ -183,8 +186,6 @@ def check(  # noqa: PLR0913 - each parameter is an option
     3 undecided, unspecified, or a required rule was not tested.
     """
     if slices is not None:
-        from clusckpt.checking import slices as slice_files  # noqa: PLC0415 - slow to import
-
         slice_files.reject_overwriting_traces(traces, slices)
     chosen = None if reading is None or reading == ALL else resolve_reading(reading)
     options = CheckOptions(
@@ -207,8 +208,6 @@ def check(  # noqa: PLR0913 - each parameter is an option
         checked, errors = _check_all(groups, options)
         unreadable = errors
     else:
-        from clusckpt.checking import pseudonyms as hidden  # noqa: PLC0415 - slow to import
-
         checked, errors = hidden.check_with_pseudonyms(
             groups, options, pseudonyms, _check_with_progress
         )
@@ -267,8 +266,6 @@ def _document(
     diagnose: bool,
 ) -> CheckReport:
     if diagnose or form is CheckFormat.JSON:
-        from clusckpt.checking.diagnosis import with_diagnoses  # noqa: PLC0415 - slow to import
-
         checked = with_diagnoses(checked, is_requested=diagnose)
     return document_of(checked, unreadable)
 
@@ -286,11 +283,7 @@ def _write_report(
 
     def render() -> str:
         if form is CheckFormat.JUNIT:
-            from clusckpt.checking.junit import junit  # noqa: PLC0415 - slow to import
-
             return junit(report)
-        from clusckpt.checking import html  # noqa: PLC0415 - Jinja is slow to import
-
         return html.html_report(report, [html.draw_trace(result) for result in checked])
 
     if form in {CheckFormat.JUNIT, CheckFormat.HTML}:

@@ -9,6 +9,7 @@ import typer
 
 from clusckpt.cli.conform_options import ConformOptions
 from clusckpt_spec.signatures import signature
+lazy from clusckpt.cli.conform_runner import diff_reports, run_conformance
 
 
 def conform(*args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - the fields of ConformOptions
@@ -33,8 +34,6 @@ def conform(*args: Any, **kwargs: Any) -> None:  # noqa: ANN401 - the fields of 
 
     Compare two reports: clusckpt conform --diff old.json new.json
     """
-    from clusckpt.cli.conform_runner import diff_reports, run_conformance
-
     options = ConformOptions(*args, **kwargs)
     if options.diff is not None:
         raise typer.Exit(diff_reports(*options.diff, options.output))

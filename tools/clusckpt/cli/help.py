@@ -9,6 +9,8 @@ from typing import Any, Final
 
 from rich.console import Console
 from rich.text import Text
+lazy from rich.panel import Panel
+lazy from typer import rich_utils
 
 from clusckpt.reporting.console import without_padding
 
@@ -51,9 +53,6 @@ def print_panels(params: Sequence[Any]) -> None:
     Typer gives names, short names and values a column each, as wide as its longest entry. That can
     leave a third of the line for the descriptions.
     """
-    from rich.panel import Panel  # noqa: PLC0415 - only the help needs it
-    from typer import rich_utils  # noqa: PLC0415 - slow to import
-
     panels: dict[str, list[Any]] = {"Arguments": [], "Options": []}
     for param in params:
         default_title = "Arguments" if param.param_type_name == "argument" else "Options"

@@ -36,6 +36,13 @@ from clusckpt.messages import escaped, quoted, shell_command
 from clusckpt.secondary_output import errors_so_far, failed_outputs, secondary_output
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
+lazy from clusckpt_proofs import PROVED_READINGS, obligations
+lazy from clusckpt_proofs import prove as prove_obligations
+lazy from clusckpt_proofs.certificates import certify
+lazy from clusckpt_proofs.engine import check_rule_formulas
+lazy from clusckpt_proofs.explanation import explain_obligation
+lazy from clusckpt_proofs.queries import Bounds, check_invariant, load_queries
+lazy from clusckpt_spec.system.workers import WorkerCrashed
 
 _MAX_COMPARED_LENGTH = 200
 """How many characters of an unknown obligation name are used to suggest similar names."""
@@ -303,17 +310,12 @@ def run_proofs(
             or in a folder that is not empty.
         ProofsUnfinished: A worker process crashed.
     """
-    from clusckpt_proofs import prove
-    from clusckpt_proofs.certificates import certify
-    from clusckpt_proofs.engine import check_rule_formulas
-    from clusckpt_spec.system.workers import WorkerCrashed
-
     _require_covered(readings)
     processes = jobs or os.cpu_count() or 1
     try:
         with transient_bar("proving") as done:
             if certificates is None:
-                yield from prove(readings, only, jobs=processes, done=done)
+                yield from prove_obligations(readings, only, jobs=processes, done=done)
             else:
                 _reject_only_option(only)
                 reported: set[str] = set()
@@ -325,7 +327,7 @@ def run_proofs(
                         reported.add(verdict.name)
                         yield verdict
                 if certifying.failed:
-                    verdicts = prove(readings, None, jobs=processes, done=done)
+                    verdicts = prove_obligations(readings, None, jobs=processes, done=done)
                     yield from (verdict for verdict in verdicts if verdict.name not in reported)
             yield from check_rule_formulas(readings, only)
     except WorkerCrashed as error:
@@ -345,8 +347,6 @@ class ProofsUnfinished(typer.Exit):
 
 
 def _require_covered(readings: Sequence[Reading]) -> None:
-    from clusckpt_proofs import PROVED_READINGS
-
     for reading in readings:
         if reading not in PROVED_READINGS:
             names = ", ".join(entry.name for entry in PROVED_READINGS)
@@ -366,9 +366,6 @@ def _explain(console: Console, readings: Sequence[Reading], name: str, form: For
     Raises:
         typer.BadParameter: The name is unknown. The message lists similar names.
     """
-    from clusckpt_proofs import obligations
-    from clusckpt_proofs.explanation import explain_obligation
-
     _require_covered(readings)
     by_name = {obligation.name: obligation for obligation in obligations(readings)}
     if name not in by_name:
@@ -385,8 +382,6 @@ def _explain(console: Console, readings: Sequence[Reading], name: str, form: For
 
 
 def _default_readings() -> list[str]:
-    from clusckpt_proofs import PROVED_READINGS
-
     return [entry.name for entry in PROVED_READINGS if entry.name in READINGS]
 
 
@@ -411,8 +406,6 @@ def check_queries(
     form: Format,
 ) -> int:
     """Print the result of each query under each reading, and return the exit status."""
-    from clusckpt_proofs.queries import Bounds, check_invariant, load_queries
-
     try:
         bounds = Bounds(*options.scope) if options.scope else None
     except ValueError as error:

@@ -19,6 +19,8 @@ from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
+lazy from clusckpt_proofs.examples.counterexamples import counterexample_traces
+lazy from clusckpt_proofs.rule_verdicts import RuleVerdict, container_verdicts, rule_verdicts
 
 _COLOURS = {"holds": "green", "fails": "red", "unknown": "yellow"}
 _CLAIMS = {
@@ -112,8 +114,6 @@ def print_rule_verdicts(
     verdicts: Sequence[Verdict],
 ) -> None:
     """Print the verdict on each rule. Readings with the same verdicts share one list."""
-    from clusckpt_proofs.rule_verdicts import RuleVerdict, container_verdicts, rule_verdicts
-
     holding = {verdict.name for verdict in verdicts if verdict.result == "holds"}
     lists: dict[tuple[RuleVerdict, ...], list[str]] = {}
     for reading in readings:
@@ -168,8 +168,6 @@ def write_counterexamples(console: Console, readings: Sequence[Reading], folder:
         UnusableInput: The folder is not writable.
         typer.BadParameter: An output file already exists.
     """
-    from clusckpt_proofs.examples.counterexamples import counterexample_traces
-
     make_folder(folder, "--counterexamples")
     table = Table("reading", "violated invariant", "cause", "trace")
     for column in table.columns:

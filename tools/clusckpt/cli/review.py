@@ -40,6 +40,16 @@ from clusckpt.secondary_output import errors_so_far, secondary_output
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE
+lazy from clusckpt.cli.review_fleet import FleetOptions, run_fleet_review
+lazy from clusckpt.design.fleet.task import Task
+lazy from clusckpt.design.review.formats.diff import diff, left_out, renamed_instead
+lazy from clusckpt.design.review.formats.graphs import dot, graphml
+lazy from clusckpt.design.review.formats.markdown import markdown
+lazy from clusckpt.design.review.formats.page import page
+lazy from clusckpt.design.review.formats.powershell import repair_script
+lazy from clusckpt.design.review.formats.sarif import sarif
+lazy from clusckpt.design.review.formats.svg import svg
+lazy from clusckpt.design.review.inputs.origins import find_origins
 
 _ANALYSIS_PANEL = "Analysis"
 _GATING_PANEL = "Baseline and exit status"
@@ -233,9 +243,6 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     known = load_baseline(baseline) if baseline else None
     accepted = accepted_on(known, datetime.now(UTC).date()) if known else {}
     if fleet is not None:
-        from clusckpt.cli.review_fleet import FleetOptions, run_fleet_review
-        from clusckpt.design.fleet.task import Task
-
         repeated: tuple[str, ...] = (
             () if repair is RepairStrategy.NAMES else (f"--repair={repair}",)
         )
@@ -321,15 +328,6 @@ def validate_options(context: typer.Context) -> None:
 def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> str:
     """Return the review in a format other than text and JSON."""
     # Imported here because most runs need none of them.
-    from clusckpt.design.review.formats.diff import diff, left_out, renamed_instead
-    from clusckpt.design.review.formats.graphs import dot, graphml
-    from clusckpt.design.review.formats.markdown import markdown
-    from clusckpt.design.review.formats.page import page
-    from clusckpt.design.review.formats.powershell import repair_script
-    from clusckpt.design.review.formats.sarif import sarif
-    from clusckpt.design.review.formats.svg import svg
-    from clusckpt.design.review.inputs.origins import find_origins
-
     given = reviewed.given
     renderers: Mapping[ReviewFormat, Callable[[], str]] = {
         ReviewFormat.HTML: lambda: page(

@@ -35,6 +35,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.secondary_output import errors_so_far, secondary_output
 from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.fleet import FleetSummary
+lazy from clusckpt.design.fleet.parquet import write_parquet
+lazy from clusckpt.design.fleet.scheduler import review_on_scheduler
 
 FORMATS: Final = ReviewFormat.TEXT, ReviewFormat.JSON, ReviewFormat.HTML
 
@@ -130,8 +132,6 @@ def _reviewers(options: FleetOptions, task: Task) -> Executor:
         jobs = options.jobs or os.cpu_count() or 1
         return partial(review_in_processes, task=task, jobs=jobs, timeout_s=options.timeout_s)
     require_package("distributed", "--scheduler")
-    from clusckpt.design.fleet.scheduler import review_on_scheduler
-
     return partial(
         review_on_scheduler, task=task, address=options.scheduler, timeout_s=options.timeout_s
     )
@@ -142,8 +142,6 @@ def _table_writers(*, parquet: bool) -> Iterable[Callable[[Path, Results], None]
     if not parquet:
         return (write_json_lines,)
     require_package("pyarrow", "--parquet")
-    from clusckpt.design.fleet.parquet import write_parquet
-
     return write_json_lines, write_parquet
 
 

@@ -8,6 +8,7 @@ import typer
 from clusckpt.unused_warning import warn_of_unused
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+lazy from clusckpt.cli.conform_options import names_a_class
 
 Given = Mapping[str, Any]
 """The values on a command line, by the name of the option or argument."""
@@ -60,8 +61,6 @@ def _check(given: Given) -> Unused:
 
 
 def _conform(given: Given) -> Unused:
-    from clusckpt.cli.conform_options import names_a_class  # noqa: PLC0415 - too slow for --help
-
     in_dry_run = {"--output", "--suite", "--key-prefix", "--allow", "--case", "--skip"}
     in_dry_run |= {"COMMAND", "--model", "--console"}  # Not to start these is its purpose.
     yield from _first_task(given, {"--diff": {"--output"}, "--dry-run": in_dry_run})

@@ -3,15 +3,13 @@
 import re
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from clusckpt.explain.answer import Answer
 from clusckpt.explain.facts import QUESTIONS, STATEMENTS
 from clusckpt.messages import escaped
 from clusckpt_spec.register import Grade, rule
-
-if TYPE_CHECKING:  # It imports the whole review, which `check` does not need.
-    from clusckpt.explain.exports import Comparison
+lazy from clusckpt.explain.exports import Comparison
 
 WIDTH: Final = 88
 MAX_ROWS: Final = 20

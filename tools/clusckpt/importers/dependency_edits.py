@@ -1,10 +1,10 @@
 """Read which resource a command gives other dependencies, and whether it may add alternatives."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from tree_sitter import Node
 
 from clusckpt.importers.cluster_call import parse_call
 from clusckpt.importers.facts import DependencyEdit
@@ -13,9 +13,6 @@ from clusckpt.importers.powershell.syntax import Script, arguments_of, name_of
 from clusckpt.importers.powershell.values import Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 EDITS_DEPENDENCIES: Final = re.compile(
     r"(?:set|add|remove)-clusterresourcedependency\b|cluster\b.{0,999}[/-](?:set|add|remove)dep",

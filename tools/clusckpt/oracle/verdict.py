@@ -1,7 +1,5 @@
 """Verdicts, reports and violations, and the functions that describe a rejected line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

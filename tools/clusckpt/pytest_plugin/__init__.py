@@ -16,6 +16,7 @@ which are imported on first use.
 
 Every pytest run in the environment imports this module, whatever the pytest version. It therefore
 uses only long-standing pytest names at run time; newer names appear only in annotations.
+The `__future__` import keeps pytest from evaluating those, which would resolve the lazy imports.
 """
 
 from __future__ import annotations
@@ -25,17 +26,23 @@ from collections.abc import Generator, Sequence
 from contextlib import suppress
 from functools import partial
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import pytest
 
-if TYPE_CHECKING:
-    from clusckpt.oracle.decision import Unspecified
-    from clusckpt.oracle.verdict import RuleBroken
-    from clusckpt.pytest_plugin.final_checks import CheckedTest
-    from clusckpt.pytest_plugin.oracle import CheckpointOracle, UndecidedWarning
-    from clusckpt.testkit.systems.small_cluster import SmallCluster
-    from clusckpt_spec.readings import Reading
+lazy from clusckpt.oracle.decision import Unspecified
+lazy from clusckpt.oracle.verdict import RuleBroken
+lazy from clusckpt.pytest_plugin.configuration import built_in_cluster, configured_cluster
+lazy from clusckpt.pytest_plugin.final_checks import CheckedTest
+lazy from clusckpt.pytest_plugin.oracle import DEFAULT_READINGS, CheckpointOracle, UndecidedWarning
+lazy from clusckpt.pytest_plugin.summary import (
+    MACHINE_PROPERTY,
+    add_general_note,
+    add_note,
+    summary_lines,
+)
+lazy from clusckpt.testkit.systems.small_cluster import SmallCluster
+lazy from clusckpt_spec.readings import READINGS, Reading
 
 __all__ = ["CheckpointOracle", "RuleBroken", "SmallCluster", "UndecidedWarning", "Unspecified"]
 
@@ -69,24 +76,9 @@ _RUNNING: Final[dict[pytest.Item, CheckedTest]] = {}
 """The running tests that use the `checkpoint_oracle` fixture."""
 
 
-def _public_class(name: str) -> object:
-    """Import a public class on first use. `dir` omits them, or pytest would import them all.
-
-    Raises:
-        AttributeError: if the name is not in `__all__`.
-    """
-    if name not in __all__:
-        message = f"module {__name__!r} has no attribute {name!r}"
-        raise AttributeError(message)
-    elsewhere = {
-        "SmallCluster": "..testkit.systems.small_cluster",
-        "Unspecified": "..oracle.decision",
-    }
-    return getattr(import_module(elsewhere.get(name, ".oracle"), __name__), name)
-
-
-if not TYPE_CHECKING:  # A type checker would then accept every misspelt name.
-    __getattr__ = _public_class
+def __dir__() -> list[str]:
+    """List only the hooks and fixtures. pytest reads each listed name, which would import it."""
+    return [name for name in globals() if name.startswith(("pytest_", "checkpoint_"))]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -119,18 +111,12 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.fixture
 def checkpoint_cluster(request: pytest.FixtureRequest) -> SmallCluster:
     """A small test cluster. To customize it, call it or use the checkpoint_cluster marker."""
-    from clusckpt.pytest_plugin.configuration import built_in_cluster
-
     return built_in_cluster(request.node)
 
 
 @pytest.fixture
 def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
     """A test oracle. Call begin(cluster), then saw(...) per event; a violation fails the test."""
-    from clusckpt.pytest_plugin.configuration import configured_cluster
-    from clusckpt.pytest_plugin.final_checks import CheckedTest
-    from clusckpt.pytest_plugin.oracle import DEFAULT_READINGS, CheckpointOracle
-
     oracle = CheckpointOracle(
         _selected_readings(request.config) or DEFAULT_READINGS,
         assume_failures=_is_on(request.config, "clusckpt_assume_failures"),
@@ -181,8 +167,6 @@ def pytest_runtest_makereport(
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """Print how many traces were checked and which rules they exercised."""
-    from clusckpt.pytest_plugin.summary import summary_lines
-
     # A test has one report of its teardown, with all properties, however many subtests it has.
     tests = [
         (report.nodeid, report.user_properties)
@@ -199,8 +183,6 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 def _record_machines(item: pytest.Item, reports: Sequence[str]) -> None:
     """Attach the reports of the machines that a test ran, and the settings that they ignore."""
-    from clusckpt.pytest_plugin.summary import MACHINE_PROPERTY, add_general_note, add_note
-
     item.user_properties += [(MACHINE_PROPERTY, report) for report in reports]
     if not reports:
         return
@@ -225,8 +207,6 @@ def _selected_readings(config: pytest.Config) -> list[Reading]:
     Raises:
         pytest.UsageError: if no built-in reading has a selected name.
     """
-    from clusckpt_spec.readings import READINGS
-
     names = _selected_names(config)
     for name in names:
         if name not in READINGS:

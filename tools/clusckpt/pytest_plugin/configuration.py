@@ -1,9 +1,7 @@
 """The test cluster that the markers and fixtures of a test configure."""
 
-from __future__ import annotations
-
 from os import PathLike
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from weakref import WeakSet
 
 import pytest
@@ -13,9 +11,7 @@ from clusckpt.pytest_plugin.summary import add_note
 from clusckpt.testkit.systems.small_cluster import FIXTURE_NAME, SmallCluster
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Header
-
-if TYPE_CHECKING:
-    from clusckpt.pytest_plugin.arguments import AnyCluster
+lazy from clusckpt.pytest_plugin.arguments import AnyCluster
 
 _WITH_APPLIED_MARKERS: Final[WeakSet[pytest.Item]] = WeakSet()
 """The tests for which our own fixture has run."""

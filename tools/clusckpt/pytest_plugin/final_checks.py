@@ -1,9 +1,9 @@
 """The final checks of a test that uses `checkpoint_oracle`, and what its reports get."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy import pytest
 
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
@@ -12,9 +12,6 @@ from clusckpt.pytest_plugin import summary
 from clusckpt.pytest_plugin.descriptions import TRACE_SECTION
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
 from clusckpt.secondary_output import secondary_output
-
-if TYPE_CHECKING:
-    import pytest
 
 _MAX_PRINTED_TRACE: Final = 4000
 """A trace of more characters is saved in pytest's temporary folder instead of being printed."""

@@ -2,12 +2,11 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy import pytest
 
 from clusckpt.messages import counted
-
-if TYPE_CHECKING:
-    import pytest
 
 PROPERTY_NAME: Final = "clusckpt"
 """The name of the user property that holds the verdict on a test's trace."""

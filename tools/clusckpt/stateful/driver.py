@@ -1,7 +1,5 @@
 """Reset the system under test, make calls to it, and let the oracle check each result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import cache

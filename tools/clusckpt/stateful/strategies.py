@@ -1,7 +1,5 @@
 """The Hypothesis strategies of the conformance kit, for use in other tests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache

@@ -1,7 +1,5 @@
 """`clusckpt.conform`: the conformance run as a function, and the plan for its settings."""
 
-from __future__ import annotations
-
 import sys
 import warnings
 from collections.abc import Iterable, Sequence

@@ -4,6 +4,8 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
+lazy from yaml import MarkedYAMLError
+
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.syntax.locations import Fault, Location, Source
@@ -119,8 +121,6 @@ def syntax_error_with_example(error: UnusableInput, text: str) -> UnusableInput:
     if error.line is None:
         return error
     lines = text.split("\n", error.line)[: error.line]
-    from yaml import MarkedYAMLError  # noqa: PLC0415 - slow to import
-
     if isinstance(cause := error.__cause__, MarkedYAMLError) and (mark := cause.problem_mark):
         lines[-1] = lines[-1][: mark.column]
         # The parser notices an unclosed bracket or quote only on a later line.

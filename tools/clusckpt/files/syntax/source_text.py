@@ -17,6 +17,8 @@ from contextlib import contextmanager
 from io import BufferedReader, BytesIO, TextIOWrapper
 from pathlib import Path
 from typing import cast
+lazy import gzip
+lazy import zlib
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.tokens import SURROGATE
@@ -272,9 +274,6 @@ _RESUMED_GZIP = re.compile(rb"\x00\x00\xff\xff\x00*\x1f\x8b\x08")
 
 def _decompressed(file: BufferedReader, path: str | Path) -> tuple[BufferedReader, bool]:
     """Return the contents of gzip data, and whether it is complete."""
-    import gzip  # noqa: PLC0415 - rarely needed
-    import zlib  # noqa: PLC0415 - as above
-
     packed = _limited(file.read, path, BytesIO()).getvalue()
     # NUL padding after a cut would be decompressed to text that nobody wrote.
     for data in (packed, packed.rstrip(b"\0")):

@@ -1,7 +1,5 @@
 """Build registry trees incrementally, and decode and describe registry values."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable
 from dataclasses import dataclass, field
 from typing import Literal

@@ -1,11 +1,11 @@
 """Determine which checkpoints a cmdlet adds or removes. Source: the FailoverClusters reference."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from tree_sitter import Node
 
 from clusckpt.files.keys.doubtful_keys import masked_container
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
@@ -23,9 +23,6 @@ from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
 from clusckpt.messages import quoted
 from clusckpt_model.state import CheckpointKind
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 ADD = "add-clustercheckpoint"
 REMOVE = "remove-clustercheckpoint"

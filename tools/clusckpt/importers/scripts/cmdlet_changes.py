@@ -1,20 +1,16 @@
 """Determine how a cmdlet changes resources, roles and possible owners."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from typing import TYPE_CHECKING
+
+lazy from tree_sitter import Node
 
 from clusckpt.importers.facts import Action, Change
 from clusckpt.importers.powershell.edits import ROLE_PARAMETERS, role_name, target_of
 from clusckpt.importers.powershell.syntax import name_of, parts_of, piped_into, source_of
 from clusckpt.importers.powershell.values import NEW_RESOURCE, Evaluator, Signature
 from clusckpt.importers.reader import UnclearInput, reject_if
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 _NEW_ROLE = Signature(f"{ROLE_PARAMETERS} servicename commandline parameters scriptfilepath")
 _SIGNATURES = {

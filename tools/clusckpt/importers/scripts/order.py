@@ -1,16 +1,12 @@
 """Put the changes of a script in an order that covers each order in which they can run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
+
+lazy from tree_sitter import Node
 
 from clusckpt.importers.facts import ADDITIONS, Action, Change
 from clusckpt.importers.powershell.syntax import DEFERRED, LOOPS, Script, is_inside
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 
 def in_running_order(

@@ -4,11 +4,10 @@ That is every other command, and any method call or property assignment on an ob
 does not create itself.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
+
+lazy from tree_sitter import Node
 
 from clusckpt.importers.effects import (
     READS_PROPERTY,
@@ -27,9 +26,6 @@ from clusckpt.importers.powershell.syntax import (
     source_of,
 )
 from clusckpt.importers.powershell.variables import VARIABLE, Variables
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 _PLAIN_OBJECT = re.compile(
     r"""[\s(]*+

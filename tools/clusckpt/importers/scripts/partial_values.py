@@ -4,21 +4,18 @@ Unlike `Evaluator`, this goes on after an unknown part, and puts `UNKNOWN` in it
 `"HKLM:\Software\Acme\$name"` is still known to be a key below `Software\Acme`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
+
+lazy from tree_sitter import Node
 
 from clusckpt.importers.powershell.syntax import name_of, parts_of, source_of, words_of
 from clusckpt.importers.powershell.values import Argument, Evaluator, Value
 from clusckpt.importers.powershell.variables import VARIABLE, variable_name
 from clusckpt.importers.reader import UnclearInput
 from clusckpt.importers.step_list import UNKNOWN
-
-if TYPE_CHECKING:
-    from tree_sitter import Node
 
 _SWITCH = re.compile(r"force|recurse|passthru|whatif|confirm|verbose|debug|ignorelocked")
 _FOLDER = re.compile(

@@ -144,10 +144,10 @@ class BaseFollower[States: StateSet](ABC):
                 break
         return self.result()
 
-    def can_reread(self, lines: Iterable[TraceLine]) -> None:
+    def can_reread(self, lines: Iterable[TraceLine]) -> None:  # noqa: B027 - optional
         """Name the lines that will be followed, for a follower that may read them again."""
 
-    def expect_steps(self, expected: Sequence[TraceLine]) -> None:
+    def expect_steps(self, expected: Sequence[TraceLine]) -> None:  # noqa: B027 - optional
         """Name the steps of a run of the guards, which will be followed in this order."""
 
     @property

@@ -1,7 +1,5 @@
 """Faulty replacements for `step` that mishandle delayed captures and saves."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from clusckpt.testkit.planted.clauses import merged

@@ -1,7 +1,5 @@
 """Faulty replacements for `step` that mishandle restores, resource states, moves and the quorum."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from rpds import HashTrieMap

@@ -3,8 +3,6 @@
 A checker that reports a violation for one of these is wrong, even if it detects every planted bug.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

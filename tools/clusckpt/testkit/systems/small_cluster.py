@@ -20,6 +20,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
+lazy from clusckpt.testkit.systems import objects
 
 DEFAULT_GROUP = "G"
 """The group of every resource that `groups` does not mention."""
@@ -119,8 +120,6 @@ class SmallCluster:
     @property
     def initial(self) -> tuple[Cluster, dict[str, WrittenTree]]:
         """The effective cluster and registry, as `CheckpointMachine.create_system` gets them."""
-        from clusckpt.testkit.systems import objects  # noqa: PLC0415 - slow to import
-
         header = self.header
         return header.cluster, objects.initial_registry(header.cluster.nodes, header.registry)
 
