@@ -272,7 +272,7 @@ def allowed_sizes(ranks: Ranks, reading: Reading) -> frozenset[int]:
     >>> sorted(allowed_sizes((), MSCS_PAGE))
     [0, 2, 4]
     """
-    strings = [string for rank in ranks for string in rank]
+    strings = [*rank for rank in ranks]
     if not strings:
         return _EMPTY_SIZES[reading[AmbiguityID.A16]]
     return frozenset({size_of(strings, ending_of(reading))})

@@ -52,11 +52,10 @@ def obligations(
 ) -> list[Obligation]:
     """Return all obligations, or only those of one rule."""
     generated = (
-        obligation
+        *generate_obligations(generate, specification, reading)
         for reading in readings
         for specification in (CHECKPOINTS, CALLS, LISTS, CONTAINERS)
         for generate in GENERATORS
-        for obligation in generate_obligations(generate, specification, reading)
     )
     return _of_rule(generated, only)
 

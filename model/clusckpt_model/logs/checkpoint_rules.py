@@ -102,7 +102,7 @@ def begins_to_stop(log: Log, resource: Resource) -> Action:
 
 def has_shut_down(log: Log, resource: Resource) -> Action:
     """Require that a stop can end: every root is saved, and the dependents have stopped."""
-    dues = (due for checkpoint in resource.checkpoints for due in checkpoint.deadlines)
+    dues = (*checkpoint.deadlines for checkpoint in resource.checkpoints)
     is_last = [other.state.is_not(*RUNNING) for other in resource.dependents]
     # Without a save, a stop waits only for the captures that are due at once.
     limit = OPTIONAL if log.rules.saves_at_offline else 0

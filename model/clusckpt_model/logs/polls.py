@@ -117,9 +117,7 @@ def _mixed_state(log: Log, moment: Moment, group: Group, label: str) -> Action:
     action = Action()
     members = group.members
     for state in (label,) if label in {FAILED, PENDING} else (ONLINE, OFFLINE):
-        action.needs(
-            "poll", *(way for member in members for way in _may_show(log, moment, member, state))
-        )
+        action.needs("poll", *(*_may_show(log, moment, member, state) for member in members))
     excluded = {FAILED: (), PENDING: (FAILED,)}.get(label, (FAILED, STOPPING))
     is_one_log = sum(member.is_logging for member in members) == 1
     for member in members:

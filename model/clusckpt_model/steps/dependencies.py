@@ -102,7 +102,7 @@ def should_auto_stop(state: ClusterState, name: Folded) -> bool:
 def transitive_dependencies(state: ClusterState, names: Iterable[Folded]) -> set[Folded]:
     """Return the direct and indirect dependencies of some resources."""
     visited: set[Folded] = set()
-    waiting = [provider for name in names for provider in _direct_dependencies(state, name)]
+    waiting = [*_direct_dependencies(state, name) for name in names]
     while waiting:
         provider = waiting.pop()
         if provider not in visited:
@@ -128,10 +128,9 @@ def all_online(
     ends = frozenset({transition})
     for name in names:
         reached = (
-            end
+            *_with_dependents_given_up(previous, finished, name)
             for previous in ends
             for finished in finish_online(rules, previous, name)
-            for end in _with_dependents_given_up(previous, finished, name)
         )
         ends = distinct(reached, name)
     return ends

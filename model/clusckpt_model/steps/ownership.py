@@ -116,11 +116,7 @@ def _stop_and_transfer(
     members = in_dependency_order(transition.state, group)
     transition = all_offline(rules, transition, list(reversed(members)))
     ends = replicate_captures(rules, before, transition) if rules.has_side_effects else [transition]
-    return [
-        cleared
-        for end in ends
-        for cleared in with_failures_cleared(transfer(end, group, node), members)
-    ]
+    return [*with_failures_cleared(transfer(end, group, node), members) for end in ends]
 
 
 @clause(RuleID.MOVE_GROUP, RuleID.FAILOVER)

@@ -45,7 +45,7 @@ def with_side_effects(
         # A write has one outcome, in which a product skips what it may. `resendable` has the rest.
         ends = [(min if rules.of_product else max)(ends, key=lambda end: len(end.moves))]
     if rules.restores_at_move and (moved := _moved_resources(before, outcome.state)):
-        ends = [end for start in ends for end in _restore_at_move(rules, start, moved)]
+        ends = [*_restore_at_move(rules, start, moved) for start in ends]
     for end in ends:
         state = _record_last_node(before, end.state) if rules.remembers_node else end.state
         yield replace(outcome, state=state, moves=end.moves, changes=end.changes, logged=end.logged)
@@ -61,11 +61,7 @@ def replicate_captures(
             ends = [_filter_copy(rules, end, name, checkpoint) for end in ends]
         if rules.spreads_copies:
             for node in peers(transition.state, name):
-                sent = (
-                    after
-                    for end in ends
-                    for after in _replicate(rules, end, name, checkpoint, node)
-                )
+                sent = (*_replicate(rules, end, name, checkpoint, node) for end in ends)
                 ends = [*distinct(sent, name)]
     return ends
 

@@ -62,7 +62,7 @@ class Abstraction:
 
     def steps(self, before: ClusterState, event: AnyEvent | None, end: Outcome) -> list[Instance]:  # noqa: ARG002
         """Return the system actions that correspond to an outcome of an event, in order."""
-        return [instance for move in end.moves for instance in self.instances(move)]
+        return [*self.instances(move) for move in end.moves]
 
     def returns(self, before: Concrete, instance: Instance, end: Outcome) -> bool:  # noqa: ARG002
         """Return whether a system action returns the same names as the outcome."""

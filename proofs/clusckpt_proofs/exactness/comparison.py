@@ -111,7 +111,7 @@ def _final_states(cluster: Cluster, roles: Roles, rules: Rulebook) -> set[Cluste
     """
     states = {initial_state(initial_header(cluster, roles))}
     for event in schedule(roles):
-        outcomes = {outcome for state in states for outcome in step(state, event, rules)}
+        outcomes = {*step(state, event, rules) for state in states}
         succeeded = {outcome.state for outcome in outcomes if outcome.is_completed}
         states = {
             outcome.state for state in succeeded for outcome in step(state, _CAPTURE_DELAY, rules)

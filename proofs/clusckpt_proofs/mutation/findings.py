@@ -127,9 +127,7 @@ def run_task(task: Task) -> list[Finding]:
     """Test the mutants of a task, and return a finding for each mutant and reading."""
     classifier = classifier_for(task)
     results = [classifier.classify(mutant) for mutant in select_mutants(task, classifier.harness)]
-    return [
-        finding for result in results for finding in _findings(task, classifier.harness, result)
-    ]
+    return [*_findings(task, classifier.harness, result) for result in results]
 
 
 def _findings(task: Task, harness: Harness, result: Classification) -> Iterator[Finding]:

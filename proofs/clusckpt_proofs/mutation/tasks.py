@@ -70,7 +70,7 @@ def classifier_for(task: Task) -> Classifier:
     runs = [WitnessRun(specification, reading) for reading in readings]
     scope = runs[0].program.scope
     small, large = (_instance(task, size) for size in (_narrowed(specification, scope), WIDE))
-    harness = Harness(small, action, [case for run in runs for case in _cases(run, action)])
+    harness = Harness(small, action, [*_cases(run, action) for run in runs])
     return Classifier(
         harness,
         None if task.quick else Harness(large, action),

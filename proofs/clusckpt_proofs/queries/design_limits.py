@@ -66,12 +66,12 @@ def _review_limits(cluster: Cluster, *, replicates: bool) -> tuple[list[str], li
     except TooManyOverlaps as error:
         warning = f"key containers are not covered, and review cannot list them: {error}"
         return [*_advice(cluster)], [warning]
-    conflicts = (pair for cause in analysis.causes for pair in cause.conflicts)
+    conflicts = (*cause.conflicts for cause in analysis.causes)
     warnings = [
         *_of_containers("share", conflicts),
         *_of_containers("may share", analysis.undecided),
     ]
-    apart = (pair for cause in (*analysis.causes, *analysis.latent) for pair in cause.apart)
+    apart = (*cause.apart for cause in (*analysis.causes, *analysis.latent))
     names = abbreviated_list([*dict.fromkeys(map(_named, apart))])
     assumptions = [f"Only their possible owners keep these apart: {names}."] if names else []
     return [*assumptions, *_advice(cluster)], warnings

@@ -119,7 +119,7 @@ def _undecorated(tree: ast.Module) -> Iterator[tuple[str, int]]:
     """Yield the name and line of each function of a state that nothing decorates or uses."""
     uses = _uses(tree)
     classes = (node for node in ast.walk(tree) if isinstance(node, ast.ClassDef))
-    methods = {part for node in classes for part in node.body}  # Python may call them unnamed
+    methods = {*node.body for node in classes}  # Python may call them unnamed
     for node in (node for node in ast.walk(tree) if node not in methods):
         function: ast.FunctionDef | ast.Lambda
         match node:

@@ -107,7 +107,7 @@ class WholeDesign:
             }
             for name, r in resources.items()
         }
-        roots = sorted({root for listed in self._roots.values() for root in listed})
+        roots = sorted({*listed for listed in self._roots.values()})
         keys = dict.fromkeys((*(key for _, key in data), *roots))
         keys |= dict.fromkeys([(*key, _UNUSED) for key in (*keys, ())])
         self._elements: dict[str, Sequence[Element]] = {

@@ -91,7 +91,7 @@ def recheck(directory: Path, jobs: int, milliseconds: int, console: Console) -> 
         for number, batch_findings in in_parallel(check_files, batches, jobs):
             results[number] = batch_findings
             progress.advance(bar, len(batches[number]))
-    findings += [finding for number in sorted(results) for finding in results[number]]
+    findings += [*results[number] for number in sorted(results)]
     if manifest.specification == fingerprint(manifest.readings):
         return findings
     for reading in manifest.readings:

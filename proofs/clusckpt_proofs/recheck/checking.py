@@ -34,7 +34,7 @@ _COMPARISON = FormulaMatcher()
 
 def check_files(tasks: list[Task]) -> list[Finding]:
     """Return the findings for a batch of files."""
-    return [finding for task in tasks for finding in _check_file(task)]
+    return [*_check_file(task) for task in tasks]
 
 
 def _check_file(task: Task) -> Iterator[Finding]:

@@ -66,7 +66,7 @@ def _required_evidence(kind: str) -> set[str]:
 
 def rule_faults(manifest: Manifest) -> Iterator[Finding]:
     """Yield a finding for each unknown rule ID and each rule without a certificate."""
-    cited = {rule for entry in manifest.obligations for rule in entry.rules}
+    cited = {*entry.rules for entry in manifest.obligations}
     for rule in sorted(cited - {str(known) for known in RULES}):
         yield difference(rule, "unknown rule ID")
     for missing in sorted(required_rules(manifest.readings) - cited):
@@ -93,7 +93,7 @@ def tasks(directory: Path, manifest: Manifest, milliseconds: int) -> Sequence[li
     batches: dict[tuple[str, str], list[Task]] = {}
     for number, file in enumerate(manifest.files):
         serves = tuple(serving[file.path])
-        others = {path for entry in serves for path in entry.files} & files.keys() - {file.path}
+        others = {*entry.files for entry in serves} & files.keys() - {file.path}
         runs = tuple(files[path] for path in sorted(others)) if file.expected == "sat" else ()
         first = serves[0].reading if serves else ""
         batch = first if file.expected == "executes" else str(number // _BATCH_SIZE)

@@ -38,7 +38,7 @@ def load(directory: Path) -> Manifest:
 def file_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
     """Yield a finding for each file that is missing, altered, duplicated, unlisted or unused."""
     listed = [file.path for file in manifest.files]
-    used = {path for entry in manifest.obligations for path in entry.files}
+    used = {*entry.files for entry in manifest.obligations}
     for path, count in sorted(Counter(listed).items()):
         if count > 1:
             yield disagreement(path, "the manifest lists the file more than once")

@@ -80,12 +80,7 @@ def required_rules(readings: Iterable[str]) -> set[RuleID]:
 
 
 def _cited_rules(readings: Iterable[str]) -> set[RuleID]:
-    return {
-        rule
-        for name in readings
-        for entry in required_obligations(name).values()
-        for rule in entry.rules
-    }
+    return {*entry.rules for name in readings for entry in required_obligations(name).values()}
 
 
 def _initial_obligations(system: TransitionSystem) -> Iterator[tuple[str, RequiredObligation]]:

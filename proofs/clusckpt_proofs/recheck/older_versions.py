@@ -137,10 +137,9 @@ def accept_differences(manifest: Manifest, findings: Sequence[Finding]) -> list[
             using[name].add(_system(entry))
     steps = {entry.name for entry in manifest.obligations if entry.kind == "step"}
     changed = {
-        system
+        *using[finding.subject]
         for finding in findings
         if finding.is_difference and finding.subject in steps
-        for system in using[finding.subject]
     }
 
     def is_about_changed_run(finding: Finding) -> bool:

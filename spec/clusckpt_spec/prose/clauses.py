@@ -96,12 +96,7 @@ def entries_by_reading(clause: Clause) -> Mapping[str, tuple[Entry, ...]]:
 
 def decisive_ambiguities() -> tuple[AmbiguityID, ...]:
     """Return the ambiguities that affect the content or existence of some clause."""
-    asked = {
-        ambiguity
-        for clause in _clauses()
-        for variant in _variants(clause).values()
-        for ambiguity in variant.choices
-    }
+    asked = {*variant.choices for clause in _clauses() for variant in _variants(clause).values()}
     return tuple(ambiguity for ambiguity in AmbiguityID if ambiguity in asked)
 
 

@@ -108,12 +108,12 @@ def format_entries(by_reading: Mapping[str, Sequence[Entry]], readings: int) -> 
             for names, texts in groups.items():
                 part += _headed("  in", [", ".join(names), *texts], margin)
             parts.append(part)
-    return _text(*parts) if is_action else _text([line for part in parts for line in part])
+    return _text(*parts) if is_action else _text([*part for part in parts])
 
 
 def clause_of_usual_history() -> str:
     """Format the default updates of the history variables."""
-    return _text([text for texts in _equations(usual_history(), State).values() for text in texts])
+    return _text([*texts for texts in _equations(usual_history(), State).values()])
 
 
 def clause_of_terms(terms: Mapping[str, Term], state_type: type[Symbols]) -> str:
@@ -143,7 +143,7 @@ def clause_of_guarantee(
             *part("from a step with", guarantee.start),
             *part("every step has", guarantee.conclusion),
         ],
-        ["until a step with", *(text for name in ends for text in part(f"  {name}", ends[name]))],
+        ["until a step with", *(*part(f"  {name}", ends[name]) for name in ends)],
     ]
     if guarantee.until_captured:
         early = (part(f"  {name}", term) for name, term in guarantee.until_captured.items())

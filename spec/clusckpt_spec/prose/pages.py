@@ -230,7 +230,7 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
             words[head] = word
             shown += f" {definition}"
     events = map(_row, declarations(Event))
-    symbols = [*(item for system in systems for item in system.symbols), *events]
+    symbols = [*(*system.symbols for system in systems), *events]
     by_result: dict[tuple[bool, ...], list[int]] = {}
     for number, entry in enumerate(PAGE, 1):
         by_result.setdefault(tuple(map(entry.holds_under, READINGS.values())), []).append(number)

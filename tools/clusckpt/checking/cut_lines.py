@@ -223,8 +223,8 @@ class _Completions:
         copies = [
             copy or {root: None} for own in seen.stored.values() for root, copy in own.items()
         ]
-        shown = [item for tree in (*seen.registry.values(), *copies) for item in tree.items()]
-        known = [item for tree in self._trace.header.registry.values() for item in tree.items()]
+        shown = [*tree.items() for tree in (*seen.registry.values(), *copies)]
+        known = [*tree.items() for tree in self._trace.header.registry.values()]
         places = {(key, name) for key, values in known for name in (*values, None)}
         writes = (
             line.event for line in self._lines if isinstance(line.event, events.RegistryWrite)

@@ -113,7 +113,7 @@ def expand_wildcards(arguments: Sequence[str]) -> list[str]:
     is_windows = sys.platform == "win32"
     if not is_windows:
         return list(arguments)
-    return [file for argument in arguments for file in _matching_files(argument)]
+    return [*_matching_files(argument) for argument in arguments]
 
 
 def _expand_file_options(arguments: Sequence[str]) -> Iterator[str]:

@@ -232,7 +232,7 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
     if facts.lost and not (diagnosis.doubts or _risk(facts)):
         candidates.append("Possible: It is not a checkpoint, but a file, a policy or the program.")
     questions = open_questions(diagnosis)[:4]
-    states = {state for scenario in diagnosis.scenarios for state in scenario.states}
+    states = {*scenario.states for scenario in diagnosis.scenarios}
     # Without a cause, the model cannot show that the good value is gone.
     may_survive = causes and any(any(good_copies(s, diagnosis.setting.goal)) for s in states)
     return Answer(
@@ -324,7 +324,7 @@ def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> An
     scenarios = diagnosis.scenarios
     if cause is Cause.PASSIVE_NODE:
         scenarios = [found for found in scenarios if found.cause is cause]
-    states: Collection[ClusterState] = {state for found in scenarios for state in found.states}
+    states: Collection[ClusterState] = {*found.states for found in scenarios}
     if observed is not None:
         states = observed.states
     happened = _happened(cause, diagnosis.facts, observed)

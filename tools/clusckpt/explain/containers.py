@@ -37,8 +37,8 @@ _ABOUT_KEYS: Final = re.compile(
 
 def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile]) -> list[str]:
     """Return why `--key` is a container, which it may name in full or by its parts."""
-    listed = [entry for facts in files for entry in facts.resources]
-    traced = (entry for trace in traces for entry in trace.header.cluster.resources)
+    listed = [*facts.resources for facts in files]
+    traced = (*trace.header.cluster.resources for trace in traces)
     holders: list[ResourceFacts | Resource] = [*listed, *traced]
     roots = (root.key for holder in holders for root in holder.registry_checkpoints)
     if fold(read_key(key).key) in map(fold, roots):
@@ -50,7 +50,7 @@ def about_key(key: str, files: Sequence[FileFacts], traces: Sequence[TraceFile])
         for given in holder.crypto_checkpoints
         if key and container_id(key) in _spellings(given)
     ]
-    sightings = (entry for facts in files for entry in facts.sightings)
+    sightings = (*facts.sightings for facts in files)
     named = {fold(entry.about) for entry in sightings if entry.event == CRYPTO_RESTORE_FAILED}
     if key and fold(key) in named:
         evidence.append(f"Event {CRYPTO_RESTORE_FAILED} names {key} as a key container.")
@@ -105,13 +105,13 @@ def losses(
     if is_described:
         named = {fold(service), fold(incident.names.service)} if service else set()
         sightings = (entry for entry in sightings if fold(entry.resource) in named)
-    in_traces = (text for trace in traces for text in _in_trace(trace))
+    in_traces = (*_in_trace(trace) for trace in traces)
     return [*dict.fromkeys((*_failed_restores(sightings), *in_traces))]
 
 
 def notes(files: Sequence[FileFacts]) -> list[str]:
     """Return a note on each event 1121, for the diagnosis of a registry value."""
-    sightings = (entry for facts in files for entry in facts.sightings)
+    sightings = (*facts.sightings for facts in files)
     return [f"{text} This diagnosis does not cover that." for text in _failed_restores(sightings)]
 
 

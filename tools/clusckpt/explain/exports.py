@@ -97,7 +97,7 @@ def _likely_root(
     places = keys_with(ExportedKey(hive.tree, root), setting)
     if setting and places and key_path(topology.key) not in map(key_path, places):
         return None
-    live = {name for export in exports for name in _names(tree_at(export, root) or EMPTY_KEY)}
+    live = {*_names(tree_at(export, root) or EMPTY_KEY) for export in exports}
     return None if live and live.isdisjoint(names) else root
 
 

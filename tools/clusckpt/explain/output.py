@@ -27,7 +27,7 @@ def format_answer(
     happened = [
         *_paragraphs(answer.happened[:1]),
         *_paragraphs(answer.happened[1:], "- "),
-        *(line for at, step in enumerate(answer.steps, 1) for line in _wrap(step, f"{at}. ")),
+        *(*_wrap(step, f"{at}. ") for at, step in enumerate(answer.steps, 1)),
     ]
     sections = [
         ("Errors", _paragraphs(errors, "- ")),
@@ -89,7 +89,7 @@ def _differences(comparison: Comparison) -> Iterator[str]:
 
 
 def _paragraphs(texts: Iterable[str], mark: str = "") -> list[str]:
-    return [line for text in texts for line in _wrap(text, mark)]
+    return [*_wrap(text, mark) for text in texts]
 
 
 def _wrap(text: str, mark: str = "") -> list[str]:

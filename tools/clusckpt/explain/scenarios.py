@@ -145,7 +145,7 @@ def _end_states(cause: Cause, facts: Facts, setting: Setting) -> frozenset[Clust
     def simulate(first: WrittenKey, others: WrittenKey) -> set[ClusterState]:
         targets = _targets(cause, facts, setting)
         runs = (_simulate(cause, facts, setting, target, first, others) for target in targets)
-        return {state for run in runs for state in run}
+        return {*run for run in runs}
 
     bad: WrittenKey = {setting.name: _BAD}
     states = set(filter(fits, simulate(bad, bad)))

@@ -227,7 +227,7 @@ def _is_shared(key: str, group: str, guests: tuple[str, ...], cluster: Cluster) 
             if not key or overlap(root, key_path(key)):
                 groups.setdefault(root, set()).add(fold(resource.group))
     for root in groups:
-        covering = {name for end in range(len(root)) for name in groups.get(root[: end + 1], ())}
+        covering = {*groups.get(root[: end + 1], ()) for end in range(len(root))}
         if len(covering - apart) > 1 and (not group or fold(group) in covering):
             return None
     return False

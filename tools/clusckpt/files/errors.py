@@ -60,7 +60,7 @@ class UnusableInput(Exception):
             return (self.message,)
         parts = {"expected": self.allowed, "hint": self.advice}
         details = (f"  {label}: {text}" for label, text in parts.items() if text)
-        notes = (line for note in getattr(self, "__notes__", ()) for line in note.split("\n"))
+        notes = (*note.split("\n") for note in getattr(self, "__notes__", ()))
         return (f"{self.place}: {self.came}", *details, *notes)
 
     @property

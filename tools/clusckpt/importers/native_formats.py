@@ -118,7 +118,7 @@ def _with_plain_names(facts: Facts, document: Document) -> Facts:
     Such characters never cause an error, because the file may be a valid cluster as written.
     """
     keys_named = (key.key for resource in facts.resources for key in resource.registry_checkpoints)
-    others = (name for resource in facts.resources for name in resource.crypto_checkpoints)
+    others = (*resource.crypto_checkpoints for resource in facts.resources)
     if all(map(str.isascii, chain(keys_named, others))):
         return facts
     assumed: list[str] = []

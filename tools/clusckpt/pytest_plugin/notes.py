@@ -45,7 +45,7 @@ def why_no_write_had_to_survive(traces: Sequence[Writes], readings: Sequence[Rea
     if any(writes.has_write_in_first_copy for writes in traces):
         return ""  # The readings differ on when the first copy is taken.
     changed = [writes for writes in traces if writes.has_change]
-    endings = {ending for writes in changed for ending in writes.endings}
+    endings = {*writes.endings for writes in changed}
     # One reading that allows the loss is enough for a pass.
     if any(all(_captures(reading, ending) for reading in readings) for ending in endings):
         return ""

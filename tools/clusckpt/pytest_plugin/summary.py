@@ -78,7 +78,7 @@ def summary_lines(tests: Sequence[tuple[str, Properties]], *, verbose: bool = Fa
     2 traces checked: 1 conforms, 1 violates
     2 rules exercised: CKPT-A, CKPT-B
     """
-    properties = [entry for _, entries in tests for entry in entries]
+    properties = [*entries for _, entries in tests]
     return [
         *_verdict_lines(properties, verbose=verbose),
         *_note_lines(tests, verbose=verbose),

@@ -116,7 +116,7 @@ class Artifacts:
 
     def short_steps(self, steps: Sequence[str]) -> list[str]:
         """Return the steps if they fit on a screen. Otherwise save them, and return an excerpt."""
-        lines = [line for step in steps for line in printable(step).split("\n")]
+        lines = [*printable(step).split("\n") for step in steps]
         fits_on_screen = len(lines) <= _MAX_LINES and sum(map(len, lines)) <= _MAX_CHARACTERS
         if fits_on_screen:
             return lines

@@ -41,11 +41,11 @@ def exclusion_advice(
     The failure must be fully shrunk: only then does it need the unusual input that is left. The
     names in `own_keys` are the user's, so shrinking has not tried others.
     """
-    trees = (item for tree in start.registry.values() for item in tree.items())
+    trees = (*tree.items() for tree in start.registry.values())
     values = [(key, *item) for key, named in trees for item in (named or {"v": 1}).items()]
     writes = (call for call in calls if isinstance(call, RegistryWrite))
     values += [(c.key, getattr(c, "name", "v"), getattr(c, "value", 1)) for c in writes]
-    own = {name for key in own_keys for name in key.split(SEPARATOR)}
+    own = {*key.split(SEPARATOR) for key in own_keys}
     suspects = [
         kinds
         for key, name, value in dict.fromkeys(values)
@@ -60,7 +60,7 @@ def exclusion_advice(
         suspects.insert(0, {"punctuation-in-names"})
     if not 0 < len(suspects) <= _MAX_SUSPECTS:
         return []
-    options = [f'"{kind}"' for kind in sorted({kind for kinds in suspects for kind in kinds})]
+    options = [f'"{kind}"' for kind in sorted({*kinds for kinds in suspects})]
     # One value does not show which others have the defect, so no predicate is suggested.
     function = "a function of (key, name, value) that matches all such values"
     return [f"   exclude  to get past a known defect, exclude {' or '.join(options) or function}"]

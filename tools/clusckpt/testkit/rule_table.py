@@ -68,7 +68,7 @@ AGREEMENT: Final = "clusckpt_proofs.agreement.compare"
 def properties() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
     """Yield each check on model runs with its rules: the monitors and the agreement check."""
     yield from _monitors().items()
-    yield AGREEMENT, tuple({rule for action in CHECKPOINTS.actions for rule in action.rules})
+    yield AGREEMENT, tuple({*action.rules for action in CHECKPOINTS.actions})
 
 
 @cache

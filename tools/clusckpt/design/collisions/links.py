@@ -9,5 +9,5 @@ from clusckpt_spec.formats.cluster import Cluster
 def as_listed(key: str, cluster: Cluster) -> str:
     """Return a key in the spelling of a checkpoint that covers it through a link, if any."""
     resources = cluster.resources if cluster.platform == "x64" else ()
-    entries = (entry for resource in resources for entry in class_keys(resource))
+    entries = (*class_keys(resource) for resource in resources)
     return spelled_as(key, (canonical(parse_path(entry.key), entry.view) for entry in entries))

@@ -139,9 +139,7 @@ def initial_header(cluster: Cluster, roles: Roles) -> Header:
     start = _initial_cluster(cluster, roles)
     header = Header("clusckpt-trace/1", start, title, "witness of a collision (CKPT-INSTANCES)")
     needs = dependency_closures(start)
-    needed = {
-        name for entry in (roles.replaced, roles.replacing) for name in needs[fold(entry.resource)]
-    }
+    needed = {*needs[fold(entry.resource)] for entry in (roles.replaced, roles.replacing)}
     involved = [resource for resource in start.resources if fold(resource.name) in needed]
     return msgspec.structs.replace(
         header,
@@ -154,7 +152,7 @@ def _initial_registry(
     roles: Roles, resources: Iterable[Resource], platform: Platform
 ) -> dict[str, WrittenTree]:
     """Create every root, because a resource without a stored copy may not come online (A27)."""
-    entries = [entry for resource in resources for entry in roots_of(resource, platform)]
+    entries = [*roots_of(resource, platform) for resource in resources]
     registry = [entry for entry in entries if entry.root.kind is CheckpointKind.REGISTRY]
     roots = {entry.root: entry.text for entry in registry}
     return {node: {text: {} for text in roots.values()} for node in roles.nodes if roots}
@@ -168,7 +166,7 @@ def _initial_containers(roles: Roles, resources: Iterable[Resource]) -> dict[str
         for given in resource.crypto_checkpoints
     }
     contested = _contested_containers(roles) if roles.key.root.kind is CheckpointKind.CRYPTO else {}
-    for given in (given for containers in contested.values() for given in containers):
+    for given in (*containers for containers in contested.values()):
         others.pop(container_id(given), None)
     uncontested = dict.fromkeys(others.values(), "keys")
     by_node = {node: {**contested.get(node, {}), **uncontested} for node in roles.nodes}

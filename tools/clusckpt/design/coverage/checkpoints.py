@@ -41,7 +41,7 @@ class KeyIndex[T]:
     def covering(self, path: Path) -> list[T]:
         """Return the items at or above a key, topmost first."""
         folded = fold_path(path)
-        return [item for end in range(len(folded) + 1) for item in self._at.get(folded[:end], ())]
+        return [*self._at.get(folded[:end], ()) for end in range(len(folded) + 1)]
 
     def below(self, path: Path) -> list[T]:
         """Return the items strictly below a key."""
@@ -65,9 +65,7 @@ class Checkpoints:
         self._product = product
         self.cluster = cluster
         self.roots = [
-            root
-            for resource in cluster.resources
-            for root in self.keys(resource, resource.registry_checkpoints)
+            *self.keys(resource, resource.registry_checkpoints) for resource in cluster.resources
         ]
         self.index = KeyIndex[ResourceKey]()
         for root in self.roots:

@@ -95,7 +95,7 @@ def run_move(
         replace(start, copies=copies).with_registry(_SOURCE, source).with_registry(_TARGET, target)
     }
     for event in (OnlineClusterResource("R"), MoveClusterGroup("G", _TARGET)):
-        outcomes = (outcome for state in states for outcome in step(state, event, rules))
+        outcomes = (*step(state, event, rules) for state in states)
         states = {outcome.state for outcome in outcomes if outcome.is_completed}
     return {state.nodes[_TARGET].registry for state in states}
 
@@ -117,7 +117,7 @@ class _Simulation:
             for node in cluster.nodes
         }
         needed = [
-            *(key for r in cluster.resources for key in checkpoints.keys(r, r.required_keys)),
+            *(*checkpoints.keys(r, r.required_keys) for r in cluster.resources),
             *SqlServer(checkpoints).needed_keys(registries),
         ]
         self.keys_of: dict[Folded, list[ResourceKey]] = defaultdict(list)
@@ -309,9 +309,8 @@ class _Simulation:
         hidden = any(registry.hash_run for registry in self.registries)
         return sorted(
             {
-                row
+                *changed_rows(path, before, find(after, path), hidden=hidden)
                 for after in run_move(self.rules, stored, source, target)
-                for row in changed_rows(path, before, find(after, path), hidden=hidden)
             }
         )
 

@@ -191,7 +191,7 @@ def _instance_name(resource: Resource) -> str:
 
 def _exported_keys(registries: Iterable[NodeRegistry]) -> Iterator[InstanceKey]:
     """Yield the instance keys that registry exports contain."""
-    for exported, tree in (key for registry in registries for key in registry.keys):
+    for exported, tree in (*registry.keys for registry in registries):
         if tree is not None:
             registry = put_key(EMPTY_KEY, exported, tree)
             below = (

@@ -127,7 +127,7 @@ def _unreadable(review: ReviewDocument) -> Iterator[str]:
 def _undecided(review: ReviewDocument) -> Iterator[str]:
     yield from (pair.reason for pair in review.undecided)
     yield from (f"missing: {entry.missing}" for entry in review.not_known)
-    yield from (reason for move in review.failovers for reason in move.unknown)
+    yield from (*move.unknown for move in review.failovers)
 
 
 def _finding_row(place: str, finding: Finding | Advice) -> FindingRow:

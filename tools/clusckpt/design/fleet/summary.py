@@ -239,7 +239,7 @@ def fleet_text(summary: FleetSummary) -> RenderableType:
         for row in summary.listed
         if row.worst
     ]
-    left_open = (reason for row in summary.listed for reason in open_reasons(row))
+    left_open = (*open_reasons(row) for row in summary.listed)
     names = (f"{row.name}: {', '.join(row.clusters)}" for row in summary.names)
     return Group(
         plain(f"Fleet {summary.folder}: {status_line(summary)}", "bold"),

@@ -27,7 +27,7 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
         entry.group for conflict in cause.conflicts for entry in (conflict.first, conflict.second)
     )
     names = names_or_count(groups, "groups")
-    nodes = {node for conflict in cause.conflicts for node in conflict.nodes}
+    nodes = {*conflict.nodes for conflict in cause.conflicts}
     separable = all(conflict.cross_node for conflict in cause.conflicts) and len(groups) <= len(
         nodes
     )

@@ -262,7 +262,7 @@ def _why_fixed(cause: Cause, groups: Mapping[Folded, GroupPlacement]) -> str:
 def _narrowed(
     cluster: Cluster, groups: Mapping[Folded, GroupPlacement], causes: Iterable[Cause]
 ) -> tuple[NarrowedOwners, ...] | None:
-    conflicts = (conflict for cause in causes for conflict in cause.conflicts)
+    conflicts = (*cause.conflicts for cause in causes)
     return narrower_owners(cluster, groups, conflicts)
 
 

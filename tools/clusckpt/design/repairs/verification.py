@@ -194,7 +194,7 @@ def _resources(index: DesignIndex, pair: Sequence[ResourceData]) -> Iterator[Res
     offline = {name: index.dependents(name) for name, data in own.items() if data.renamed}
     names = [
         *own,
-        *(name for dependents in offline.values() for name in dependents[:MAX_DEPENDENTS]),
+        *(*dependents[:MAX_DEPENDENTS] for dependents in offline.values()),
     ]
     included = {fold(name): index.resources[fold(name)] for name in names}
     for resource in included.values():
@@ -299,7 +299,7 @@ def _initial_state(cluster: Cluster, data: ResourceData) -> ClusterState:
     """Return the initial state with one resource's data on every node."""
     own = marker_of(data.entry)
     if data.is_container:
-        names = [name for resource in cluster.resources for name in resource.crypto_checkpoints]
+        names = [*resource.crypto_checkpoints for resource in cluster.resources]
         containers = dict.fromkeys(cluster.nodes, dict.fromkeys(names, own))
         return initial_state(Header(TRACE_FORMAT, cluster, containers=containers))
     tree: WrittenTree = {data.before: {MARKER_VALUE: own}}

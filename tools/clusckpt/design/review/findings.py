@@ -167,14 +167,14 @@ def _may_repair(change: Change, group: Folded, entry: CheckpointedRoot) -> bool:
 
 def _separated_causes(analysis: Analysis) -> Iterator[Cause]:
     """Group the separated pairs that share a root with a conflict. They can outlast its repair."""
-    pairs = [pair for cause in analysis.causes for pair in cause.apart]
+    pairs = [*cause.apart for cause in analysis.causes]
     components = connected_components((pair.first.root, pair.second.root) for pair in pairs)
     component_of = {root: index for index, roots in enumerate(components) for root in roots}
     grouped: dict[int, list[Separated]] = {}
     for pair in pairs:
         grouped.setdefault(component_of[pair.first.root], []).append(pair)
     for apart in grouped.values():
-        names = {name for pair in apart for name in pair.resources}
+        names = {*pair.resources for pair in apart}
         yield Cause(tuple(sorted(names, key=fold)), (), tuple(apart))
 
 
@@ -200,7 +200,7 @@ def advice_places(
         warning.id: [(fold(text), text) for text in where]
         for warning, where in evidence_warnings(given, failovers)
     }
-    doubts = (doubt for facts in given.facts for doubt in facts.doubts)
+    doubts = (*facts.doubts for facts in given.facts)
     product = options.rules.reading.product
     found = dict(places_of_advice(given.exported(), whole=whole, product=product))
     for name, keys in given.spelling_advice.items():

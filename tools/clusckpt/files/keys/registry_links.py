@@ -41,7 +41,7 @@ def with_links_resolved(cluster: Cluster) -> Cluster:
     """Return a design in which keys that overlap through a link have their physical paths."""
     if cluster.platform != "x64":
         return cluster
-    entries = [entry for resource in cluster.resources for entry in class_keys(resource)]
+    entries = [*class_keys(resource) for resource in cluster.resources]
     physical: dict[RegistryCheckpoint, Path] = {}
     routes: dict[FoldedPath, set[FoldedPath]] = {}
     for entry in entries:

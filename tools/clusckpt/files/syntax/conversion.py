@@ -49,7 +49,7 @@ def type_at(kind: type, location: Location) -> msgspec.inspect.Type:
 def fields_of(info: msgspec.inspect.Type) -> list[str]:
     """Return the field names of a structure, tag first; for a union, those of all its members."""
     if isinstance(info, msgspec.inspect.UnionType):
-        return [name for member in info.types for name in fields_of(member)]
+        return [*fields_of(member) for member in info.types]
     if not isinstance(info, msgspec.inspect.StructType):
         return []
     tag = [] if info.tag_field is None else [info.tag_field]

@@ -159,7 +159,7 @@ def predict_restores(files: Iterable[Facts]) -> Restores:
     ()
     """
     known = tuple(files)
-    keys = [key for facts in known for key in facts.keys]
+    keys = [*facts.keys for facts in known]
     saved = [key for key in keys if key.number]
     live = [key for key in keys if not key.number]
     listed = _database_entries(known, saved)

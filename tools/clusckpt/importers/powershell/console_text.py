@@ -471,7 +471,7 @@ class _ConsoleParser:
         Prose that consists of a known resource name followed by a key is reported as a possible
         row.
         """
-        every = [obj for output in self.outputs for obj in output.objects]
+        every = [*output.objects for output in self.outputs]
         names = {fold(str(obj.properties.get("resource"))) for obj in every}
         for number, line, output in self._possible_rows:
             if fold(text_before_key(line)) in names:

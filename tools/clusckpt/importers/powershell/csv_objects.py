@@ -82,7 +82,7 @@ def _read(contents: FileContents) -> Facts:
             contents.understood.add(line)
     facts = build_facts(contents.path, tables.outputs, tables.unread)
     # Export-Csv truncates nothing, so no other list can show what a damaged row was meant to be.
-    objects = (obj for output in tables.outputs for obj in output.objects)
+    objects = (*output.objects for output in tables.outputs)
     rows = {obj.line for obj in objects if kind_of(obj.properties) == "checkpoint"}
     unread = [replace(part, kinds=NO_KINDS) if part.line in rows else part for part in facts.unread]
     reported = {part.line for part in unread}
@@ -151,7 +151,7 @@ class _CsvTables:
                 output.failed = True
                 reason = "the row is not a node, group, resource or checkpoint"
                 self.skipped.append(Unread(line, "  ".join(cells), reason, decides=False))
-            inner = (rest for cell in cells for rest in cell.split("\n")[1:])
+            inner = (*cell.split("\n")[1:] for cell in cells)
             if row := next((r for r in inner if self._delimiter in r and names_a_key(r)), ""):
                 self.report(line, row, "a quoted cell may contain the next rows")
         else:

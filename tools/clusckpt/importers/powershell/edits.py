@@ -86,7 +86,7 @@ def edits_of(script: Script, command: Node, evaluator: Evaluator) -> list[Checkp
         reject_if(not script.is_complete(command), "the command cannot be parsed")
         if cmdlet not in {ADD, REMOVE} and not _MAY_NAME_KEY.search(source_of(command)):
             return []
-        return [edit for each in evaluator.passes(command) for edit in _edits(command, each)]
+        return [*_edits(command, each) for each in evaluator.passes(command)]
     except UnclearInput as unclear:
         return [CheckpointEdit(cmdlet != REMOVE, unclear=str(unclear))]
     except RecursionError:

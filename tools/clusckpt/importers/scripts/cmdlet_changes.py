@@ -31,7 +31,7 @@ def cmdlet_changes(command: Node, evaluator: Evaluator) -> list[Change]:
         UnclearInput: The text does not determine them.
     """
     try:
-        return [change for each in evaluator.passes(command) for change in _changes(command, each)]
+        return [*_changes(command, each) for each in evaluator.passes(command)]
     except UnclearInput:
         if name_of(command).startswith("add-"):
             return []  # the new resource matters only with a checkpoint, which names it

@@ -275,7 +275,7 @@ class DatabaseChanges:
 
 def _joined(first: list[Suspect], more: list[Suspect]) -> list[Suspect]:
     """Join two lists. A report can name only one call of each kind, so it keeps the first."""
-    named = {name for suspect in first for name in suspect.fields}
+    named = {*suspect.fields for suspect in first}
     return [*first, *(suspect for suspect in more if named.isdisjoint(suspect.fields))]
 
 

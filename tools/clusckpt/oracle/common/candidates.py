@@ -145,19 +145,13 @@ def _successors(
 ) -> Iterator[Candidate]:
     """Yield the candidates that one internal step can reach."""
     events = ample_steps(candidate.state, rules, online)
-    successors = [
-        successor for event in events for successor in apply_internal_event(candidate, event, rules)
-    ]
+    successors = [*apply_internal_event(candidate, event, rules) for event in events]
     if online and any(
         _has_new_failure(candidate.state, successor.state) for successor in successors
     ):
         # Once a resource fails, the order of the steps matters.
         events = ample_steps(candidate.state, rules, frozenset())
-        successors = [
-            successor
-            for event in events
-            for successor in apply_internal_event(candidate, event, rules)
-        ]
+        successors = [*apply_internal_event(candidate, event, rules) for event in events]
     yield from successors
 
 

@@ -78,10 +78,9 @@ def shares_data(state: ClusterState, name: Folded) -> bool:
     if not state.resources[name].checkpoints:
         return False
     others = (
-        entry
+        *resource.checkpoints.values()
         for other, resource in state.resources.items()
         if other != name
-        for entry in resource.checkpoints.values()
     )
     return any(
         _checkpoints_overlap(checkpoint, other) for other in others for checkpoint in checkpoints

@@ -110,7 +110,7 @@ class ReplayedCluster:
         """Return what is written during a line on a node, or on any node."""
         writes = [*map(self.values.written_by, self._overlaps.writes(line, node))]
         spend(_UNITS_PER_WRITE * len(writes))  # If all writes overlap, the work is quadratic.
-        return {pair for written in writes for pair in written.items()}
+        return {*written.items() for written in writes}
 
     def read(self, line: TraceLine, node: Folded, values: Values) -> Values:
         """Record observed values, and return those that only a restore can explain."""
@@ -246,7 +246,7 @@ class ReplayedCluster:
         for name in {*self.hosts, *backup.by_resource}:
             self._stop(name, is_orderly=False)
             roots = backup.by_resource[name].keys() - self.roots.by_resource[name].keys()
-            returned = [slot for root in roots for slot in self.values.slots_anywhere(root)]
+            returned = [*self.values.slots_anywhere(root) for root in roots]
             for wrong in self._wrong.values():
                 wrong.restore_database(name, returned)
             self.may_restart.add(name)

@@ -237,7 +237,7 @@ class RuleCoverage:
         self._changed = {}
         # A key that looks as in the last line tests a rule only if a wrong restore would change it.
         copies = () if line.event.traits.is_write else copies
-        differing = {path for wrong in copies if self._last for path in wrong.paths(self.exercised)}
+        differing = {*wrong.paths(self.exercised) for wrong in copies if self._last}
         for spelled, tree in seen.registry.items():
             node = fold(spelled)
             last = self._last.get(node, {})

@@ -162,7 +162,7 @@ class Gaps:
             if lacking:
                 names = sorted(lacking)
                 subject = ", ".join(names) if len(names) <= MAX_LISTED else f"the {plural}"
-                numbers = {number for lines in lacking.values() for number in lines}
+                numbers = {*lines for lines in lacking.values()}
                 is_partly = any(len(lines) < len(numbers) for lines in lacking.values())
                 where = " where it is absent" if is_partly or len(names) > MAX_LISTED else ""
                 yield f"the {part} of {subject} after {_lines(numbers)}{where}"

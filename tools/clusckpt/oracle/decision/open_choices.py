@@ -142,7 +142,7 @@ def try_open_choices(
         search = ChoiceSearch(rules, partial(_test, trace, report), fixed)
         solutions = [*search.solutions(rules, conflict_of(trace.under(rules), report))]
         if solutions:
-            needed = (pair for other in solutions for pair in differences(other, rules))
+            needed = (*differences(other, rules) for other in solutions)
             found = tuple(OpenChoice(reading.name, *pair) for pair in dict.fromkeys(needed))
             return replace(judgement, open_choices=found, all_tried=search.is_complete)
         if not search.is_complete:

@@ -91,7 +91,7 @@ class TraceFacts:
 
     @cached_property
     def _written(self) -> set[tuple[Folded, int, bytes]]:
-        keys = [values for tree in self._header.registry.values() for values in tree.values()]
+        keys = [*tree.values() for tree in self._header.registry.values()]
         return {_identity(*named) for values in keys for named in values.items()} | {
             _identity(line.event.name, line.event.value)
             for line in self._lines
@@ -119,7 +119,7 @@ class TraceFacts:
             for other in (resource.name, *resource.dependencies)
         ]
         parts = connected_components(edges)
-        return {name for part in parts if requested.isdisjoint(part) for name in part}
+        return {*part for part in parts if requested.isdisjoint(part)}
 
     def _can_log(self, entry: LoggedEvent) -> bool:
         if self._can_change(*_CHECKPOINTS, "backups"):

@@ -39,7 +39,7 @@ def comparable(mismatch: Mismatch, others: Sequence[Mismatch]) -> tuple[Mismatch
     anywhere = {name: value for key in keys for name, value in key.items()}
     everywhere = {name: value for name, value in anywhere.items() if all(name in k for k in keys)}
     seen = everywhere or dict(sorted(anywhere.items()))
-    hidden = sorted({place for other in others for place in _hidden(seen, other.expected)})
+    hidden = sorted({*_hidden(seen, other.expected) for other in others})
     observed = EMPTY_KEY
     for name, _ in hidden:
         if (value := seen[name]) is not None:

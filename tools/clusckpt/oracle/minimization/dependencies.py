@@ -107,11 +107,7 @@ def dependency_edges(
         cluster: each resource is joined to its group, dependencies, roots and containers.
         together: sets of entities that one event names. Keys are also joined to their ancestors.
     """
-    edges = [
-        edge
-        for resource in cluster.resources
-        for edge in _resource_edges(resource, cluster.platform)
-    ]
+    edges = [*_resource_edges(resource, cluster.platform) for resource in cluster.resources]
     for entities in together:
         first, *others = sorted(entities, reverse=True)  # the resource first, if there is one
         edges += [(first, other) for other in (first, *others)]

@@ -86,7 +86,7 @@ def _has_two_spellings(log: Log) -> bool:
 
 
 def _has_other_view(log: Log) -> bool:
-    roots = (root for r in log.header.cluster.resources for root in r.registry_checkpoints)
+    roots = (*r.registry_checkpoints for r in log.header.cluster.resources)
     return any(_codes(log, "ADD", "BIT")) or any(root.view != "native" for root in roots)
 
 

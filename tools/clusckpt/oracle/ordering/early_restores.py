@@ -51,7 +51,7 @@ class EarlyRestores:
         resource = log.resource_of(event)
         group = log.group_of(event)
         if isinstance(event, events.FailoverClusterGroup) and group and log.rules.restores_at_move:
-            for checkpoint in (c for member in group.members for c in member.checkpoints):
+            for checkpoint in (*member.checkpoints for member in group.members):
                 cause.sets(_due(checkpoint, fold(event.node)), AT_ONCE)
         if (
             isinstance(event, events.ClusterResourceControl)

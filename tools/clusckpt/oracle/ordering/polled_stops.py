@@ -19,7 +19,7 @@ def may_end_stop_too_early(log: Log, run: Sequence[Taken]) -> bool:
     A3 `captured` requires the write to be saved, so the run proves no pass.
     """
     resources = log.resources.values() if log.reading.captures_pending_changes else ()
-    stops = (stop for resource in resources for stop in _ended_stops(log, run, resource))
+    stops = (*_ended_stops(log, run, resource) for resource in resources)
     return any(stop.has_write_before_poll() for stop in stops)
 
 
@@ -49,7 +49,7 @@ class _Stop(NamedTuple):
 
 def _ended_stops(log: Log, run: Sequence[Taken], resource: Resource) -> list[_Stop]:
     may_show_stop = {id(poll.line) for poll in log.lines(STOPPING, resource)}
-    polls = (poll for state in (OFFLINE, STARTING, ONLINE) for poll in log.lines(state, resource))
+    polls = (*log.lines(state, resource) for state in (OFFLINE, STARTING, ONLINE))
     may_show_other = {id(poll.line) for poll in polls}
     shows_other_state = may_show_other - may_show_stop
     stops: list[_Stop] = []

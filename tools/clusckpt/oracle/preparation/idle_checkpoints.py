@@ -148,7 +148,7 @@ class IdleCheckpoints:
         return replace(report, violations=certain) if certain else report
 
     def _certain_violations(self, report: Report) -> tuple[Violation, ...]:
-        roots = [root for _, affected in self._doubtful(is_rejected=True) for root in affected]
+        roots = [*affected for _, affected in self._doubtful(is_rejected=True)]
         return tuple(
             found for found in report.violations if not (roots and _is_about(found, roots))
         )

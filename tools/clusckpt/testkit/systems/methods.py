@@ -147,7 +147,7 @@ def _own_classes(target: object) -> list[type]:
 
 def own_names(target: object) -> set[str]:
     """Return the attributes that a subclass of `ReferenceCluster`, or its object, defines."""
-    return {name for owner in (target, *_own_classes(target)) for name in vars(owner)}
+    return {*vars(owner) for owner in (target, *_own_classes(target))}
 
 
 def inherits_features(target: Any) -> bool:  # noqa: ANN401 - of the user's class

@@ -121,7 +121,7 @@ def hive_warnings(keys: Iterable[str]) -> list[str]:
 
 def registry_roots(cluster: Cluster) -> list[Path]:
     """Return the canonical path of every registry checkpoint."""
-    entries = (entry for resource in cluster.resources for entry in resource.registry_checkpoints)
+    entries = (*resource.registry_checkpoints for resource in cluster.resources)
     return [registry_checkpoint(entry, cluster.platform).root for entry in entries]
 
 

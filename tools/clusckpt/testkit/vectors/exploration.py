@@ -130,7 +130,7 @@ class Explorer:
         return {visible: self._reached(routes) for visible, routes in found.items()}
 
     def _routes(self, states: States, event: AnyEvent) -> set[_Route]:
-        before = {route for state in states for route in self._reachable_from(state)}
+        before = {*self._reachable_from(state) for state in states}
         answered = {
             _joined(first, then) for first in before for then in self._after(first.state, event)
         }

@@ -174,5 +174,5 @@ def _result(path_step: PathStep, visible: VisibleResult, places: _ObservationTab
 
 
 def _statuses(case: GeneratedCase) -> set[str]:
-    reached = [there for path_step in case.steps for there in path_step.results.values()]
+    reached = [*path_step.results.values() for path_step in case.steps]
     return {Status(status).name for there in reached for status in there.returned}

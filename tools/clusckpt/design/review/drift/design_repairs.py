@@ -114,7 +114,7 @@ class DesignRepairs:
         by_names = [pair for pair in conflicts if not existing >= {pair.first, pair.second}]
         if not by_names:
             return self._by_owners(conflicts)
-        resources = sorted({name for pair in by_names for name in pair.resources}, key=fold)
+        resources = sorted({*pair.resources for pair in by_names}, key=fold)
         cause = Cause(tuple(resources), tuple(by_names))
         kept = {(fold(entry.resource), entry.root) for entry in existing}
         platform = self._cluster.platform

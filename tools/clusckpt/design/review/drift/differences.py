@@ -101,7 +101,7 @@ def _sketched(files: Iterable[Facts], merger: DesignMerger) -> set[Folded]:
     Such a design is about something else, such as `required_keys` or owners. It does not propose
     to remove the checkpoints that the group has.
     """
-    designed = [resource for facts in files if facts.is_design for resource in facts.resources]
+    designed = [*facts.resources for facts in files if facts.is_design]
     groups = {
         fold(resource.group or "")
         for resource in designed

@@ -63,10 +63,10 @@ class CausingDifferences:
         """
         pairs: Sequence[Pair] = finding.cause.conflicts or finding.cause.apart
         entries = dict.fromkeys(entry for pair in pairs for entry in (pair.first, pair.second))
-        found = [difference for entry in entries for difference in self._of_checkpoint(entry)]
+        found = [*self._of_checkpoint(entry) for entry in entries]
         for conflict in finding.cause.conflicts:
             found += self._of_placement(conflict)
-        for name in (name for conflict in regrouped for name in conflict.resources):
+        for name in (*conflict.resources for conflict in regrouped):
             found += (d for d in self._of_resource[fold(name)] if d.kind == "group")
         return tuple(sorted(dict.fromkeys(found), key=_is_in_cluster))
 
@@ -82,9 +82,8 @@ class CausingDifferences:
     def _of_placement(self, conflict: Conflict) -> list[Difference]:
         """Return the differences about nodes on which a pair meets sooner than on all others."""
         at_stake = [
-            item
+            *self._nodes_at_stake[fold(entry.group)].items()
             for entry in (conflict.first, conflict.second)
-            for item in self._nodes_at_stake[fold(entry.group)].items()
         ]
         if not at_stake:
             return []

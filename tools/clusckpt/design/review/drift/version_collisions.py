@@ -38,7 +38,7 @@ def pair_id(pair: Pair) -> PairId:
 
 def checkpoints_of(pairs: Iterable[Pair]) -> set[CheckpointId]:
     """Return the checkpoints of some pairs."""
-    return {checkpoint for pair in pairs for checkpoint in pair_id(pair)}
+    return {*pair_id(pair) for pair in pairs}
 
 
 class VersionCollisions:

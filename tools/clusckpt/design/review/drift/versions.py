@@ -179,7 +179,7 @@ def _designed(
     cluster = replace(merged, resources=members, groups=tuple(groups.values()))
     # A group stays where it is, unless the design does not allow it there.
     must_move = {fold(resource.group) for resource, _ in stranded_resources(cluster)}
-    for group in (group for facts in designs for group in facts.groups):
+    for group in (*facts.groups for facts in designs):
         name = fold(group.name)
         if group.preferred_owners:
             groups[name] = replace(groups[name], preferred_owners=group.preferred_owners)

@@ -75,8 +75,8 @@ class ScriptPlans:
         self._work: dict[Folded, _Work] = {}
         for finding in findings:
             self._add(finding)
-        renamed = [change for work in self._work.values() for change in work.renamed]
-        narrowed = [change for work in self._work.values() for change in work.narrowed]
+        renamed = [*work.renamed for work in self._work.values()]
+        narrowed = [*work.narrowed for work in self._work.values()]
         repaired = changed_cluster(cluster, renamed, narrowed)
         self._repaired = DesignIndex(repaired)
         self._hosts = hosts_of_groups(repaired)
@@ -238,7 +238,7 @@ class ScriptPlans:
 
 def _planned_first(steps: Sequence[ScriptStep], nodes: Sequence[str]) -> tuple[str, ...]:
     """Return the nodes that a group keeps, beginning with the target of its planned move."""
-    planned = (node for step in steps if step.action == "move" for node in step.arguments)
+    planned = (*step.arguments for step in steps if step.action == "move")
     return tuple(node for node in dict.fromkeys([*planned, *nodes]) if node in nodes)
 
 
@@ -284,7 +284,7 @@ def _calls(steps: Iterable[ScriptStep]) -> Iterator[tuple[str, Sequence[Data]]]:
             case "backup":
                 yield "Confirm-Backup", next(same).arguments
             case "manual":
-                yield "Confirm-Manual", [text for step in same for text in step.arguments]
+                yield "Confirm-Manual", [*step.arguments for step in same]
             case "start":
                 yield "Start-Member", [stopped]
             case _:

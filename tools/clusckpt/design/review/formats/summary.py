@@ -178,7 +178,7 @@ def _describe_finding(finding: Finding) -> str:
 
 
 def _describe_findings(new: tuple[Finding, ...]) -> str:
-    resources = {name for finding in new for name in finding.resources}
+    resources = {*finding.resources for finding in new}
     return f"{len(resources)} resources share {len(new)} keys or containers"
 
 
@@ -193,8 +193,8 @@ def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
         for finding in new
         if finding.repair is not None and not finding.repair.refusal
     ]
-    names = [name for repair in repairs for name in repair.names]
-    owners = [name for repair in repairs for name in repair.owners]
+    names = [*repair.names for repair in repairs]
+    owners = [*repair.owners for repair in repairs]
     changes = []
     if len(names) == 1:
         kind = "key container" if names[0].kind == "crypto" else "registry key"

@@ -147,7 +147,7 @@ def _hosts(
 ) -> tuple[list[Box], dict[int, Box]]:
     """Return vertically stacked node boxes, and the resource boxes inside them."""
     by_node: dict[int | None, list[int]] = {}
-    for index in sorted({index for finding in findings for index in finding.resources}):
+    for index in sorted({*finding.resources for finding in findings}):
         by_node.setdefault(map_.resources[index].node, []).append(index)
     hosts: list[Box] = []
     resources: dict[int, Box] = {}

@@ -160,7 +160,7 @@ class ChangeApplier:
         if self._pairs is None:
             self._analyses += 1
             self._pairs = [*self.collisions()] if self._analyses <= MAX_ANALYSES else []
-        return {name for pair in self._pairs if not group or group in pair for name in pair}
+        return {*pair for pair in self._pairs if not group or group in pair}
 
     def _counts(self, path: str, change: Change, *, runs: bool) -> bool:
         """Return whether a change counts as a removal, and record a removal that does not."""

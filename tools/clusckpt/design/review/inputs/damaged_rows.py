@@ -90,7 +90,7 @@ class ClusterOutput:
         if (shows, of_names) not in self._indexes:
             by_name = self._rows[shows]
             names = [(name,) for name in by_name]
-            rows = [row for named in by_name.values() for row in named]
+            rows = [*named for named in by_name.values()]
             self._indexes[shows, of_names] = RowIndex(names if of_names else rows)
         return self._indexes[shows, of_names]
 

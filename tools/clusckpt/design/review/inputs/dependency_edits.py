@@ -89,7 +89,7 @@ def _kept_apart(cluster: Cluster) -> set[str]:
     except TooManyOverlaps:
         return set()
     causes = (*analysis.causes, *analysis.latent)
-    return {name for cause in causes for pair in cause.apart for name in pair.resources}
+    return {*pair.resources for cause in causes for pair in cause.apart}
 
 
 def _depends_on_expressions(group: GroupPlacement) -> bool:

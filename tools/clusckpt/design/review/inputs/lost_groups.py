@@ -142,7 +142,7 @@ def group_dependent_pairs(
             for group in lost.get(name, [group_of[name]]):
                 nodes = nodes.intersection(*limits.get(group, ()))
         # A resource of the pair whose own group is lost may be limited by that group.
-        own = (group for name in pair.resources for group in lost.get(name, ()))
+        own = (*lost.get(name, ()) for name in pair.resources)
         return not nodes or any(nodes.isdisjoint(limit_of_group.get(group, nodes)) for group in own)
 
     reason = "a row with the group of a resource is damaged, and that group may keep them apart"
@@ -157,7 +157,7 @@ def without_doubted_owners(cluster: Cluster, lost: Mapping[str, frozenset[str]])
         return cluster
     conflicts = find_conflicts(cluster).conflicts
     pairs = group_dependent_pairs(cluster, lost, conflicts)
-    doubted = {name for pair in pairs for name in pair.resources}
+    doubted = {*pair.resources for pair in pairs}
     resources = (
         replace(resource, possible_owners=None) if resource.name in doubted else resource
         for resource in with_lost_limits(cluster, lost, conflicts).resources

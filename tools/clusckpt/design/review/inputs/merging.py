@@ -155,11 +155,10 @@ class DesignMerger:
         )
         self.open_parts = {path: [*self._output.open_parts(facts)] for path, facts in files.items()}
         self.unreadable[:0] = [
-            entry
+            *self._unless_accepted(path, part)
             for path, parts in self.open_parts.items()
             for part in parts
             if part.effect is not Effect.DEPENDENCIES
-            for entry in self._unless_accepted(path, part)
         ]
         self._add_created(fold(name) for facts in all_facts for name in facts.created)
         self.every_resource = any(self._has_every_resource(facts) for facts in all_facts)
@@ -185,13 +184,13 @@ class DesignMerger:
         ]
         if not edits:
             return []
-        doubts = [doubt for facts in self._files.values() for doubt in facts.doubts]
+        doubts = [*facts.doubts for facts in self._files.values()]
         cluster = with_links_resolved(self._draft())
         widened = widened_groups(cluster, [part for _, part in edits])
         counts = (not self._is_accepted(path, part) for path, part in edits)
         self.open_groups.update(*compress(widened, counts))
         kept = compress(edits, may_join_a_pair(cluster, widened, doubts))
-        return [entry for path, part in kept for entry in self._unless_accepted(path, part)]
+        return [*self._unless_accepted(path, part) for path, part in kept]
 
     def _add_created(self, names: Iterable[Folded]) -> None:
         """A resource that is newer than a complete list has only the checkpoints that it gets."""

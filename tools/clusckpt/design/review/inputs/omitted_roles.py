@@ -42,7 +42,7 @@ def empty_roles(files: Collection[Facts]) -> list[str]:
     designs = [facts for facts in files if facts.is_design]
     outputs = [facts for facts in files if is_output(facts)]
     empty = {fold(group.name): group.name for facts in designs for group in facts.groups}
-    for resource in (resource for facts in designs for resource in facts.resources):
+    for resource in (*facts.resources for facts in designs):
         empty.pop(fold(resource.group or ""), None)
     core = {fold(group.name) for facts in outputs for group in facts.groups if group.is_core}
     shown = {fold(name) for facts in outputs for name in _groups(facts)}

@@ -206,7 +206,7 @@ class PartialResource(PartialObject):
     def has(self, checkpoint: Checkpoint) -> bool:
         """Return whether a file lists a checkpoint."""
         listed_entries: list[Checkpoint] = [*self.containers()]
-        listed_entries += (entry for facts in self.listings for entry in facts.registry_checkpoints)
+        listed_entries += (*facts.registry_checkpoints for facts in self.listings)
         return any(is_same(entry, checkpoint) for entry in listed_entries)
 
     def remove_all(self, kinds: Kinds) -> None:

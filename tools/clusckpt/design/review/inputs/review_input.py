@@ -278,9 +278,9 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         merging = DesignMerger(files)
     cluster, differences, versions = split_versions(files, merging)
     cluster = with_links_resolved(cluster)
-    keys = [key for facts in files.values() for key in facts.keys]
+    keys = [*facts.keys for facts in files.values()]
     exports = dict(exported_registries(keys, cluster.nodes))
-    doubts = [doubt for facts in files.values() for doubt in facts.doubts]
+    doubts = [*facts.doubts for facts in files.values()]
     saved = predict_restores(files.values())
     unreadable = [*merging.unreadable, *map(_as_unreadable, refused)]
     unreadable.sort(key=lambda part: not (part.next_step and mentions_checkpoint(part.text)))
@@ -311,7 +311,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         listed=merging.listed(),
         facts=tuple(files.values()),
         unclear_owners=merging.unclear_owners,
-        registries=(*exports.values(), *(r for facts in files.values() for r in facts.registries)),
+        registries=(*exports.values(), *(*facts.registries for facts in files.values())),
         node_of_file={path: registry.node for path, registry in exports.items()},
         restores=tuple(
             Restore(
@@ -380,7 +380,7 @@ def _movable(files: Mapping[str, Facts]) -> frozenset[str]:
         free = find_conflicts(anywhere).free
     except TooManyOverlaps:
         return every
-    doubts = (doubt for facts in files.values() for doubt in facts.doubts)
+    doubts = (*facts.doubts for facts in files.values())
     if_corrected = possible_collisions(anywhere, doubts)
     return every.difference(free).union(
         *((*doubt.resources, *doubt.others) for doubt in if_corrected)

@@ -24,7 +24,7 @@ class RowIndex:
 
     def fitting(self, cells: Sequence[str]) -> set[FullRow]:
         """Return the rows of which some cells can be what is left."""
-        ranges = (found for cell in cells for found in self._candidates(pieces_of(cell)))
+        ranges = (*self._candidates(pieces_of(cell)) for cell in cells)
         everything = self._forwards, range(len(self._forwards))
         entries, indexes = min(ranges, key=lambda found: len(found[1]), default=everything)
         candidates = {entries[index][1] for index in indexes}

@@ -71,7 +71,7 @@ def _with_names_as_pasted(files: Mapping[str, Facts]) -> Mapping[str, Facts]:
     """
     if len({facts.is_native for facts in files.values()}) == 1:
         return files
-    written = {name for facts in files.values() if facts.is_native for name in _names(facts)}
+    written = {*_names(facts) for facts in files.values() if facts.is_native}
     pasted = {fold(n) for facts in files.values() if not facts.is_native for n in _names(facts)}
     uses = Counter(map(normalize_text, set(map(fold, written))))
     names = {}

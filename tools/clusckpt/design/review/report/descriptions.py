@@ -69,7 +69,7 @@ _WITHOUT_SETTINGS: Final = frozenset(
 
 def without_finding(review: ReviewDocument) -> tuple[str, ...]:
     """Return the resources with no key collision that are not part of any finding either."""
-    affected = {name for finding in review.findings for name in finding.resources}
+    affected = {*finding.resources for finding in review.findings}
     return tuple(name for name in review.free if name not in affected)
 
 
@@ -84,7 +84,7 @@ def possible_readers(review: ReviewDocument, cluster: Cluster | None) -> list[st
     resources = cluster.resources if cluster else ()
     free = set(review.free)
     losing = {root.resource for pair in review.undecided for root in pair.roots} | {
-        name for finding in review.findings if finding.conflicts for name in finding.resources
+        *finding.resources for finding in review.findings if finding.conflicts
     }
     groups = {fold(resource.group) for resource in resources if resource.name in losing}
     return [

@@ -110,7 +110,7 @@ def cluster_sentences(finding: Finding) -> Iterator[str]:
 
 def other_differences(review: ReviewDocument, shown: Iterable[Finding]) -> Iterator[str]:
     """Describe the differences that the prefaces of some findings do not."""
-    described = {d for finding in shown for d in finding.differences[:MAX_NAMES]}
+    described = {*finding.differences[:MAX_NAMES] for finding in shown}
     yield from difference_sentences([d for d in review.differences if d not in described])
     if described:
         yield "The differences that cause a finding are listed with it."

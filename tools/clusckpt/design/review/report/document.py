@@ -135,7 +135,7 @@ def _findings(review: Review, witnesses: int) -> Iterator[written.Finding]:
 def _finding(finding: Finding, review: Review, witness: written.Witness | None) -> written.Finding:
     record = rule(RuleID.INSTANCES)
     pairs: tuple[Pair, ...] = finding.cause.conflicts or finding.cause.apart
-    nodes = {node for conflict in finding.cause.conflicts for node in conflict.nodes}
+    nodes = {*conflict.nodes for conflict in finding.cause.conflicts}
     return written.Finding(
         fingerprint=finding.fingerprint,
         rule=RuleID.INSTANCES,

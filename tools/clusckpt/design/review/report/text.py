@@ -422,7 +422,7 @@ def _collisions(failure: Failure, limit: int) -> Iterator[str]:
         names = by_finding.setdefault((live.fingerprint, live.nodes, live.certain), {})
         names |= dict.fromkeys(live.resources)
     if len(by_finding) > limit:
-        resources = {name for names in by_finding.values() for name in names}
+        resources = {*names for names in by_finding.values()}
         nodes = dict.fromkeys(node for live in failure.live for node in live.nodes)
         yield f"some of {len(resources)} resources on {_names_or_count([*nodes], 'node', 'or')}"
         return

@@ -41,7 +41,7 @@ def detailed_findings(findings: Sequence[Finding]) -> Sequence[Finding]:
 
 def is_long(review: ReviewDocument) -> bool:
     """Return whether the report may abbreviate any list of this review."""
-    resources = [name for finding in review.findings for name in finding.resources]
+    resources = [*finding.resources for finding in review.findings]
     lists = (resources, review.failures, review.free, review.undecided, review.unreadable)
     places = (advice.places for advice in review.advice)
     changes = [restore.changes for restore in review.restores] + [

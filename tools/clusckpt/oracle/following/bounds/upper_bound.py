@@ -178,9 +178,7 @@ def units_of(states: FactoredStates, number: int) -> list[Cell]:
         for other in cell.resources
     ]
     return [
-        union_of(
-            [Cell(resources=frozenset(tied)), *(c for name in tied for c in layout.cells_of(name))]
-        )
+        union_of([Cell(resources=frozenset(tied)), *(*layout.cells_of(name) for name in tied)])
         for tied in sorted(map(sorted, connected_components(ties)))
     ]
 

@@ -344,7 +344,7 @@ class View:
         results = [reduce(after, sequence, states) for sequence in alternatives]
         united = {
             number: component.with_products(
-                [product for result in results for product in result.components[number].products]
+                [*result.components[number].products for result in results]
             )
             for number, component in results[0].components.items()
             if any(result.components[number] is not component for result in results)

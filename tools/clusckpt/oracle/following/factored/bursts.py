@@ -208,7 +208,7 @@ class Bursts:
         has_one_reader = _has_one_reader(control, cell, place.owner, component.model.rules)
         if not (cell_states.is_planned or (has_one_reader and component.is_at_rest)):
             return None
-        rows = {row for product in component.products for row in product.cells[cell].rows}
+        rows = {*product.cells[cell].rows for product in component.products}
         target, *others = {cell_states.write_target(row, place) for row in rows}
         if target is None or others:
             return None
@@ -314,7 +314,7 @@ def _apply_bursts(bursts: Iterable[Burst], component: Component) -> Component:
             writes: Iterable[Tree] = summarized(burst.trees[1:])
             if component.model.rules.spreads_copies:
                 # Replication compares each new copy with the previous one.
-                known = {tree for _, trees in states.rows for tree in trees}
+                known = {*trees for _, trees in states.rows}
                 writes = summarized_apart(burst.trees[1:], known)
             for tree in writes:
                 states = states.closed(context).written(context, burst.top, tree, keys)

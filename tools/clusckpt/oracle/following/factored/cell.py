@@ -215,11 +215,7 @@ class CellStates:
             and self.model.rules.keeps_removed_copies
         ):
             # A removal changes how the remaining copy is numbered.
-            return [
-                result
-                for case in self.expanded(row)
-                for result in self._uncached(case, context, event)
-            ]
+            return [*self._uncached(case, context, event) for case in self.expanded(row)]
         return [
             ((edge.shape, edge.select(trees)), edge.changes, edge.label)
             for edge in self.model.edges(shape, context, event)
@@ -298,7 +294,7 @@ class CellStates:
         """
         splits = {
             variable: cases
-            for variable in {variable for row in rows for variable in self._compared(row)}
+            for variable in {*self._compared(row) for row in rows}
             if (cases := variable.split(tree))
         }
         if not splits:

@@ -229,7 +229,7 @@ class Component(Struct, frozen=True):
             if count > MAX_PRODUCTS or len(similar) > MAX_PRODUCTS_PER_CONTROL:
                 raise TooManyCandidates
             waiting += successors
-        return self.with_products([product for similar in known.values() for product in similar])
+        return self.with_products([*similar for similar in known.values()])
 
     def _after_restarting_step(self, product: Product, event: InternalEvent) -> list[Product]:
         """Take a step. After a failover from a node that is up, begin the starts of the group."""
@@ -428,7 +428,7 @@ def shared_weight(product: Product) -> int:
 
 def _sharing(product: Product) -> set[Folded]:
     """Return the resources that share a cell with another."""
-    return {name for cell in product.cells if len(cell.resources) > 1 for name in cell.resources}
+    return {*cell.resources for cell in product.cells if len(cell.resources) > 1}
 
 
 def _has_snapshots(state: ClusterState) -> bool:

@@ -228,7 +228,7 @@ def advanced(
             ):
                 raise TooManyCandidates
             waiting += successors[:1] if component.is_sample else successors
-    return component.with_products([product for similar in kept.values() for product in similar])
+    return component.with_products([*similar for similar in kept.values()])
 
 
 def _after_step(
@@ -283,9 +283,7 @@ class _StepChooser:
         self._states = {fold(name): label for name, label in seen.states.items()}
         self._owners = {fold(group): fold(node) for group, node in seen.owners.items()}
         self._groups = {fold(group): label for group, label in seen.groups.items()}
-        self._shared = {
-            name for cell in start.cells if len(cell.resources) > 1 for name in cell.resources
-        }
+        self._shared = {*cell.resources for cell in start.cells if len(cell.resources) > 1}
         # The last line left work undone only where it had to. That may end at any time in this one.
         self._behind = frozenset[Folded]()
         if is_before_event:
@@ -347,7 +345,7 @@ class _StepChooser:
                 allowed = (
                     other for other in same_subject if urgency(other) is not _Urgency.FORBIDDEN
                 )
-                reached = [successor for other in allowed for successor in after(other)]
+                reached = [*after(other) for other in allowed]
                 if len(reached) == 1 and not isinstance(event, _OwnerChange):
                     further = self._with_plain_steps(reached[0].product, possible)
                     reached = [reached[0]._replace(product=further)]

@@ -26,7 +26,7 @@ def cells_with_changes(product: Product) -> Iterator[Cell]:
     """Yield the cells that may have something to capture."""
     for cell, states in product.cells.items():
         shapes = {shape for shape, _ in states.rows}
-        resources = (resource for shape in shapes for resource in shape.state.resources.values())
+        resources = (*shape.state.resources.values() for shape in shapes)
         if any(resource.dirty or resource.doubtful for resource in resources):
             yield cell
 

@@ -137,7 +137,7 @@ def _merged_products(first: Product, second: Product) -> Product:
 def with_data(control: Candidate, cells: Sequence[tuple[ClusterState, ChangeLog]]) -> Candidate:
     """Join a control state with one state of each of some cells."""
     spend(50 * len(cells))
-    changes = (change for _, history in cells for change in history.changes)
+    changes = (*history.changes for _, history in cells)
     state = reduce(join, (data for data, _ in cells), control.state)
     return replace(control, state=state, provenance=control.provenance.after(changes))
 

@@ -44,7 +44,7 @@ def sampled(component: Component, seen: Observation, *, keeps_unfinished: bool) 
     if component.is_idle:
         return component.closed()
     sampler = _Sampler(component, seen)
-    reached = [after for product in component.products for after in sampler.runs(product)]
+    reached = [*sampler.runs(product) for product in component.products]
     finished = [product for product in reached if not sampler.enabled(product)]
     unfinished = [product for product in reached if sampler.enabled(product)]
     by_control: dict[object, list[Product]] = {}
@@ -107,11 +107,10 @@ class _Sampler:
             # A state with another owner than the observed one would be rejected anyway.
             wanted = self._owners.get(group)
             moved = [
-                after
+                *self._after(before, event)
                 for event in choices
                 if wanted is None or fold(getattr(event, "node", wanted)) == wanted
                 for before in placements
-                for after in self._after(before, event)
             ]
             placements = sorted((*placements, *moved), key=self.distance)[:_MAX_PLACEMENTS]
         return placements
@@ -120,10 +119,9 @@ class _Sampler:
         """Stop the moving groups, even a resource that was seen online: it can start again."""
         state = product.control.state
         leaving = {
-            name
+            *state.members(group)
             for group, entry in state.groups.items()
             if entry.target is not None and self._owners.get(group, entry.target) == entry.target
-            for name in state.members(group)
         }
         if not leaving:
             return product

@@ -85,9 +85,7 @@ class Shape:
         """The numbers of the trees that a capture has read but not yet stored."""
         if isinstance(self.source, Shape):
             return self.source.snapshots
-        copies = (
-            copy for owner in self.source.resources.values() for copy in owner.snapshots.values()
-        )
+        copies = (*owner.snapshots.values() for owner in self.source.resources.values())
         keys = (key for copy in copies if isinstance(copy, RegistryKey) for _, key in walk(copy))
         return [number for key in keys if (number := number_in(key)) is not None]
 

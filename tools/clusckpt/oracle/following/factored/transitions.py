@@ -419,12 +419,11 @@ class Transitions:
             return [self._named_edge(edge, naming, edge.label) for edge in shared]
         spend(20 * (size_of(context.state) + len(shape.cell.checkpoints)))
         edges = (
-            edge
+            *self._edges(shape, context, event)
             for event in internal_events(self._joined(context, shape), self.rules)
             if isinstance(event, CaptureStep | events.RestoreCheckpoint)
             if checkpoint_id(event.resource, event.checkpoint) in shape.cell.checkpoints
             if precision is Precision.EXACT or not isinstance(event, events.TakeSnapshot)
-            for edge in self._edges(shape, context, event)
         )
         if precision is Precision.SAMPLED:
             return list(islice((edge for edge in edges if edge.shape is not shape), 1))

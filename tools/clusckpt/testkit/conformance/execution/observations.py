@@ -139,14 +139,8 @@ def _named_keys(program: Program) -> Iterator[tuple[str, View, tuple[str, ...]]]
 
 
 def _containers(program: Program) -> tuple[str, ...]:
-    named = [
-        container for containers in program.start.containers.values() for container in containers
-    ]
-    named += [
-        container
-        for entry in program.start.cluster.resources
-        for container in entry.crypto_checkpoints
-    ]
+    named = [*containers for containers in program.start.containers.values()]
+    named += [*entry.crypto_checkpoints for entry in program.start.cluster.resources]
     named += [event.container for event in program.events if isinstance(event, events.CryptGenKey)]
     return tuple({container_id(container): container for container in named}.values())
 

@@ -56,7 +56,7 @@ class OmissionCheck:
                 self._learn(copy)
         for tree in seen.registry.values():
             self._learn(tree)
-        gaps = [gap for item in seen.registry.items() for gap in self._gaps(*item, program)]
+        gaps = [*self._gaps(*item, program) for item in seen.registry.items()]
         if gap := self._first_required(gaps, program, is_possible):
             message = (
                 f"after {type(line.event).__name__}, the adapter left out the value "

@@ -53,7 +53,7 @@ class ProgramBuilder:
         self._own_value = own_value
         self._numbers = count(1)
         resources = start.cluster.resources
-        providers = {name for resource in resources for name in resource.dependencies}
+        providers = {*resource.dependencies for resource in resources}
         # A resource on which another one depends cannot be deleted.
         resource = min(resources, key=lambda r: (not r.registry_checkpoints, r.name in providers))
         self.name = resource.name

@@ -76,7 +76,7 @@ def programs(
     before = draw(st.lists(piece, max_size=1))
     played = [] if focus is None else [draw(_scenario_calls(focus, names, kinds))]
     after = draw(st.lists(piece, min_size=not played, max_size=MAX_PIECES))
-    flat = [event for calls in (*before, *played, *after) for event in calls][:MAX_CALLS]
+    flat = [*calls for calls in (*before, *played, *after)][:MAX_CALLS]
     closing = [] if plain else [event for event in _closing_calls(names) if type(event) in kinds]
     return Program(start, (*flat, *closing))
 

@@ -96,7 +96,7 @@ _LARGE_KEYS: Final[dict[str, WrittenKey]] = {
 
 VALUE_POOL: Final[tuple[WrittenValue, ...]] = (
     *VALUES,
-    *(value for key in _SAMPLE_TREE.values() for value in key.values()),
+    *(*key.values() for key in _SAMPLE_TREE.values()),
     "before\0after",
     "123",
     _long_text(256),
@@ -107,7 +107,7 @@ VALUE_POOL: Final[tuple[WrittenValue, ...]] = (
     raw(RegistryType.REG_LINK, _multi_sz_bytes("\\Registry\\Machine")),
     raw(RegistryType.REG_FULL_RESOURCE_DESCRIPTOR, b"\0" * 16),
 )
-NAME_POOL: Final = (*VALUE_NAMES, "V", *(name for key in _SAMPLE_TREE.values() for name in key))
+NAME_POOL: Final = (*VALUE_NAMES, "V", *(*key for key in _SAMPLE_TREE.values()))
 
 values = st.one_of(
     st.sampled_from(VALUES[::-1]),

@@ -386,7 +386,7 @@ def _with_plain_roots(program: Program) -> Iterator[Program]:
     spellings: dict[str, list[str]] = {}
     for name in dict.fromkeys(name for key in keys for name in key.split(SEPARATOR)):
         spellings.setdefault(fold(name), []).append(name)
-    inner = [name for root in roots for name in root.split(SEPARATOR)[len(_top(root)) :]]
+    inner = [*root.split(SEPARATOR)[len(_top(root)) :] for root in roots]
     tops = [name for key in keys if fold(name := _top(key)[-1]) in _FOLDED_TEST_KEYS]
     for old in filterfalse(_PLAIN_NAME.fullmatch, dict.fromkeys((*tops, *inner))):
         plain = filter(_PLAIN_NAME.fullmatch, TEST_KEYS) if old in tops else _numbered("Root")
@@ -465,7 +465,7 @@ def _simpler(text: str, unit: int = 1) -> Iterator[str]:
 def _values(program: Program) -> tuple[list[WrittenValue], list[WrittenValue]]:
     """Return the data that may change, and the plain data of the initial state, which stays."""
     trees = program.start.registry.values()
-    initial = [value for tree in trees for key in tree.values() for value in key.values()]
+    initial = [*key.values() for tree in trees for key in tree.values()]
     written = (event.value for event in program.events if isinstance(event, RegSetValueEx))
     free = dict.fromkeys(chain(written, filterfalse(is_plain, initial)))
     return [*free], [*filter(is_plain, initial)]

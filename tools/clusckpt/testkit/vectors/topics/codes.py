@@ -113,20 +113,12 @@ CODES = Topic(
         "root": start(resource("A", "GA", ROOT), keys=KEYS),
     },
     (
-        *(
-            script
-            for name in (*ADDS, DELETE)
-            for script in combined("bare", {"": ()}, given(GIVEN, name))
-        ),
-        *(
-            script
-            for name in (*ADDS, DELETE)
-            for script in some(combined("bare", LISTED, given(GIVEN, name)), 2)
-        ),
+        *(*combined("bare", {"": ()}, given(GIVEN, name)) for name in (*ADDS, DELETE)),
+        *(*some(combined("bare", LISTED, given(GIVEN, name)), 2) for name in (*ADDS, DELETE)),
         *combined("bare", SETTLED, given(GIVEN, ADD)),
         *some(combined("bare", given(GIVEN, *ADDS), FOLLOWED), 3),
         *combined("bare", {"two roots": (code(ADD), code(ADD, ALTERNATE))}, CALLS),
-        *(script for name in ADDS for script in combined("x86", given(GIVEN, name))),
+        *(*combined("x86", given(GIVEN, name)) for name in ADDS),
         *combined("bare", SETTLED, CALLS),
         *(
             replace(script, title=f"with a root, {script.title}")

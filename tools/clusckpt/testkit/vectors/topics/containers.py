@@ -99,7 +99,7 @@ CONTAINERS = Topic(
         "box": start(resource("A", "GA", boxes=(BOX,)), boxes=(BOX,), keys={}),
     },
     (
-        *(script for name in ADDS for script in combined("bare", KEYS, STATES, given(GIVEN, name))),
+        *(*combined("bare", KEYS, STATES, given(GIVEN, name)) for name in ADDS),
         *combined("bare", given(GIVEN, *ADDS), LISTS),
         *combined("box", STATES, given(GIVEN, ADDS[0], DELETE), LISTS),
         *combined("box", STATES, TYPES),

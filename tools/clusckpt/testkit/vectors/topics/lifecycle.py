@@ -123,15 +123,10 @@ INSTANCES = Topic(
         "root": start(resource("A", "GA", ROOT), resource("B", "GB")),
     },
     (
+        *(*some(combined(begin, FIRST, THEN, LAST), 2) for begin in ("same", "nested")),
         *(
-            script
-            for begin in ("same", "nested")
-            for script in some(combined(begin, FIRST, THEN, LAST), 2)
-        ),
-        *(
-            script
+            *combined(begin, ADDS, ADDS, {"both online": (ONLINE, B_ONLINE)})
             for begin in ("bare", "root")
-            for script in combined(begin, ADDS, ADDS, {"both online": (ONLINE, B_ONLINE)})
         ),
     ),
 )
