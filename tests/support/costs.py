@@ -3,6 +3,10 @@
     pytest --cpu-times FILE                            append the costs of each test to FILE
     python -m tests.support.costs FILE                 print the most expensive test files
     python -m tests.support.costs FILE --mark-slow     add the slow tests to tests/slow.txt
+    python -m tests.support.costs FILE --check-limit   fail if a test is clearly over two seconds
+
+Machines differ, and a busy one is slower. So each worker also times a reference job from time to
+time, and `--check-limit` scales the limit by the median of those times.
 
 The time of a test includes the programs that it starts and waits for. A fixture or a cache that
 tests share is charged to the first of them. So after marking, measure `.ci/check` again: another
@@ -17,9 +21,14 @@ import json
 import os
 import re
 import sys
+import time
+import tomllib
 from collections import Counter, defaultdict
 from contextlib import suppress
+from fnmatch import fnmatchcase
+from itertools import count
 from pathlib import Path
+from statistics import median
 
 import pytest
 
@@ -27,6 +36,16 @@ from tests.support.selection import SLOW_LIST, function_of, slow_tests
 
 MAX_FAST_SECONDS = 0.5
 REPORTED_FILES = 20
+
+MAX_SECONDS = 2
+MARGIN = 2
+"""A test fails the check at this multiple of the limit, so that noise does not fail the gate."""
+REFERENCE = "reference job"
+REFERENCE_SECONDS = 0.05
+"""The CPU time of the reference job on the machine for which `MAX_SECONDS` is stated."""
+TESTS_PER_REFERENCE = 200
+EXCEPTIONS_FILE = SLOW_LIST.with_name("over_limit.toml")
+_TEST_NUMBERS = count()
 
 SHARED_PROCESSES = {}
 """The CPU seconds of each child that outlives a test, by ID. `os.times` omits a running child."""
@@ -44,12 +63,27 @@ def pytest_runtest_protocol(item):
     if not name:
         yield
         return
+    path = item.config.invocation_params.dir / name
+    if next(_TEST_NUMBERS) % TESTS_PER_REFERENCE == 0:
+        _append(path, [REFERENCE, time_reference_job(), 0])
     reset_peak_memory()
     start = _cpu_seconds()
     yield
-    record = json.dumps([item.nodeid, round(_cpu_seconds() - start, 2), peak_memory()])
-    with (item.config.invocation_params.dir / name).open("a", encoding="utf-8") as file:
-        file.write(f"{record}\n")
+    _append(path, [item.nodeid, round(_cpu_seconds() - start, 2), peak_memory()])
+
+
+def _append(path, record):
+    with path.open("a", encoding="utf-8") as file:
+        file.write(f"{json.dumps(record)}\n")
+
+
+def time_reference_job():
+    """Return the CPU time of fixed work that is like ours: hashing and small allocations."""
+    start = time.thread_time()
+    table = {}
+    for number in range(250_000):
+        table[number % 5_000] = hash((str(number), number))
+    return round(time.thread_time() - start, 4)
 
 
 def reset_peak_memory():
@@ -105,6 +139,26 @@ def with_slow_tests(listed, records):
     )
 
 
+def over_limit(records, reference_times, exceptions):
+    """Yield a line for each test that is clearly over the limit, and is not an exception.
+
+    `exceptions` has patterns for the IDs of test functions, in the syntax of `fnmatch`.
+    """
+    limit = MAX_SECONDS * median(reference_times) / REFERENCE_SECONDS
+    for test_id, cost, _ in records:
+        is_excepted = any(fnmatchcase(function_of(test_id), pattern) for pattern in exceptions)
+        if cost > MARGIN * limit and not is_excepted:
+            yield f"{test_id} took {cost} CPU seconds; the limit on this machine is {limit:.1f}"
+
+
+def check_limit(records, reference_times):
+    """Exit with a list of the tests that are over the limit, if there are any."""
+    exceptions = tomllib.loads(EXCEPTIONS_FILE.read_text(encoding="utf-8"))
+    if lines := list(over_limit(records, reference_times, exceptions)):
+        advice = f"Shrink its input, mark it as repeated, or give a reason in {EXCEPTIONS_FILE}."
+        sys.exit("\n".join((*lines, advice)))
+
+
 def main():
     """Print the report, or update the list of slow tests."""
     parser = argparse.ArgumentParser(
@@ -112,9 +166,13 @@ def main():
     )
     parser.add_argument("file", type=Path, help="what `pytest --cpu-times` wrote")
     parser.add_argument("--mark-slow", action="store_true", help="update tests/slow.txt")
+    parser.add_argument("--check-limit", action="store_true", help="fail if a test is too slow")
     options = parser.parse_args()
-    records = [json.loads(line) for line in options.file.read_text(encoding="utf-8").splitlines()]
-    if options.mark_slow:
+    rows = [json.loads(line) for line in options.file.read_text(encoding="utf-8").splitlines()]
+    records = [row for row in rows if row[0] != REFERENCE]
+    if options.check_limit:
+        check_limit(records, [cost for name, cost, _ in rows if name == REFERENCE])
+    elif options.mark_slow:
         entries = with_slow_tests(slow_tests(), records)
         SLOW_LIST.write_text("".join(f"{entry}\n" for entry in entries), encoding="utf-8")
     else:

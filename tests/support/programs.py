@@ -9,6 +9,7 @@ import shutil
 import subprocess
 from functools import cache
 from importlib.util import find_spec
+from pathlib import Path
 
 import pytest
 
@@ -63,6 +64,17 @@ def perl():
     if not _succeeds(program("perl"), "-MJSON::PP", "-e", "1"):
         missing("JSON::PP", "perl")
     return program("perl")
+
+
+def older_python(version):
+    """Return a Python such as 3.9: on the path, from pyenv, or from .ci/stages."""
+    pyenv = Path(os.environ.get("PYENV_ROOT", Path.home() / ".pyenv"))
+    of_pyenv = sorted(pyenv.glob(f"versions/{version}.*/bin/python"))
+    for candidate in (shutil.which(f"python{version}"), *of_pyenv):
+        # A shim of pyenv may exist only to report that its version is not selected.
+        if candidate and _succeeds(candidate, "-c", ""):
+            return candidate
+    return missing(f"Python {version}", f"python{version}")
 
 
 def hivex_python():

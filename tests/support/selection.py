@@ -1,7 +1,7 @@
 """Which tests are the main ones and which are slow, and the pytest plugin that selects them.
 
-The plugin adds the markers `main` and `slow`, by which the scripts in .ci select their tests.
-A plain `pytest` runs only the main tests.
+The plugin adds the markers `main`, `slow` and `model_unit`, by which the scripts in .ci select
+their tests. A plain `pytest` runs only the main tests.
 """
 
 import fnmatch
@@ -65,6 +65,12 @@ SLOW_LIST: Final = REPOSITORY / "tests" / "slow.txt"
 
 LONG_LIST: Final = REPOSITORY / "tests" / "long.txt"
 """Each line is the ID of a test of over two CPU seconds. Another case of it stays in the gate."""
+
+_GENERATED: Final = (
+    "tests/model/monitors/",
+    "tests/model/properties/",
+    "tests/model/test_seven_rules_machine.py",
+)
 
 _ONLY_MAIN: Final = pytest.StashKey[bool]()
 
@@ -173,6 +179,14 @@ def pytest_itemcollected(item):
         item.add_marker("main")
     if item.nodeid in slow_tests() or function_of(item.nodeid) in slow_tests():
         item.add_marker("slow")
+    elif _is_model_unit_test(item):
+        item.add_marker("model_unit")
+
+
+def _is_model_unit_test(item):
+    """Slow and generated tests take far longer under coverage, so they do not count for it."""
+    is_by_hand = item.nodeid.startswith("tests/model/") and not item.nodeid.startswith(_GENERATED)
+    return is_by_hand and not item.get_closest_marker("repeated")
 
 
 def pytest_collection_modifyitems(config, items):

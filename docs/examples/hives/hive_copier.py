@@ -1,14 +1,12 @@
 """Each node's registry is a hive file, which libhivex reads and writes as an application would."""
 
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-from clusckpt import Copier
+from hivex_proxy import Hivex
 
-sys.path.append("/usr/lib/python3/dist-packages")  # Debian's python3-hivex, for Python 3.11
-import hivex
+from clusckpt import Copier
 
 EMPTY = Path(__file__).with_name("empty.hiv").read_bytes()
 
@@ -25,7 +23,7 @@ class HiveCopier(Copier):
         super().__init__(cluster, registry)
 
     def open(self, node):
-        self.hives[node] = hivex.Hivex(str(Path(self.folder.name, node)), write=True)
+        self.hives[node] = Hivex(Path(self.folder.name, node))
 
     def run(self, node, *command):
         """Run a tool in the folder of the hives, whose names are those of the nodes."""
@@ -82,4 +80,6 @@ class HiveCopier(Copier):
         )
 
     def close(self):
+        for hive in self.hives.values():
+            hive.close()
         self.folder.cleanup()

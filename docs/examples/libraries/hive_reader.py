@@ -9,15 +9,15 @@ from Registry.Registry import Registry
 
 from clusckpt import MemoryCopier
 
-sys.path.append("/usr/lib/python3/dist-packages")  # Debian's python3-hivex, for Python 3.11
-import hivex
+sys.path.append(str(Path(__file__).parents[1] / "hives"))
+from hivex_proxy import Hivex
 
 EMPTY = Path(__file__).parents[1] / "hives" / "empty.hiv"
 
 
 def hive_of(tree):
     """Return a hive with keys, parents first, that have rows of name, type and data."""
-    hive, handles = hivex.Hivex(str(EMPTY), write=True), {}
+    hive, handles = Hivex(EMPTY), {}
     for path, rows in tree.items():
         parent, _, name = path.rpartition("\\")
         handles[path] = hive.node_add_child(handles[parent], name) if handles else hive.root()

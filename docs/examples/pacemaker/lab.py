@@ -2,7 +2,6 @@
 
 import fcntl
 import os
-import select
 import shutil
 import signal
 import subprocess
@@ -55,6 +54,11 @@ def start_time(stat):
     return stat.rpartition(")")[2].split()[19]
 
 
+def is_zombie(stat):
+    """Return whether a process has ended. The first of a namespace ends after all the others."""
+    return stat.rpartition(")")[2].split()[0] == "Z"
+
+
 class Lab:
     """The nodes of a lab. All state is in `folder`, so any process can operate them."""
 
@@ -67,7 +71,8 @@ class Lab:
             stat = (self.folder / node / "stat").read_text()
             pid = int(stat.split()[0])
             # Process IDs are reused. The start time shows whether this is still the same process.
-            if start_time(Path(f"/proc/{pid}/stat").read_text()) == start_time(stat):
+            now = Path(f"/proc/{pid}/stat").read_text()
+            if start_time(now) == start_time(stat) and not is_zombie(now):
                 return pid
         return None
 
@@ -110,9 +115,9 @@ class Lab:
     def crash(self, node):
         """Kill a node's first process, and wait until the kernel has ended all the others."""
         if pid := self.pid(node):
-            with suppress(ProcessLookupError), os.fdopen(os.pidfd_open(pid)) as process:
-                signal.pidfd_send_signal(process.fileno(), signal.SIGKILL)
-                select.select([process], [], [], TIMEOUT)
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+            wait_until(lambda: not self.pid(node), f"{node} to end", interval=0.01)
         (self.folder / node / "stat").unlink(missing_ok=True)
         for marker in (self.folder / node / "running").iterdir():
             marker.unlink()
