@@ -6,7 +6,7 @@ import sys
 from unittest.mock import patch
 
 import pytest
-from hypothesis import HealthCheck, settings
+from hypothesis import HealthCheck, given, settings, strategies
 from hypothesis.internal.conjecture import providers
 
 from clusckpt.secondary_output import RAISE_VARIABLE
@@ -51,6 +51,8 @@ def pytest_runtest_logreport(report):
 
 def pytest_collection_finish() -> None:
     """Exclude the collected tests from garbage collection, since they live until the end."""
+    # Hypothesis warns if its first test comes after `gc.freeze`, which hides its own references.
+    given(strategies.none())(lambda _: None)()
     gc.freeze()
     gc.set_threshold(100_000, 50)
 
