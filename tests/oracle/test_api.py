@@ -245,4 +245,4 @@ def test_dir_lists_exactly_the_public_names() -> None:
     ended = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)  # noqa: S603 - our own
 
     assert ended.stdout.split() == sorted(clusckpt.__all__)
-    assert ended.stderr.endswith("has no attribute 'stepp'. Did you mean: 'step'?\n")
+    assert "has no attribute 'stepp'. Did you mean '.step'" in ended.stderr

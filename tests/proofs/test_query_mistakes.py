@@ -1,9 +1,9 @@
 """A formula that Python partly evaluates gets an error or is unknown, and no query is dropped."""
 
 import json
-import runpy
 import sys
 from functools import cache, partial
+from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 
 import pytest
@@ -51,7 +51,10 @@ def formula_of(request, tmp_path):
         path = write(tmp_path, f"{HELPERS}    {body}\n")
         if request.param == "file":
             return check_invariant(load_queries(path)[0], timeout=0)
-        return check_invariant(runpy.run_path(str(path))["mine"], timeout=0)
+        spec = spec_from_file_location("library", path)
+        module = module_from_spec(spec)
+        spec.loader.exec_module(module)
+        return check_invariant(module.mine, timeout=0)
 
     return build
 
