@@ -6,7 +6,7 @@ from itertools import product
 import pytest
 
 from clusckpt import review
-from clusckpt.design.review import lost_edits
+from clusckpt.design.review.inputs import script_paths
 from tests.support.commands import run
 from tests.support.installations import REPOSITORY
 
@@ -93,13 +93,13 @@ def loses(actions):
 
 
 def disagreements(folder, count):
-    """Compare the review with a list of all runs. If only some runs lose, any result is right."""
+    """Compare the review with a list of all runs. If only some runs lose, it must not pass."""
     script = folder / "change.ps1"
     for seed in range(count):
         text, runs = random_script(random.Random(seed))  # noqa: S311 - test data
         script.write_text(text, "utf-8")
         results = {loses(actions) for actions in runs}
-        allowed = {0, 1, 3} if len(results) > 1 else set(map(int, results))
+        allowed = {1, 3} if len(results) > 1 else set(map(int, results))
         if review([DESIGN, script]).status not in allowed:
             yield text
 
@@ -108,7 +108,7 @@ def test_generated_scripts_agree_with_a_list_of_their_runs(tmp_path):
     assert [*disagreements(tmp_path, 100)] == []
 
 
-def test_the_comparison_notices_a_review_that_stops_after_a_branch(tmp_path, monkeypatch):
-    monkeypatch.setattr(lost_edits, "reduce", lambda *_: None)
+def test_the_comparison_notices_a_review_that_forgets_a_branch(tmp_path, monkeypatch):
+    monkeypatch.setattr(script_paths, "_agreeing", lambda *_: {})
 
     assert any(disagreements(tmp_path, 100))

@@ -20,7 +20,7 @@ from dataclasses import replace
 from clusckpt.files.keys.key_checks import CONTROL_CHARACTER
 from clusckpt.importers.aliases import ALIASES
 from clusckpt.importers.backstop import excerpt
-from clusckpt.importers.batch_steps import batch_steps
+from clusckpt.importers.batch_steps import batch_steps, joined_lines
 from clusckpt.importers.checkpoint_list import parse_checkpoint, resources_after
 from clusckpt.importers.cluster_call import ClusterCall, Switch, parse_call, unquoted
 from clusckpt.importers.dependency_edits import EDITS_DEPENDENCIES, edit_of_call
@@ -86,13 +86,9 @@ _EXPORT_ADVICE = (
 
 def _lines(text: str) -> Iterator[tuple[range, str]]:
     """Yield each line that is not a comment with its numbers, joined where `^` continues it."""
-    parts: list[str] = []
-    for number, line in enumerate([*normalize_command(text).split("\n"), ""], 1):
-        parts.append(line.rstrip().removesuffix("^"))
-        if _COMMENT.match(parts[0]) or not line.rstrip().endswith("^"):
-            if not _COMMENT.match(parts[0]):
-                yield range(number + 1 - len(parts), number + 1), "".join(parts).strip()
-            parts = []
+    for numbers, line in joined_lines(normalize_command(text)):
+        if not _COMMENT.match(line):
+            yield numbers, line
 
 
 def _commands(line: str) -> Iterator[tuple[str, str]]:

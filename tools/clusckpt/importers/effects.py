@@ -338,7 +338,7 @@ def _is_harmless(name: str, arguments: str, *, near_database: bool) -> bool:
         may_be_database = near_database and not _LITERAL_PATH.search(arguments)
         return not (_REDIRECTS.search(arguments) or names_database(arguments) or may_be_database)
     is_update = name in {"get-windowsupdate", "get-wulist"} and _INSTALLS_UPDATES.search(arguments)
-    return name in commands and not is_update
+    return (name in commands or name.startswith("get-dba")) and not is_update
 
 
 def _effect_of_call(call: ClusterCall) -> Effect:

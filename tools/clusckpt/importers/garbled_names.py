@@ -118,7 +118,7 @@ def _whole_items[Item](items: Iterable[Item]) -> tuple[Item, ...]:
 
 
 def _step_names(step: ScriptStep) -> tuple[str, ...]:
-    return step.key, step.resource, step.group
+    return step.key, step.target.resource, step.target.group
 
 
 def _whole_group(group: GroupFacts) -> GroupFacts:

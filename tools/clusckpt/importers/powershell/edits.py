@@ -44,6 +44,8 @@ CHANGES_CHECKPOINT: Final = re.compile(
     re.IGNORECASE,
 )
 """Text that changes a checkpoint if it runs."""
+KEY_WITHOUT_PARAMETER: Final = "its key follows -RegistryCheckpoint, which is only a switch here"
+_KEY_AFTER_SWITCH = re.compile(r"\s-reg\w*+ ++(?:\$|['\"]?[\w ]++\\)", re.IGNORECASE)
 _NO_NAME = " (new role)"
 _NOT_ONE_KEY = "the command does not name exactly one key"
 _NOT_SELECTING = {"force", "confirm", "verbose", "erroraction", "ea"}
@@ -88,7 +90,9 @@ def edits_of(script: Script, command: Node, evaluator: Evaluator) -> list[Checkp
             return []
         return [*_edits(command, each) for each in evaluator.passes(command)]
     except UnclearInput as unclear:
-        return [CheckpointEdit(cmdlet != REMOVE, unclear=str(unclear))]
+        is_misplaced = cmdlet == REMOVE and _KEY_AFTER_SWITCH.search(source_of(command))
+        reason = KEY_WITHOUT_PARAMETER if is_misplaced else str(unclear)
+        return [CheckpointEdit(cmdlet != REMOVE, unclear=reason)]
     except RecursionError:
         return [CheckpointEdit(cmdlet != REMOVE, unclear="the command is nested too deeply")]
 

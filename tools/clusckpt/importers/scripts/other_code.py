@@ -79,7 +79,7 @@ def command_effect(command: Node, variables: Variables, *, near_database: bool) 
         and name.endswith(("-service", "-process"))
     ):
         arguments = f"{arguments_of(source)} {arguments}"
-    if runs_code_later(name, _expanded(arguments_of(command), variables).lower()):
+    if runs_code_later(name, expanded(arguments_of(command), variables).lower()):
         return Effect.LATER_CODE
     if name in {"new-service", "set-clusterparameter"}:
         return Effect.HARMLESS  # Their program is known once the variables are expanded.
@@ -89,7 +89,7 @@ def command_effect(command: Node, variables: Variables, *, near_database: bool) 
     return effect
 
 
-def _expanded(text: str, variables: Variables) -> str:
+def expanded(text: str, variables: Variables) -> str:
     """Replace each variable with the source of its values, so that a search sees those too."""
 
     def values(found: re.Match[str]) -> str:
@@ -121,7 +121,7 @@ def member_effects(script: Script, variables: Variables) -> Iterator[tuple[Node,
                 continue
             # A list that the script creates is plain, but its items need not be.
             method = _CALLS_ON_ITEMS.match(call)
-            if method and "collections" in _expanded(first, variables).lower():
+            if method and "collections" in expanded(first, variables).lower():
                 yield node, effect_of_method(method[1])
                 continue
             receiver = first

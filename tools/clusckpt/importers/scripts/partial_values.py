@@ -7,7 +7,7 @@ Unlike `Evaluator`, this goes on after an unknown part, and puts `UNKNOWN` in it
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 lazy from tree_sitter import Node
 
@@ -17,7 +17,12 @@ from clusckpt.importers.powershell.variables import VARIABLE, variable_name
 from clusckpt.importers.reader import UnclearInput
 from clusckpt.importers.step_list import UNKNOWN
 
-_SWITCH = re.compile(r"force|recurse|passthru|whatif|confirm|verbose|debug|ignorelocked")
+_SWITCH = re.compile(
+    r"force|recurse|passthru|whatif|confirm|verbose|debug|ignorelocked|choosebestnode"
+    r"|removeresources|drain|nowait|asjob|usessl|hidecomputername"
+)
+LITERAL_PATH: Final = ("literalpath", "pspath", "lp")
+"""The parameter that takes the place of the first positional one, and its aliases."""
 _FOLDER = re.compile(
     r"psscriptroot|home|env:(?:(?:common)?program(?:files|data|w6432)(?:\(x86\))?|windir"
     r"|system(?:root|drive)|te?mp|(?:local)?appdata|(?:all)?users?profile|public)"
@@ -73,7 +78,8 @@ class PartialEvaluator(Evaluator):
         for name in named.keys() - {"", *positional}:
             if full := next((own for own in positional if own.startswith(name)), None):
                 named[full] = named.pop(name)
-        named |= zip((name for name in positional if name not in named), others, strict=False)
+        taken = {*named, *(() if named.keys().isdisjoint(LITERAL_PATH) else ["path"])}
+        named |= zip((name for name in positional if name not in taken), others, strict=False)
         return {name: Passed(argument, self) for name, argument in named.items()}
 
     def words(self, command: Node) -> list[str]:
@@ -94,7 +100,9 @@ class PartialEvaluator(Evaluator):
         except UnclearInput:
             found = None
         if found and found.type == "foreach_statement":
-            return Passed(self.items[found], self) if found in self.items else None
+            # An item of an unknown list stands for the whole list.
+            items = [part for part in found.children if part.type == "pipeline"]
+            return Passed(self.items.get(found, items), self)
         if found is None and name in self.parameters:
             return self.parameters[name]
         found = found or self.variables.only_assignment(written)
@@ -138,7 +146,7 @@ class PartialEvaluator(Evaluator):
     def paths(self, command: Node) -> list[str]:
         """Return the paths that a cmdlet for items names."""
         bound = self.arguments(command, ("path",))
-        passed = bound.get("path") or bound.get("literalpath") or bound.get("")
+        passed = next(filter(None, map(bound.get, (*LITERAL_PATH, "path", ""))), None)
         paths = [*passed.texts] if passed else []
         if name_of(command) == "new-item" and "name" in bound:
             return [f"{path}\\{name}" for path in paths or ["."] for name in bound["name"].texts]

@@ -245,9 +245,10 @@ class DesignMerger:
             self.accepted[path, part.line or 0] = None
             return
         script = self._files[path].script
-        step = part.next_step or (
-            script.next_step(part.line, calls_file=calls_file) if script else ""
-        )
+        step = part.next_step
+        if script and not step:
+            has_steps = bool(self._files[path].steps)
+            step = script.next_step(part.line, calls_file=calls_file, has_steps=has_steps)
         renames_only = part.effect is Effect.NAMES and not self._edits_checkpoints
         moves = part.effect in {Effect.DEPENDENCIES, Effect.PLACEMENT} or renames_only
         resource = _only_resource(part)

@@ -24,6 +24,7 @@ from clusckpt.design.review.inputs.harmless_damage import (
     without_unrelated_data,
 )
 from clusckpt.design.review.inputs.hidden_types import hiding_a_type
+from clusckpt.design.review.inputs.lost_edits import LostEdit, follow_scripts
 from clusckpt.design.review.inputs.lost_groups import possible_groups, without_doubted_owners
 from clusckpt.design.review.inputs.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.design.review.inputs.sources import is_output, with_one_name_per_node, with_roles
@@ -70,6 +71,7 @@ class ReviewInput:
     `hidden_types` are the unreadable rows that may hold a type which would give a warning.
     `lost_groups` has the groups that a damaged row may hold, by the name of its resource.
     `open_groups` may have further nodes, because a dependency expression is not known.
+    `edits` are those that the scripts lose, or may lose.
 
     If the cluster's output is given with a design or a script, `cluster` is the union of the
     `versions`, and `differences` are those between them. `with_reported_owners` names the groups
@@ -107,6 +109,7 @@ class ReviewInput:
     hidden_types: tuple[Unreadable, ...] = ()
     lost_groups: Mapping[str, frozenset[str]] = field(default_factory=dict)
     open_groups: frozenset[Folded] = frozenset()
+    edits: tuple[LostEdit, ...] = ()
 
     def of_real_cluster(self, versions: Versions) -> ReviewInput:
         """Return the input for the cluster that exists, on which no script has run."""
@@ -114,7 +117,7 @@ class ReviewInput:
         proposals = {path for path, f in files.items() if f.is_design or f.changes} - {WITHOUT_FILE}
         return dataclasses.replace(
             self._of_version(versions.real, proposals),
-            facts=tuple(dataclasses.replace(f, steps=()) if f.changes else f for f in self.facts),
+            edits=tuple(edit for edit in self.edits if edit.file not in proposals),
             uncounted=(),
             temporary=(),
             without_container=(),
@@ -292,6 +295,8 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
             "Each command of a script is assumed to succeed. The services and applications that it "
             "installs or starts are assumed to change no checkpoint or owner."
         )
+    edits, removals = follow_scripts(files, cluster)
+    notes += removals
     rows = [part.row for parts in merging.open_parts.values() for part in parts if part.row]
     hidden_types = hiding_a_type(cluster, merging.open_parts)
     notes += _count_lines(
@@ -310,6 +315,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         unreadable=tuple(unreadable),
         listed=merging.listed(),
         facts=tuple(files.values()),
+        edits=edits,
         unclear_owners=merging.unclear_owners,
         registries=(*exports.values(), *(*facts.registries for facts in files.values())),
         node_of_file={path: registry.node for path, registry in exports.items()},

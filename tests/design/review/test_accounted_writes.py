@@ -1,0 +1,268 @@
+"""A script passes only if the review has accounted for each stop and each registry write in it."""
+
+from itertools import product
+
+import pytest
+
+from clusckpt import review
+from clusckpt.importers.scripts import steps
+from tests.support.commands import run, unwrapped
+from tests.support.selection import REPOSITORY
+
+DATA = REPOSITORY / "tests" / "data" / "edits"
+SAMPLES = DATA / "accounted"
+DESIGN = SAMPLES / "a" / "design.yaml"
+KEY = r"Software\Acme\Payroll"
+STOP = "Stop-ClusterResource Payroll"
+START = "Start-ClusterResource Payroll"
+EDIT = rf"Set-ItemProperty HKLM:\{KEY} -Name Port -Value 1"
+REMOVE = f"Remove-ClusterCheckpoint -ResourceName Payroll -CheckpointName '{KEY}' -Force"
+ADD = f"Add-ClusterCheckpoint -ResourceName Payroll -RegistryCheckpoint '{KEY}'"
+IS_ONLINE = "(Get-ClusterResource Payroll).State -eq 'Online'"
+IS_NOT_ONLINE = IS_ONLINE.replace("-eq", "-ne")
+
+
+def on(node, code=EDIT):
+    return f"Invoke-Command -ComputerName {node} {{ {code} }}"
+
+
+@pytest.fixture
+def status(tmp_path):
+    """Return a function that reviews the design with some scripts."""
+
+    def of(*scripts, suffix="ps1"):
+        paths = [tmp_path / f"script{number}.{suffix}" for number in range(len(scripts))]
+        for path, text in zip(paths, scripts, strict=True):
+            path.write_text(text, "utf-8")
+        return review([DESIGN, *paths]).status
+
+    return of
+
+
+@pytest.mark.parametrize("script", sorted(SAMPLES.glob("*/*-*.*")), ids=lambda path: path.stem)
+def test_a_sample_gets_the_status_in_its_name(script):
+    allowed = {"lose": {1, 3}, "ok": {0}, "unsure": {0, 3}, "wrong": {3}}
+
+    found = review([script.with_name("design.yaml"), script]).status
+
+    assert found in allowed[script.name.partition("-")[0]]
+
+
+def test_scripts_that_were_written_without_knowledge_of_the_review():
+    """The losing ones that pass write on a node that only their author knows to be passive."""
+    scripts = sorted((DATA / "blind").glob("*-*.*"))
+    found = {path.name[:7]: review([DATA / "blind/design.yaml", path]).status for path in scripts}
+    passed = [name for name in found if name.startswith("lose") and found[name] == 0]
+    correct = [found[name] for name in found if name.startswith("ok")]
+
+    assert passed == ["lose-02", "lose-16", "lose-17", "lose-23", "lose-25"]
+    assert (correct.count(0), correct.count(3)) == (25, 5)
+
+
+CONSTRUCTS = [
+    "@@",
+    "if ($a) {\n@@\n}",
+    "if ($a) { 1 } elseif ($b) {\n@@\n}",
+    "if ($a) { 1 } else {\n@@\n}",
+    "switch ($a) {\n'x' {\n@@\n}\n}",
+    "switch -Regex ($a) {\ndefault {\n@@\n}\n}",
+    "foreach ($a in 1, 2) {\n@@\n}",
+    "foreach ($a in $args) {\n@@\n}",
+    "for ($i = 0; $i -lt 2; $i++) {\n@@\n}",
+    "while ($a) {\n@@\n}",
+    "do {\n@@\n} until ($a)",
+    ":outer while ($a) {\n@@\nbreak outer\n}",
+    "try {\n@@\n} catch { exit 1 }",
+    "try { Get-Item a } catch {\n@@\n}",
+    "try { exit } finally {\n@@\n}",
+    "trap {\n@@\n}",
+    "function F {\n@@\n}\nF",
+    "function F {\nprocess {\n@@\n}\n}\n1 | F",
+    "filter F {\n@@\n}\n1 | F",
+    "function F($a = $(\n@@\n)) { 1 }\nF",
+    "function F {\n@@\n}\n& $args[0]",
+    "function F {\n@@\n}\n$x = $a ? (F) : 0",
+    "class C {\n[void] M() {\n@@\n}\n}\n[C]::new().M()",
+    "& {\n@@\n}",
+    ". {\n@@\n}",
+    "$b = {\n@@\n}\n& $b",
+    "$b = {\n@@\n}\n$b.Invoke()",
+    "$t = @{ a = {\n@@\n} }\n& $t.a",
+    "Invoke-Command -ComputerName N1 {\n@@\n}",
+    "Invoke-Command -ComputerName N1 -AsJob {\n@@\n}",
+    "Start-Job {\n@@\n}",
+    "Measure-Command {\n@@\n}",
+    "$args | ForEach-Object {\n@@\n}",
+    "$args | ForEach-Object -Parallel {\n@@\n}",
+    "$args | Where-Object {\n@@\n}",
+    "$args.ForEach({\n@@\n})",
+    "$x = $(\n@@\n)",
+    "$x = @(\n@@\n)",
+    "$a -and $(\n@@\n)",
+    "hostname && $(\n@@\n)",
+    "begin {\n@@\n}",
+]
+JUMPS_AND_ERRORS = [
+    *(
+        form.replace("@@", jump)
+        for jump in ("exit", "return", "throw 'x'", "break", "continue")
+        for form in (
+            "if ($a) { @@ }",
+            "hostname || @@",
+            "$x = $a -or $(@@)",
+            "$b = { @@ }",
+            "function G { @@ }",
+            "function G($p = $(@@)) { 1 }\nG 1",
+            "Start-Job { @@ }",
+            "try { Get-Item a; @@ } catch { 1 }",
+        )
+    ),
+    "Invoke-Command -ComputerName N1 { exit }",
+    "Invoke-Command -ComputerName N1 { throw 'x' }",
+    "trap { continue }\nthrow 'x'",
+    "$x = $a ? 1 : 2",
+    "$x = $a ?? 1",
+    "$x = ${a}?.b",
+    "if ($a) {",
+    "}",
+    "foo(",
+    "$x = @{ a = }",
+    "function G { param($v) $v }",
+]
+
+
+def passing_losses(status):
+    for construct in CONSTRUCTS:
+        whole = construct.replace("@@", f"{STOP}\n{EDIT}\n{START}")
+        only_edit = f"{STOP}\n{construct.replace('@@', EDIT)}\n{START}"
+        only_stop = f"{construct.replace('@@', STOP)}\n{EDIT}\n{START}"
+        # After an exit, only the finally block runs.
+        scripts = [whole, only_edit, *[only_stop] * ("try { exit" not in construct)]
+        yield from (script for script in scripts if status(script) == 0)
+    for line, place in product(JUMPS_AND_ERRORS, (0, 1)):
+        lines = [STOP, EDIT, START]
+        lines.insert(place, line)
+        yield from ["\n".join(lines)] * (status("\n".join(lines)) == 0)
+
+
+def test_no_construct_jump_or_syntax_error_hides_a_loss(status):
+    assert [*passing_losses(status)] == []
+
+
+def test_that_test_fails_if_unparsed_text_is_ignored(status, monkeypatch):
+    monkeypatch.setattr(steps, "add_unparsed", lambda *_: None)
+
+    assert any(passing_losses(status))
+
+
+CASES = {
+    "a start under the stop's condition": (0, f"if ($a) {{{STOP}}}\nif ($a) {{{START}}}\n{EDIT}"),
+    "a changed condition": (3, f"if ($a) {{{STOP}}}\n$a = $b\nif ($a) {{{START}}}\n{EDIT}"),
+    "another condition": (3, f"if ($a) {{{STOP}}}\nif ($b) {{{START}}}\n{EDIT}"),
+    "the opposite condition": (0, f"if ($a) {{{STOP}}}\nif (-not $a) {{{EDIT}}}"),
+    "a start if it is needed": (0, f"{STOP}\nif ({IS_NOT_ONLINE}) {{{START}}}\n{EDIT}"),
+    "a stop if it is needed": (1, f"if ({IS_ONLINE}) {{{STOP}}}\n{EDIT}"),
+    "a negated test": (1, f"{STOP}\nif (-not ({IS_ONLINE})) {{{EDIT}}}"),
+    "a wait": (0, f"{STOP}\n{START} -Wait 0\nwhile ({IS_NOT_ONLINE}) {{ sleep 1 }}\n{EDIT}"),
+    "a retry": (
+        0,
+        (
+            f"{STOP}\nfor ($i = 0; $i -lt 3; $i++) {{\ntry {{\n{START}\nbreak\n}} catch {{ sleep 1 }}"
+            f"\n}}\n{EDIT}"
+        ),
+    ),
+    "a finally after a failure": (3, f"try {{\n{STOP}\n{START}\n}} finally {{ {EDIT} }}"),
+    "one of two calls": (1, f"function F {{ {EDIT} }}\nF\n{STOP}\nF\n{START}"),
+    "the group of a resource": (
+        1,
+        f"Stop-ClusterGroup (Get-ClusterResource Payroll).OwnerGroup.Name\n{EDIT}",
+    ),
+    "two unknown stops": (
+        3,
+        f"Stop-ClusterGroup $a\nStop-ClusterGroup $b\nStart-ClusterGroup $a\n{EDIT}",
+    ),
+    "one other cluster": (0, f"{STOP} -Cluster $c\n{START} -Cluster $c\n{EDIT}"),
+    "a drain": (3, f"Suspend-ClusterNode N1 -Drain\n{EDIT}"),
+    "a pause": (0, f"Suspend-ClusterNode N1\n{EDIT}"),
+    "the Cluster service": (3, f"Restart-Service ClusSvc\n{EDIT}"),
+    "a computed service": (3, f"Stop-Service $name\n{EDIT}"),
+    "an accepted service": (0, f"Stop-Service $name # clusckpt: harmless\n{EDIT}"),
+    "an accepted known key": (1, f"{STOP}\n{EDIT} # clusckpt: harmless"),
+    "an accepted method": (
+        1,
+        (
+            f"{STOP}\n[Microsoft.Win32.Registry]::SetValue('HKEY_LOCAL_MACHINE\\{KEY}', 'a', 1)"
+            " # clusckpt: harmless"
+        ),
+    ),
+    "an accepted shell": (3, f'{STOP}\ncmd /c "reg add HKLM\\{KEY} /f" # clusckpt: harmless'),
+    "a parent in the path": (1, f"{STOP}\n{EDIT.replace('Acme', r'Other\..\Acme')}"),
+    "a passive node": (1, on("N2")),
+    "both nodes": (0, f"{on('N2')}\n{on('N1')}"),
+    "the new owner": (0, f"Move-ClusterGroup PayrollRole -Node N2\n{on('N2')}"),
+    "the former owner": (1, f"Move-ClusterGroup PayrollRole -Node N2\n{on('N1')}"),
+    "the procedure on a passive node": (1, f"{STOP}\n{REMOVE}\n{on('N2')}\n{ADD}\n{START}"),
+    "the procedure on every node": (
+        0,
+        f"{STOP}\n{REMOVE}\n{on('N1, N2')}\n{ADD}\n{START}\nMove-ClusterGroup PayrollRole",
+    ),
+    "no addition": (1, f"{REMOVE}\n{EDIT}"),
+    "an addition on one path": (3, f"{REMOVE}\n{EDIT}\nif ($a) {{ return }}\n{ADD}"),
+    "an unreadable addition": (3, f"{REMOVE}\n{EDIT}\nAdd-ClusterCheckpoint @args"),
+    "a migration": (0, f"{REMOVE}\n{EDIT}\n{ADD.replace('Acme', 'New')}"),
+    "a procedure that fails": (0, f"try {{\n{REMOVE}\n{EDIT}\n{ADD}\n}} catch {{ throw }}"),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_a_script_gets_its_status(name, status):
+    expected, script = CASES[name]
+
+    assert status(script) == expected
+
+
+@pytest.mark.parametrize(
+    ("expected", "script"),
+    [
+        (0, 'if "%1"=="a" @off\nif "%1"=="a" @on\n@edit'),
+        (3, 'if "%1"=="a" @off\nif "%1"=="b" @on\n@edit'),
+        (3, "@off\nhostname && @on\n@edit"),
+        (3, ":again\n@edit\n@off\nif errorlevel 1 goto again"),
+        (3, "for %%a in (1 2) do (\n@edit\n@off\n)"),
+        (0, "call :set || exit /b 1\n@off\n@on\nexit /b\n:set\n@edit"),
+    ],
+)
+def test_a_batch_file_gets_its_status(expected, script, status):
+    script = script.replace("@edit", rf"reg add HKLM\{KEY} /v A /d 1 /f")
+
+    assert status(script.replace("@", "cluster res Payroll /"), suffix="cmd") == expected
+
+
+def test_the_stops_of_another_script_count_if_it_can_precede_the_edit(status):
+    folder = SAMPLES / "e"
+
+    assert review([DESIGN, folder / "lib.ps1", folder / "main.ps1"]).status == 3
+    assert status(STOP, EDIT) == 3
+    assert status(f"{STOP}\n{START}", EDIT) == 0
+
+
+@pytest.mark.parametrize(
+    ("script", "expected"),
+    [
+        ("d/wrong-parameter.ps1", "put -CheckpointName before the key"),
+        ("b/unsure-6a-start-in-other-script.ps1", "also promises that it stops no resource"),
+        ("a/ok-05-per-node-values-for-good.ps1", f"removes the checkpoint {KEY} of Payroll"),
+        ("d/lose-not-added-back.ps1", "does not add it back"),
+        ("d/lose-passive-node.ps1", "a node that does not own the group"),
+    ],
+)
+def test_the_report_names_the_cause(script, expected):
+    path = SAMPLES / script
+
+    assert expected in unwrapped(run("review", path.with_name("design.yaml"), path).stdout)
+
+
+def test_a_line_is_reported_once():
+    done = run("review", DESIGN, DATA / "scripts" / "lose-09-reg-import.ps1")
+
+    assert done.stdout.count("lose-09-reg-import.ps1:2: the") == 1
