@@ -167,7 +167,7 @@ CASES = {
     "a retry": (
         0,
         (
-            f"{STOP}\nfor ($i = 0; $i -lt 3; $i++) {{\ntry {{\n{START}\nbreak\n}} catch {{ sleep 1 }}"
+            f"{STOP}\nfor ($i = 0; $i -lt 3; $i++) {{\ntry {{\n{START}\nbreak\n}} catch {{ 1 }}"
             f"\n}}\n{EDIT}"
         ),
     ),

@@ -45,6 +45,8 @@ def state_test(condition: Node, evaluator: PartialEvaluator) -> StateTest | None
         return None
     is_exact = found[2] == "online"
     targets = targets_in(member.named_children[0], evaluator)
+    if not is_exact and any(target.group or target.means_group for target in targets):
+        return None  # A group with one stopped member is neither online nor offline.
     is_equal = (found[1] == "eq") != is_negated(condition)
     return StateTest(targets, is_equal == is_exact, is_exact)
 

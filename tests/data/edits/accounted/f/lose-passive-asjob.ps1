@@ -1,0 +1,1 @@
+Invoke-Command -ComputerName N2 -AsJob { Set-ItemProperty HKLM:\Software\Acme\Payroll -Name Port -Value 1434 } | Wait-Job

@@ -1,0 +1,3 @@
+cluster res Payroll /off
+reg add HKCR\.pay /ve /d PayFile /f
+cluster res Payroll /on
