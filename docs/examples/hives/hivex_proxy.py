@@ -1,5 +1,6 @@
 """Use hivex from any Python. Debian builds it only for its own, which runs this file as a child."""
 
+import atexit
 import pickle
 import subprocess
 import sys
@@ -23,7 +24,9 @@ class Hivex:
 def child():
     """Start the child, which ends when this process closes its standard input."""
     pipe = subprocess.PIPE
-    return subprocess.Popen([SYSTEM_PYTHON, "-I", __file__], stdin=pipe, stdout=pipe)
+    process = subprocess.Popen([SYSTEM_PYTHON, "-I", __file__], stdin=pipe, stdout=pipe)
+    atexit.register(process.communicate)
+    return process
 
 
 def request(*call):

@@ -7,7 +7,7 @@ several calls into Z3. Without memoization, those calls take longer than solving
 from collections.abc import Callable
 from functools import wraps
 from itertools import product
-from typing import Any, Final, TypeVarTuple
+from typing import Any, Final
 
 import z3
 
@@ -17,7 +17,6 @@ Term = Any
 Sort = Any
 """A z3 sort."""
 
-Arguments = TypeVarTuple("Arguments")
 
 MAX_MEMOIZED: Final = 50_000
 """The maximum number of cached results per function. A full cache is cleared."""

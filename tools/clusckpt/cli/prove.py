@@ -1,6 +1,6 @@
 """`clusckpt prove`: discharge the proof obligations, or check the user's own invariants.
 
-`clusckpt_proofs` is imported inside functions only, so that other commands do not depend on it.
+`clusckpt_proofs` is imported lazily only, so that other commands do not depend on it.
 """
 
 import difflib

@@ -1,6 +1,6 @@
 """Format the results of `clusckpt prove`: verdicts, explanations and counterexample traces.
 
-The protocols describe classes of `clusckpt_proofs`, which may only be imported inside functions.
+The protocols describe classes of `clusckpt_proofs`, which may only be imported lazily.
 """
 
 from collections import Counter

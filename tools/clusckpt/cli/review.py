@@ -327,7 +327,6 @@ def validate_options(context: typer.Context) -> None:
 
 def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> str:
     """Return the review in a format other than text and JSON."""
-    # Imported here because most runs need none of them.
     given = reviewed.given
     renderers: Mapping[ReviewFormat, Callable[[], str]] = {
         ReviewFormat.HTML: lambda: page(
