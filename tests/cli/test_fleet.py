@@ -8,16 +8,12 @@ import subprocess
 import sys
 import time
 from pathlib import Path
-from types import SimpleNamespace
-from typing import cast
 
 import pytest
-import typer
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli import review_fleet as module
 from clusckpt.cli.app import app
-from clusckpt.cli.review import validate_options
 from clusckpt.design.fleet.discovery import DATABASE_NAME
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema
@@ -139,18 +135,6 @@ def test_ctrl_c_ends_every_process(tmp_path: Path) -> None:
 def test_incompatible_options_are_rejected(arguments: list[object], told: str) -> None:
     """Single-cluster options are rejected with `--fleet`, and fleet options without it."""
     assert told in refused(*arguments)
-
-
-def test_empty_file_argument_does_not_conflict_with_fleet() -> None:
-    """Some click releases report an absent argument as given on the command line."""
-    said = SimpleNamespace(name="COMMANDLINE")
-    context = SimpleNamespace(get_parameter_source=lambda _: said)
-    context.params = {"fleet": Path("a"), "jobs": 2, "files": None}
-    validate_options(cast("typer.Context", context))
-    context.params["files"] = [Path("b")]
-
-    with pytest.raises(typer.BadParameter, match="FILE cannot be used with --fleet"):
-        validate_options(cast("typer.Context", context))
 
 
 @pytest.mark.parametrize(

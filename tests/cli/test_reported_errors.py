@@ -150,9 +150,11 @@ def test_prove_reports_failed_certificates(monkeypatch, form):
     from clusckpt_spec.register import RuleID  # noqa: PLC0415
 
     verdicts = list(prove([MSCS_PAGE], RuleID.NOT_PASSED_TO_DLL, jobs=1))
-    monkeypatch.setattr("clusckpt_proofs.certificates.certify", Mock(side_effect=ArithmeticError))
-    monkeypatch.setattr("clusckpt_proofs.engine.check_rule_formulas", Mock(return_value=()))
-    monkeypatch.setattr("clusckpt_proofs.prove", Mock(side_effect=[verdicts, KeyError]))
+    monkeypatch.setattr("clusckpt.cli.prove.certify", Mock(side_effect=ArithmeticError))
+    monkeypatch.setattr("clusckpt.cli.prove.check_rule_formulas", Mock(return_value=()))
+    monkeypatch.setattr(
+        "clusckpt.cli.prove.prove_obligations", Mock(side_effect=[verdicts, KeyError])
+    )
     command = ("prove", "--reading", "mscs-page", "--certificates", "out", "--format", form)
     done, crashed = run(*command), run(*command)
 

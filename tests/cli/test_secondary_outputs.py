@@ -78,7 +78,7 @@ def test_the_verdict_survives_a_full_disk(command, status, verdict):
     ("command", "target", "verdict"),
     [
         (CHECK, "oracle.minimization.slices.minimize_trace", "violates"),
-        ((*CHECK, "--diagnose"), "explain.answer.explain", "violates"),
+        ((*CHECK, "--diagnose"), "checking.diagnosis.explain", "violates"),
         (CHECK, "checking.additions.with_other_readings", "violates"),
         ((*CHECK, "--evidence"), "checking.additions.collect_evidence", "violates"),
         (SLICE, "testkit.regression_files.regression_vector", "violates"),
@@ -140,9 +140,9 @@ def test_proofs_continue_after_a_certificate_fails(monkeypatch):
         yield verdicts[0]
         raise ArithmeticError
 
-    monkeypatch.setattr("clusckpt_proofs.certificates.certify", certify)
-    monkeypatch.setattr("clusckpt_proofs.prove", Mock(return_value=verdicts))
-    done = run("prove", "--certificates", "out", "--format", "json")
+    monkeypatch.setattr("clusckpt.cli.prove.certify", certify)
+    monkeypatch.setattr("clusckpt.cli.prove.prove_obligations", Mock(return_value=verdicts))
+    done = run("prove", "--reading", "mscs-page", "--certificates", "out", "--format", "json")
 
     assert done.returncode == 2
     assert [entry["name"] for entry in json.loads(done.stdout)] == [v.name for v in verdicts]

@@ -8,7 +8,6 @@ import json
 import re
 import shlex
 import shutil
-import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import cache
@@ -22,6 +21,7 @@ import pytest
 
 import clusckpt
 from clusckpt.checking import check_trace
+from clusckpt.cli import review_fleet
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.explain.answer import explain
@@ -163,13 +163,15 @@ class Runner:
             return (review_cluster(cluster, task) for cluster in clusters)
 
         executor = self._recorded(review)
-        optional = SimpleNamespace(
-            review_on_scheduler=executor, write_parquet=self._recorded(lambda *_: None)
-        )
+        optional = {
+            "review_on_scheduler": executor,
+            "write_parquet": self._recorded(lambda *_: None),
+        }
         self._monkeypatch.setattr("clusckpt.cli.review_fleet.review_in_processes", executor)
         self._monkeypatch.setattr("clusckpt.cli.review_fleet.require_package", lambda *_: None)
-        for module in ("scheduler", "parquet"):
-            self._monkeypatch.setitem(sys.modules, f"clusckpt.design.fleet.{module}", optional)
+        for name, mock in optional.items():
+            # `setattr` would read the old value, and so import Dask and PyArrow.
+            self._monkeypatch.setitem(vars(review_fleet), name, mock)
 
     def _mock_proofs(self) -> None:
         def verdicts() -> list[object]:
@@ -180,9 +182,9 @@ class Runner:
         self._mock("clusckpt.cli.prove.run_proofs", verdicts)
         self._mock("clusckpt.cli.prove.print_rule_verdicts", lambda: None)
         self._mock("clusckpt.cli.prove.write_counterexamples", lambda: None)
-        self._mock("clusckpt_proofs.obligations", lambda: [_obligation()])
-        self._mock("clusckpt_proofs.queries.load_queries", lambda: [SimpleNamespace(name="query")])
-        self._mock("clusckpt_proofs.queries.check_invariant", lambda: _answer(passes=self._passes))
+        self._mock("clusckpt.cli.prove.obligations", lambda: [_obligation()])
+        self._mock("clusckpt.cli.prove.load_queries", lambda: [SimpleNamespace(name="query")])
+        self._mock("clusckpt.cli.prove.check_invariant", lambda: _answer(passes=self._passes))
 
 
 @cache
