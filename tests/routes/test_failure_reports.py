@@ -223,15 +223,17 @@ def test_a_literal_with_loops_evaluates_to_its_value(name):
 def test_pytest_prints_code_that_can_be_pasted(pytester, factory):
     """The test has the calls, so a block for the machine would have none."""
     pytester.makepyfile(f"""
+        from hypothesis import seed
         from clusckpt.stateful import CheckpointMachine
         from tests.support.stateful.faulty_copiers import Merges
 
+        @seed(0)
         class Machine(CheckpointMachine):
             create_system = {factory}
 
         TestMachine = Machine.TestCase
     """)
-    (report,) = pytester.inline_run("--tb=short", "--hypothesis-seed=0").getfailures()
+    (report,) = pytester.inline_run("--tb=short").getfailures()
     lines = report.longreprtext.splitlines()
 
     assert "def test_regression(checkpoint_oracle, checkpoint_cluster):" in lines
