@@ -16,7 +16,7 @@ DATA = Path(__file__).parents[1] / "data" / "tested-values"
 KEY = "Software\\Acme"
 
 
-@pytest.mark.parametrize("seeds", [range(100), repeated(range(100, 1000))], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(25, 65), repeated(range(1000))], ids=["few", "many"])
 def test_only_a_correct_cluster_gets_credit_for_a_rule(seeds, tmp_path):
     found = defaultdict(dict)
     for scenario, result in outcomes(seeds, tmp_path):

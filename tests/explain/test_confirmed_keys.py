@@ -26,6 +26,7 @@ from tests.support.explain.confirmed_keys import (
     changes,
 )
 from tests.support.explain.printed_plans import PROVIDER, VIEW, printed
+from tests.support.selection import sizes
 
 INCIDENTS = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
 DATABASE = r"Cluster\Resources\0a1b\Parameters"
@@ -159,10 +160,11 @@ def test_no_checkpoint_is_added_that_collides(key):
     assert "collide with that of Ledger" in answer["now"][-1]["text"]
 
 
-def test_changing_commands_name_only_confirmed_keys():
+@pytest.mark.parametrize("stride", sizes(23, 11))
+def test_changing_commands_name_only_confirmed_keys(stride):
     """Every key in a changing command is the given key, or a listed checkpoint that covers it."""
     checked = set()
-    for history, key, service, files in COMBINATIONS[::11]:
+    for history, key, service, files in COMBINATIONS[::stride]:
         answer, case = ask(history, key, service, files), (history, key, service, files)
         resources_ = read_design(files).cluster.resources if files else ()
         listed = {normalized(e.key) for r in resources_ for e in r.registry_checkpoints}

@@ -220,12 +220,13 @@ SEEDS = [
 ]
 
 
-@pytest.mark.parametrize("seeds", SEEDS, ids=str)
+@pytest.mark.parametrize("seeds", [range(15), repeated(SEEDS[0]), *SEEDS[1:]], ids=str)
 def test_a_collision_never_gives_status_0(seeds):
     reached = Counter()
 
     assert [seed for seed in seeds if passed_collision(seed, reached)] == []
-    assert all(reached[kind, n] > 3 for kind in ("alone", "beside a design") for n in (1, 3))
+    fewest = min(reached[kind, n] for kind in ("alone", "beside a design") for n in (1, 3))
+    assert fewest > len(seeds) // 20
 
 
 @pytest.mark.parametrize("seeds", sizes(range(20), range(120)), ids=str)

@@ -17,6 +17,7 @@ from clusckpt.importers.effects import CMDLETS, NOT_KNOWN, SWITCHES, Effect
 from clusckpt.importers.reader import FileContents
 from tests.support.commands import run
 from tests.support.importers.reviews import HEALTHY, review, saved
+from tests.support.selection import sizes
 
 DATA = Path(__file__).parents[1] / "data"
 SCRIPTS = DATA / "scripts"
@@ -124,10 +125,14 @@ def merged(script, name):
     return design.cluster, [part.line for part in design.unreadable if part.decides]
 
 
-@settings(max_examples=300, deadline=None)
-@given(st.sampled_from(CHANGING_CMDLETS + CHANGING_SWITCHES), st.data())
-def test_changing_command_is_never_ignored(command, data):
+@pytest.mark.parametrize("examples", sizes(150, 300))
+def test_changing_command_is_never_ignored(examples):
     """A changing command changes the design or is reported. Only a removal may be skipped."""
+    commands = st.sampled_from(CHANGING_CMDLETS + CHANGING_SWITCHES)
+    settings(max_examples=examples)(given(commands, st.data())(check_not_ignored))()
+
+
+def check_not_ignored(command, data):
     forms = FORMS if "remove" in command or "/delete" in command else FORMS + CONDITIONAL_FORMS
     case = data.draw(st.sampled_from([str, str.upper]))
     lines = ["Import-Module FailoverClusters", PASSING, "Start-ClusterGroup G2"]

@@ -8,6 +8,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.reader import FileContents
 from clusckpt.importers.script_detection import script_language
+from tests.support.selection import sizes
 
 DATA = Path(__file__).parents[1] / "data" / "ordinary-files"
 
@@ -79,9 +80,11 @@ def test_other_text_is_rejected(text: str) -> None:
         read_contents(FileContents("a.txt", text.encode()))
 
 
-def test_oversized_script_is_not_known() -> None:
-    """A script past the size limit blocks a clean verdict."""
-    (part,) = read_contents(FileContents("a", b"Start-Service a\n" * 70_000)).unread
+@pytest.mark.parametrize("width", sizes(200, 1))
+def test_oversized_script_is_not_known(width: int) -> None:
+    """A script past the size limit blocks a clean verdict. Long lines are faster to read."""
+    line = b"Start-Service " + b"a" * width + b"\n"
+    (part,) = read_contents(FileContents("a", line * (1_120_000 // len(line)))).unread
 
     assert part.decides
     assert part.reason == "the script is larger than 1048576 bytes"

@@ -474,11 +474,12 @@ def run(rulebook, model=step, number=0, size=SIZE):
 @pytest.mark.parametrize(
     ("rulebook", "seeds", "minimum"),
     [
-        (MSCS_PAGE_RULES, SEEDS, 25),
+        (MSCS_PAGE_RULES, SEEDS[:1], 1),
+        repeated(MSCS_PAGE_RULES, SEEDS, 25),
         case(WINDOWS_OBSERVED_RULES, SEEDS[:1], 1, thorough=True),
         repeated(WINDOWS_OBSERVED_RULES, SEEDS, 25),
     ],
-    ids=["mscs-page", "windows-observed", "windows-observed, all seeds"],
+    ids=["mscs-page", "mscs-page, all seeds", "windows-observed", "windows-observed, all seeds"],
 )
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-INSTANCES")

@@ -35,6 +35,7 @@ def system_of(reading, *, has_design):
     )
 
 
+@pytest.mark.gate_cases("mscs-page-*", "windows-observed-*")
 @pytest.mark.parametrize("has_design", [False, True], ids=["any", "design"])
 @pytest.mark.parametrize("reading", READINGS)
 def test_the_lemmas_of_every_query_are_inductive(reading, has_design):

@@ -5,7 +5,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from hypothesis import given
+from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 from hypothesis.errors import FailedHealthCheck, Unsatisfiable
 from hypothesis.stateful import initialize, invariant, rule, run_state_machine_as_test
@@ -150,8 +150,9 @@ def test_custom_rules_and_invariants_run():
         def stays_on_n1(self):
             assert "mark" not in self.system.read_key("N2", r"Software\App"), "it moved"
 
+    without_shrinking = settings(bounded(100, 20), phases=[Phase.generate])
     with pytest.raises(AssertionError, match="it moved"):
-        run_state_machine_as_test(Machine, settings=bounded(100, 20))
+        run_state_machine_as_test(Machine, settings=without_shrinking)
 
 
 def test_machine_lists_its_names_and_the_operations_that_the_system_lacks():

@@ -5,6 +5,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
+from tests.support.selection import sizes
+
 ROOT = Path(__file__).parents[3]
 
 PROGRAM = r"""
@@ -45,8 +49,9 @@ def output(seed: int) -> list[str]:
     return printed.splitlines()
 
 
-def test_reports_and_refusals_do_not_depend_on_the_hash_seed() -> None:
-    first, *others = map(output, (1, 2, 3))
+@pytest.mark.parametrize("seeds", sizes(2, 3))
+def test_reports_and_refusals_do_not_depend_on_the_hash_seed(seeds: int) -> None:
+    first, *others = map(output, range(1, seeds + 1))
 
     assert "replay on the model does not show" in "".join(first)
-    assert others == [first, first]
+    assert others == [first] * (seeds - 1)

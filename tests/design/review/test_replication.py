@@ -13,7 +13,7 @@ from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint
 from clusckpt_spec.readings import MSCS_PAGE, READINGS
 from tests.support.commands import run
 from tests.support.design.runs import observe, random_design
-from tests.support.selection import sampled
+from tests.support.selection import sampled, sizes
 from tests.support.spec.system.small_variants import choosing
 
 DESIGNS = Path(__file__).parents[2] / "data/queries/designs"
@@ -94,15 +94,16 @@ def test_large_set_of_shared_keys_misses_no_resource():
     assert not find_conflicts(design).conflicts
 
 
-@pytest.mark.gate_cases("live-pair")
+@pytest.mark.gate_cases("10-live-pair")
 @pytest.mark.parametrize(
     "reading",
     sampled([*READINGS.values(), EAGER], READINGS["windows-observed"], READINGS["live-pair"]),
     ids=lambda reading: reading.name,
 )
-def test_findings_agree_with_the_model(reading):
+@pytest.mark.parametrize("designs", sizes(10, 25))
+def test_findings_agree_with_the_model(reading, designs):
     """Exactly the resources that collide in some run have a finding, with a repair or a refusal."""
-    for seed in range(25):
+    for seed in range(designs):
         design = random_design(random.Random(seed))  # noqa: S311 - seeded test data
         colliding = observe(design, clusckpt.rulebook(reading)).colliding
         repair = ("names", "owners")[seed % 2]

@@ -24,11 +24,12 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.oracle.factored.comparison import random_rules
 from tests.support.oracle.factored.traces import random_events, random_header
+from tests.support.selection import sizes
 
 pytestmark = pytest.mark.thorough
 
 TYPES = get_args(events.AnyEvent)
-RUNS, STEPS = 600, 40
+STEPS = 40
 
 
 def differing(before, after):
@@ -156,11 +157,11 @@ def denied(before, event, outcomes):
             yield "is refused"
 
 
-def random_steps():
+def random_steps(runs):
     """Return the steps of random runs by event type, each as its state, event and outcomes."""
     rare = [(AmbiguityID.A32, "registry-removed"), (AmbiguityID.A42, "two-steps")]
     found = defaultdict(list)
-    for seed in range(RUNS):
+    for seed in range(runs):
         random, values = Random(seed), count()  # noqa: S311 - repeatable
         rules = random_rules(random, random.choice(list(READINGS)))
         if seed % 4 == 0:
@@ -207,9 +208,10 @@ UNDERSTATED = [
 """For some events: a trait with a value that leaves something out, and what then gets denied."""
 
 
-def test_random_runs_confirm_the_traits_and_refute_understated_ones():
+@pytest.mark.parametrize("runs", sizes(100, 600))
+def test_random_runs_confirm_the_traits_and_refute_understated_ones(runs):
     """This is one test, because each worker would otherwise repeat the slow runs."""
-    steps = random_steps()
+    steps = random_steps(runs)
 
     assert [kind for kind in TYPES if not any(outcomes for _, _, outcomes in steps[kind])] == []
     assert {kind: _denials(steps[kind]) for kind in TYPES} == {kind: set() for kind in TYPES}

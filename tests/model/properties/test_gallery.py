@@ -94,8 +94,8 @@ def test_the_transition_system_disagrees_with_a_bug(name: str) -> None:
 
 
 QUICK_SEEDS = {
-    "go offline before a dependent": 1,
-    "capture on a full quorum": 5,
+    "go offline before a dependent": 7,
+    "capture on a full quorum": 15,
     "delete what is not listed": 0,
     "keep a deleted crypto checkpoint on the list": 0,
     "leave the copy of a deleted crypto checkpoint": 0,

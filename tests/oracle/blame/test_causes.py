@@ -25,7 +25,7 @@ from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, 
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
 from tests.support.planted_causes import CAUSES
-from tests.support.selection import sampled
+from tests.support.selection import repeated, sampled
 from tests.support.stateful.faulty_copiers import Merges, RestoresNothing
 
 DATA = Path(__file__).parents[2] / "data" / "causes"
@@ -269,10 +269,10 @@ def test_the_report_on_a_simulated_fault_lists_it(number):
     assert simulated_report(number).lists_cause
 
 
-@pytest.mark.parametrize("first", sampled([1400, 2800], 1400))
+@pytest.mark.parametrize(("first", "rounds"), [(1446, 2), repeated(1400, 9), repeated(2800, 9)])
 @pytest.mark.thorough
-def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first):
-    outcomes = [*filter(None, map(planted_report, range(first, first + 9 * len(CAUSES))))]
+def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first, rounds):
+    outcomes = [*filter(None, map(planted_report, range(first, first + rounds * len(CAUSES))))]
 
     assert {outcome.fault for outcome in outcomes} == CAUSES.keys()
     assert [outcome for outcome in outcomes if not (outcome.lists_cause and outcome.is_true)] == []

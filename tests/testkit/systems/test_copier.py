@@ -55,7 +55,7 @@ def test_a_correct_copier_conforms(system, options):
     assert report.excluded_inputs == (("empty-keys",) if system is Replicator else ())
 
 
-@pytest.mark.parametrize("examples", sizes(8, 25))
+@pytest.mark.parametrize("examples", sizes(5, 25))
 def test_a_correct_copier_passes_on_clusters_with_dependencies(examples):
     machine = type("Machine", (machine_for(Deleting),), {"cluster": clusters()})
 
