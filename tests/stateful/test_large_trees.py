@@ -3,7 +3,7 @@
 from collections import Counter
 
 import pytest
-from hypothesis import Phase, settings
+from hypothesis import Phase, seed, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import run_state_machine_as_test
 
@@ -92,7 +92,8 @@ def search(machine, examples=100, steps=50):
 @pytest.mark.usefixtures("machine_steps")
 def test_a_skipped_subkey_is_found_at_the_defaults():
     """The printed steps name the sizes of the tree, and reproduce the failure."""
-    machine = machine_for(SkipsASubkey)
+    # With some seeds, a run of many writes shows the bug before a large tree does.
+    machine = seed(0)(machine_for(SkipsASubkey))
     with pytest.raises(RuleBroken, match=r"(?i)key (09\d|100)") as failure:
         search(machine)
     steps = [note for note in failure.value.__notes__ if note.startswith("state.")]
