@@ -44,12 +44,15 @@ class Passed(NamedTuple):
         return (UNKNOWN,) if isinstance(value, Mapping) else self.evaluator.texts(self.argument)
 
 
+type _Call = Node | None  # As an alias, it does not make the dataclass import tree-sitter.
+
+
 @dataclass(slots=True)
 class PartialEvaluator(Evaluator):
     """`parameters` are those of the function that is running, which `call` has called."""
 
     parameters: Mapping[str, Passed] = field(default_factory=dict)
-    call: Node | None = None
+    call: _Call = None
     caller: PartialEvaluator | None = None
 
     def arguments(self, command: Node, positional: Sequence[str]) -> dict[str, Passed]:
