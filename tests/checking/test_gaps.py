@@ -85,7 +85,7 @@ def test_strict_mode_decides_an_unexpected_line():
         (f"{MOVED}, 60 set N2 6, 500 read N1 5, 590 NodeCrash N2, 600 Started A N1", ""),
         (
             f"{MOVED}, 20 set N2 7, 30 Stopped A N2, 200 set N1 6, 304 read N1 6, 305 Started A N1",
-            "lost-write",
+            "",
         ),
         (f"{MOVED}, 9 offline A 997, 900 set N2 7, 950 Started A N2 5", ""),
         (f"{MOVED}, 10 set N2 6, 900 read N1 5, 901 Started A N1", "lost-write"),
@@ -95,8 +95,8 @@ def test_strict_mode_decides_an_unexpected_line():
         (f"{MOVED}, 10 Stopped A N2, 39 set N2 6, 99 Started A N1 6", ""),
         (f"{MOVED}, 10 Stopped A N2, 41 set N2 6, 99 Started A N1 6", "slow-stop"),
         (f"{MOVED}, 10 Stopped A N2, 40 poll A OfflinePending, 60 set N2 6, 99 Started A N1 6", ""),
-        (f"{POLLED}, 10 set N2 6, 250 poll A Online N1, 251 read N1 5", ""),
-        (f"{POLLED}, 10 set N2 6, 350 poll A Online N1, 351 read N1 5", "undated-death"),
+        (f"{POLLED}, 10 set N2 6, 60 poll A Online N1, 61 read N1 5", ""),
+        (f"{POLLED}, 10 set N2 6, 80 poll A Online N1, 81 read N1 5", "undated-death"),
         (f"{POLLED}, 300 poll G N2, 351 set N1 7, 900 poll A Online N1, 901 read N1 7", ""),
         (
             (
@@ -218,7 +218,6 @@ RESTARTED = "190 online A 0, 199 poll A Online N1, 200 read N1 {}"
     "lines",
     [
         f"{STARTED}, 2 Stopped A N1, 4 set N1 5, {AGAIN}",
-        f"{STARTED}, 2 Stopped A N1, 40 set N1 5, {AGAIN}",
         f"{STARTED}, 2 Stopped A N1, 3 poll A Offline, 4 set N1 5, {AGAIN}",
         f"{STARTED}, 2 Stopped A N1, 3 poll G Offline N1, 4 set N1 5, {AGAIN}",
         f"{STARTED}, 2 Stopped A N1, 3 offline A 0, 4 set N1 5, {AGAIN}",

@@ -129,7 +129,7 @@ def test_that_test_fails_for_a_logger_that_tolerates_nothing(tmp_path, monkeypat
 
 
 def test_the_logger_warns_once_and_marks_the_lines_that_it_drops(tmp_path, monkeypatch, capfd):
-    monkeypatch.setattr(logger, "_MOST_UNWRITTEN", 5)
+    monkeypatch.setattr(logger, "_MAX_UNWRITTEN", 5)
     service = Service(tmp_path)
     log = tmp_path / "N1.jsonl"
     with service.log.running("Fax"):
@@ -390,8 +390,8 @@ def test_powershell_goes_on_without_its_folder_and_writes_its_lines_later(tmp_pa
 
 @pytest.mark.parametrize(("lateness", "has_beats"), [(3600, True), (-1, False)])
 def test_a_beat_is_logged_unless_it_is_late(lateness, has_beats, tmp_path, monkeypatch):
-    monkeypatch.setattr(logger, "_BEAT_SECONDS", 0.01)
-    monkeypatch.setattr(logger, "_MOST_LATENESS", lateness)
+    monkeypatch.setitem(logger.Logger.__init__.__kwdefaults__, "alive_interval", 0.01)
+    monkeypatch.setattr(logger, "_MAX_LATENESS", lateness)
     service, log = Service(tmp_path), tmp_path / "N1.jsonl"
     with service.log.running("Fax"):
         for _ in range(3000 if has_beats else 10):
@@ -400,3 +400,43 @@ def test_a_beat_is_logged_unless_it_is_late(lateness, has_beats, tmp_path, monke
                 break
 
     assert (log.read_text().count("Alive") > 1) == has_beats
+
+
+def test_without_standard_error_the_warning_goes_to_logging(tmp_path, monkeypatch, caplog):
+    monkeypatch.setattr(sys, "stderr", None)
+    log = logger.Logger("N1", tmp_path / "missing" / "N1.jsonl", {"FAX": {"Fax": []}})
+
+    log.line("Stopped", resource="Fax")
+
+    assert [record.name for record in caplog.records] == ["clusckpt"]
+    assert "N1.jsonl" in caplog.text
+
+
+@pytest.mark.parametrize("interval", [0, -1, float("inf"), float("nan")])
+def test_the_interval_of_alive_must_be_a_time(interval, tmp_path):
+    with pytest.raises(ValueError, match="alive_interval"):
+        logger.Logger("N1", tmp_path / "N1.jsonl", {"FAX": {"Fax": []}}, alive_interval=interval)
+
+
+PYWIN32 = """
+import sys, threading, types
+class ServiceFramework:
+    def ReportServiceStatus(self, status): pass
+sys.modules["win32service"] = types.SimpleNamespace(SERVICE_STOP_PENDING=3)
+sys.modules["win32serviceutil"] = types.SimpleNamespace(ServiceFramework=ServiceFramework)
+"""
+HOST = """
+service = Fax()
+worker = threading.Thread(target=service.SvcDoRun)  # pywin32 does not use the main thread.
+worker.start()
+service.SvcStop()
+worker.join()
+"""
+
+
+def test_the_service_of_the_guide_logs_its_stop(tmp_path):
+    app = Application("python", tmp_path)
+
+    app.execute(PYWIN32, app.start("N1"), app.service, HOST)
+
+    assert [line["call"] for line in app.lines("N1")][-1] == "Stopped"

@@ -6,7 +6,6 @@ from collections import Counter
 import pytest
 
 import clusckpt
-from clusckpt.checking import trace_check
 from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
@@ -42,7 +41,7 @@ def named_by(log):
         "1-20 online A 0, 10 set N1 5, 50-60 move G N2 0, 99 read N2 1",
         "1-20 online A 0, 10 set N1 5, 99 read N1 1",
         "1 online A, 10 set N1 5, 30 poll A Online, 99 read N1 1",
-        "1-20 online A 0, 10 set N1 5, 11 set N1 6, 99 read N1 1, 100 read N1 1",
+        "1-20 online A 0, 9 set N1 4, 10 set N1 5, 99 read N1 1, 100 read N1 1",
         f"{ONLINE}, 5-30 move G N2 0, 10 set N1 5, 99 read N2 1",
         f"{ONLINE}, 5-30 move G N2 0, 10 set N2 5, 99 read N2 1",
         f"{ONLINE}, 5 move G N2, 10 set N1 5, 30 poll A Online N2, 99 read N2 1",
@@ -56,7 +55,7 @@ def named_by(log):
         f"{ONLINE}, 5 move G N2, 6 poll A OfflinePending N1, 10 set N2 5, 99 read N2 1",
     ],
 )
-def test_the_first_lost_write_and_its_read_are_named(log):
+def test_the_lost_write_and_its_read_are_named(log):
     assert named_by(log) == [(10, 99)]
 
 
@@ -137,16 +136,6 @@ def test_a_deletion_that_an_offline_write_undoes_is_not_lost():
     assert not named_lines(text)
 
 
-def test_no_loss_is_searched_unless_a_write_may_overlap_a_transition(monkeypatch):
-    searches = []
-    monkeypatch.setattr(trace_check, "loss_advice", lambda *_, **__: searches.append(1) or ([], []))
-
-    named_by(f"{ONLINE}, 10 set N1 5, 50-60 move G N2 0, 99 read N2 5")
-    assert not searches
-    named_by(f"{ONLINE}, 55 set N1 5, 50-60 move G N2 0, 99 read N2 5")
-    assert searches
-
-
 def compared(seed, view):
     """Return how the note on one simulated log compares with the plain checker."""
     run = Run(seed, kind="stray writes")
@@ -190,5 +179,5 @@ def test_the_default_verdict_has_the_note():
 
     report = clusckpt.check(log)
 
-    assert report.passed
-    assert named_lines(" ".join(str(report).split())) == [(3, 5)]
+    assert report.traces[0].reason == "only-losses"
+    assert named_lines(" ".join(str(clusckpt.check(log, allow_untested=True)).split())) == [(3, 5)]

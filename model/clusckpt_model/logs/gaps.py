@@ -7,8 +7,6 @@ late death:
     A resource dies or fails as late as the log allows: just before the first line that shows it.
     So every capture that was due before that line has happened. But it has died by the time
     at which its next `Alive` was due.
-    A group that is only polled may
-    have failed a pending time and a detection time earlier.
     Example: `1 Started A N1`, `2 set N1 5`, `600 Started A N2 1`
 
 requested stop:
@@ -31,7 +29,7 @@ from clusckpt_model.logs.actions import Action
 from clusckpt_model.logs.cluster import FAILURES, ON_REQUEST, ONLINE, Group, Log, Poll, Resource
 from clusckpt_model.logs.evidence import stop_limit
 from clusckpt_model.logs.moments import Moment, precedes
-from clusckpt_model.logs.times import BEAT_LATENESS, DETECTION_SECONDS, Gap
+from clusckpt_model.logs.times import BEAT_LATENESS, Gap
 from clusckpt_spec.formats import events
 
 GUARDS: Final = {
@@ -85,21 +83,13 @@ def nothing_cut_off(log: Log, group: Group) -> Action:
     return Action().clears(*missed, when=Gap.TIME_OF_DEATH in log.usual)
 
 
-def earliest_failure(log: Log, sign: Moment, group: Group) -> float:
-    """Return the earliest usual time of a failure that a line is the first to show."""
-    # A long `pending_timeout` is usually that of a slow start, and not of a slow detection.
-    unnoticed = log.pending_time + min(log.pending_time, DETECTION_SECONDS)
-    return sign.begin - (0 if group.is_logging else unnoticed)
-
-
 def has_died_late(log: Log, moment: Moment) -> Action:
     """Require that a death which no line has shown yet has cut off no capture that is overdue."""
     action = Action()
     is_control_code = isinstance(moment.line.event, events.ClusterResourceControl)
     for group in _groups_of(log, moment) if Gap.TIME_OF_DEATH in log.usual else ():
-        earliest = earliest_failure(log, moment, group)
         for member in (member for member in group.members if member.checkpoints):
-            death = min(earliest, _missed_beat(log, moment, member))
+            death = min(moment.begin, _missed_beat(log, moment, member))
             is_recent = [~checkpoint.missed.is_below(death) for checkpoint in member.checkpoints]
             if not group.is_logging:
                 is_shown = [
@@ -117,7 +107,7 @@ def has_died_late(log: Log, moment: Moment) -> Action:
 def _missed_beat(log: Log, sign: Moment, resource: Resource) -> float:
     """Return when the next `Alive` of the latest lifetime was due, or infinity if none was.
 
-    A write after that time shows that only the beats have ended, as they do if a process forks.
+    A write to its keys after that time shows that only the beats have ended, as after a fork.
     """
     start = log.previous(sign, events.Started, resource)
     beat = start and log.previous(sign, events.Alive, (resource, start.node))
@@ -125,7 +115,7 @@ def _missed_beat(log: Log, sign: Moment, resource: Resource) -> float:
     if not (start and beat and isinstance(event, events.Alive)) or event.next is None:
         return inf
     due = beat.end + event.next
-    writes = log.write_times[beat.node]
+    writes = log.write_times.get((resource, beat.node), [])
     has_written = bisect(writes, due + BEAT_LATENESS) < bisect(writes, sign.begin)
     return inf if has_written or precedes(beat, start) else due
 
@@ -139,7 +129,8 @@ def is_after_write(log: Log, write: Moment, group: Group, signs: Iterable[Moment
     """
     if Gap.TIME_OF_DEATH not in log.usual or group.is_logging:
         return Action()
-    is_shown_soon = any(earliest_failure(log, sign, group) <= write.end for sign in signs)
+    # The write may belong to the start that follows the failure, or to another instance.
+    is_shown_soon = any(sign.begin - log.pending_time <= write.end for sign in signs)
     marks = group.unpolled_change, *(member.unpolled_change for member in group.members)
     is_running = [member.state.is_(ONLINE) for member in group.members if member.checkpoints]
     is_running.append(group.owner.is_(write.node))

@@ -36,7 +36,7 @@ needs a death that no line logs, which sets `died on` for N1. Because of those t
 | leave by | the time by which a request has stopped it | a request after which it logs nothing | a line that shows the end of its lifetime | request |
 | usual end | the time by which a requested stop usually ends | an accepted request, in the usual run | the end of its run | deadline |
 | unlogged death node | a node | an inferred death | a line that shows the end of that lifetime | death, late death, poll, restore, sign of life, unlogged move |
-| died on | for each node: set, or shown only for its group | an inferred death there | a start there, a crash, a logged death, or a poll of it as down there | death, early write, sign of life, two lifetimes |
+| died on | for each node: set, or shown only for its group | an inferred death there, or a stop without `Stopped` | a start there, a crash, a logged death, or a poll of it as down there | death, early write, sign of life, two lifetimes |
 | gave up on | a node | a polled start that it abandons | a poll of its state, a start, or an online request | start |
 | unpolled change | a failure, a failed start or retry, or a stop | an inferred failure or stop | the poll that shows it | death, late death, poll, settled, stop, unlogged move |
 | is steady | | a poll after which none shows a failure or a stop | a poll after which one does | death |

@@ -79,6 +79,26 @@ def mark_doubtful(
     return transition
 
 
+def settle_snapshots(transition: Transition, node: Folded, changed: IsChanged) -> Transition:
+    """Make a further capture optional for each checkpoint whose snapshot has all its changes.
+
+    The snapshot is still stored. If a restore now changes the tree, A24 alone decides whether
+    another capture must follow.
+    """
+    state = transition.state
+    for name, resource in transition.state.hosted_on(node):
+        settled = {
+            key
+            for key, snapshot in resource.snapshots.items()
+            if changed(entry := resource.checkpoints[key])
+            if snapshot == local_copy(state, node, entry)
+        }
+        dirty = resource.dirty - settled
+        doubtful = resource.doubtful | settled
+        state = state.with_resource(name, replace(resource, dirty=dirty, doubtful=doubtful))
+    return transition.to(state)
+
+
 def ignore_change(transition: Transition, _node: Folded, _changed: IsChanged) -> Transition:
     """Leave the transition unchanged."""
     return transition

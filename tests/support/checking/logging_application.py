@@ -158,6 +158,7 @@ class Application:
         set_up: the code that loads the logger for N1.
         header: the code that writes the header.
         example: the code of the resource's own process.
+        service: the same as a pywin32 service, in Python.
         monitor: the code for each row of the table of a monitor's lines.
     """
 
@@ -166,7 +167,11 @@ class Application:
         self.folder, self.is_python = folder, language == "python"
         self.runner = PLAIN_PYTHON if self.is_python else (program("pwsh"), "-NoProfile")
         guide = page("how-to/log-an-application.md")
-        first, self.example = re.findall(f"(?s)```{language}.*?\n(.*?)```", guide)
+        first, self.example, *hosts = re.findall(f"(?s)```{language}.*?\n(.*?)```", guide)
+        if self.is_python:
+            as_service, as_process = hosts
+            self.service = self.example + as_service
+            self.example += as_process
         self.set_up, self.header = first.rsplit("\n\n", 1)
         rows = re.findall(r"(?m)^\| a .* \| `(.*)` \| `(.*)` \|$", guide)
         self.monitor = [python if self.is_python else powershell for python, powershell in rows]

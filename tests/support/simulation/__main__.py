@@ -57,7 +57,7 @@ def drawn(health, seed, view, kind="eventful"):
 
 def text_of(run, view, options):
     """Return the log of a run, with the times that the options ask for."""
-    text = run.text(view)
+    text = run.text(view, options.alive_interval)
     if options.slow_restores:
         text = with_slow_restores(text)
     return with_one_time(text) if options.without_done else text
@@ -74,6 +74,9 @@ def main():
     parser.add_argument("--kind", choices=["plain", "eventful", "maintenance"], default="eventful")
     parser.add_argument("--slow-restores", action="store_true", help="let each take ten minutes")
     parser.add_argument("--without-done", action="store_true", help="log one time for each call")
+    parser.add_argument(
+        "--alive-interval", type=float, default=5, help="seconds between two Alive lines, or 0"
+    )
     parser.add_argument("--strict", action="store_true", help="check with --strict")
     parser.add_argument("--show", choices=VIEWS)
     options, counts = parser.parse_args(), Counter()

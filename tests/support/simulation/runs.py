@@ -5,6 +5,7 @@ import json
 from copy import deepcopy
 from dataclasses import dataclass
 from itertools import count
+from operator import itemgetter
 from random import Random
 
 from tests.support.simulation.cluster import BOX, EVENTFUL_FAULTS, FAULTS, Cluster
@@ -200,16 +201,28 @@ class Run:
             "capture_delay": None if settings.capture_delay == 60 else settings.capture_delay,
         }
 
-    def text(self, view):
-        """Return the trace of one view."""
+    def text(self, view, alive_interval=None):
+        """Return the trace of one view. With an interval, the application also logs `Alive`."""
         settings, sources = self.settings, {*self.settings.nodes, "always", *VIEWS[view]}
         stated = (
             {"pending_timeout": settings.pending_timeout} if settings.states_timeout(view) else {}
         )
         lines = [line for source, line in self.cluster.lines if source in sources]
+        if alive_interval and view in APPLICATION_VIEWS:
+            lines = sorted([*lines, *self._beats(alive_interval)], key=itemgetter("at"))
         if view not in APPLICATION_VIEWS:
             lines = [self._for_operator(line) for line in lines if line["call"] != "Stopped"]
         return "".join(f"{json.dumps(line)}\n" for line in (self._header | stated, *lines))
+
+    def _beats(self, interval):
+        """Yield the `Alive` lines that the logger writes between `Started` and the end of a run."""
+        for process in (own for own in self.cluster.processes if own.started):
+            beat = {"call": "Alive", "node": process.node, "resource": process.resource.name}
+            time = process.started + 0.001
+            while time < (process.stopped or process.ended or self.cluster.now):
+                at = round(time + self.cluster.offsets[process.node], 4)
+                yield {"at": at, **beat, "next": interval}
+                time += interval
 
     def _for_operator(self, line):
         """Turn a start into a read. Without `Stopped`, a failure lasts until the run has ended."""

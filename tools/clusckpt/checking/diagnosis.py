@@ -12,7 +12,7 @@ from typing import Final
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.trace_check import ADDITION_SHARE
 from clusckpt.explain.diagnosis import Incident
-from clusckpt.explain.traces import MAX_LINES, incident_in_run
+from clusckpt.explain.traces import MAX_LINES, incident_in_run, with_verdict
 from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.common import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.preparation import with_capture_delay
@@ -49,7 +49,7 @@ def _diagnosed(checked: CheckedTrace, *, with_recovery: bool, is_requested: bool
             incident = _lost_setting(checked, limit)
         if incident and with_recovery:
             with secondary_output(f"build recovery steps for {checked.path}", requested=False):
-                recovery = format_answer(explain(incident))
+                recovery = format_answer(explain(with_verdict(incident, checked.judgement)))
     return replace(
         checked,
         lost_setting=incident.observed.steps if incident and incident.observed else (),

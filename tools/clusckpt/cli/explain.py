@@ -36,7 +36,7 @@ from clusckpt.explain.facts import QUESTIONS, Facts, Names, Then
 from clusckpt.explain.logs import log_messages
 from clusckpt.explain.nodes import known_as
 from clusckpt.explain.output import format_answer
-from clusckpt.explain.traces import incident_in_trace, unsearched_parts
+from clusckpt.explain.traces import incident_in_trace, unsearched_parts, with_verdict
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.source_text import contains_text
@@ -45,11 +45,14 @@ from clusckpt.files.traces.logs import Log, read_logs
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.importers.reader import describe_fault
 from clusckpt.messages import escaped, quoted
+from clusckpt.oracle import Judgement
 from clusckpt.oracle.preparation import WithImpliedFailures
 from clusckpt.secondary_output import errors_so_far, secondary_output
 from clusckpt.unused_warning import warn_of_unused
 from clusckpt_model.names import fold, lies_under
 from clusckpt_spec.formats.trace import TRACE_FORMAT
+lazy from clusckpt.checking.attempts import verdict_on
+lazy from clusckpt.checking.options import CheckOptions
 
 _HEAD_BYTES: Final = 65_536
 _LIKE_A_PATH: Final = re.compile(r"(?:\S+ ){0,2}\S*(?:[/\\*]|\.\w{2,5})")
@@ -202,7 +205,9 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     has_values = bool(key or values) or right is not None
     if about_key or not (has_values or containers.shows_registry_loss(incident, read)):
         is_described = containers.describes_setting(facts, question) and not about_key
-        lost = containers.losses(incident, read, traces, service=service, is_described=is_described)
+        lost = containers.losses(
+            incident, read, traces, _verdict_of, service=service, is_described=is_described
+        )
         incident = replace(incident, containers=(*about_key, *lost))
     if at_terminal() and not (incident.observed or incident.containers):
         named = ask_names(incident)
@@ -281,9 +286,16 @@ def read_incident(
     for trace in traces:
         traced = incident_in_trace(trace.header, WithImpliedFailures(trace.lines))
         if traced and _is_about(traced.names, names):
+            traced = with_verdict(traced, _verdict_of(trace))
             return _with_options(traced, read_evidence(facts, names, values, None), incident.notes)
         incident = replace(incident, notes=(*incident.notes, *unsearched_parts(trace)))
     return incident
+
+
+def _verdict_of(trace: TraceFile) -> Judgement:
+    """Return the verdict that `check` gives."""
+    attempt, _ = verdict_on(trace, CheckOptions(other_readings=False))
+    return attempt.conclusion.judgement
 
 
 def _with_options(traced: Incident, options: Incident, notes: tuple[str, ...]) -> Incident:

@@ -214,6 +214,7 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
     causes = diagnosis.possible if facts.lost else ()
     if observed and observed.violated:
         first = f"The trace violates {observed.violated}, so it omits an event or shows a bug."
+        first = observed.doubt or first
     elif diagnosis.doubts:
         first = " ".join(diagnosis.doubts)
     elif not facts.lost:

@@ -5,7 +5,7 @@ It shows the evidence, and leaves the cause open. If the user describes a lost s
 """
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Final
 
@@ -18,16 +18,14 @@ from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.importers.facts import Facts as FileFacts
 from clusckpt.importers.facts import ResourceFacts, Sighting, SightingKind
-from clusckpt.oracle.common import rulebook_for
-from clusckpt.oracle.decision import full_report
-from clusckpt.oracle.preparation import prepare, without_refused_writes
+from clusckpt.oracle import Judgement, JudgementKind
+from clusckpt.oracle.preparation import without_refused_writes
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_model.rules import Part
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
-from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 _ABOUT_KEYS: Final = re.compile(
     r"\b((en|de)?crypt|certs?\b|certificate|container|key ?pair|private key|(?<!registry )keys)",
@@ -92,6 +90,7 @@ def losses(
     incident: Incident,
     files: Sequence[FileFacts],
     traces: Sequence[TraceFile],
+    verdict_of: Callable[[TraceFile], Judgement],
     *,
     service: str,
     is_described: bool,
@@ -105,7 +104,7 @@ def losses(
     if is_described:
         named = {fold(service), fold(incident.names.service)} if service else set()
         sightings = (entry for entry in sightings if fold(entry.resource) in named)
-    in_traces = (*_in_trace(trace) for trace in traces)
+    in_traces = (*_in_trace(trace, verdict_of) for trace in traces)
     return [*dict.fromkeys((*_failed_restores(sightings), *in_traces))]
 
 
@@ -126,7 +125,7 @@ def shows_registry_loss(incident: Incident, files: Sequence[FileFacts]) -> bool:
     return bool(incident.observed or names.key or names.setting) or has_failure
 
 
-def _in_trace(trace: TraceFile) -> Iterator[str]:
+def _in_trace(trace: TraceFile, verdict_of: Callable[[TraceFile], Judgement]) -> Iterator[str]:
     lines = [*without_refused_writes(trace.header, [*islice(trace.lines, MAX_LINES)])]
     generated = {}
     for line in lines:
@@ -143,7 +142,8 @@ def _in_trace(trace: TraceFile) -> Iterator[str]:
                     del generated[place]
                     yield f"At line {line.number} of the trace, {name} on {node} has lost its keys."
     if any(line.observed and line.observed.containers for line in lines):
-        rules = rulebook_for(trace.header, WINDOWS_OBSERVED)
-        wrong = full_report(prepare(trace.header, lines, rules)).violation
+        verdict = verdict_of(trace)
+        wrong = verdict.deciding_report.violation
+        verb = "violates" if verdict.kind is JudgementKind.VIOLATES else "may violate"
         if wrong and wrong.mismatch and wrong.mismatch.part is Part.CONTAINER:
-            yield f"Line {wrong.line} of the trace violates {wrong.rule}: {wrong.comparison}."
+            yield f"Line {wrong.line} of the trace {verb} {wrong.rule}: {wrong.comparison}."

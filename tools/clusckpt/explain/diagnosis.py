@@ -27,6 +27,7 @@ class Observed:
         pending: the write came while the resource was starting or stopping.
         violated: the rule that the trace violates.
         assumed: the fields of the facts that come from the model's run, not from an observation.
+        doubt: the verdict of `check`, if that is no violation although a rule seems `violated`.
     """
 
     setting: Setting
@@ -35,6 +36,7 @@ class Observed:
     pending: bool = False
     violated: RuleID | None = None
     assumed: frozenset[str] = frozenset()
+    doubt: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,7 +18,7 @@ from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
 from clusckpt.files.traces.trace_file import TraceFile
-from clusckpt.oracle import Report, VerdictKind
+from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.common import rulebook_for
 from clusckpt.oracle.decision import full_report
@@ -139,6 +139,19 @@ def incident_in_trace(
         report = full_report(replace(trace, allows_failures=True), keep_going=True)
     first = list(trace.lines)
     return incident_in_run(header, first, rules, report, limit)
+
+
+def with_verdict(incident: Incident, verdict: Judgement) -> Incident:
+    """Return an incident that calls its trace a violation only if `check` does."""
+    observed = incident.observed
+    if observed is None or observed.violated is None or verdict.kind is JudgementKind.VIOLATES:
+        return incident
+    doubt = f"The trace is {verdict.kind.value}"
+    if reason := verdict.deciding_report.reason:
+        doubt += f": {reason}"
+    if verdict.has_passed:
+        doubt = "The trace conforms, but only with events that no line states"
+    return replace(incident, observed=replace(observed, doubt=f"{doubt}."))
 
 
 def unsearched_parts(trace: TraceFile) -> Iterator[str]:

@@ -270,6 +270,8 @@ def _parse_status(returned: object, source: FileLine) -> int | str | None:
         return OUTSIDE_ERRORS[returned]
     if isinstance(returned, str) and returned.lower() == UNKNOWN:
         return UNKNOWN
+    if type(returned) is float and returned.is_integer():  # Some writers of JSON have no integers.
+        returned = int(returned)
     if type(returned) is int and LEAST_STATUS <= returned <= MOST_STATUS:
         return returned
     allowed = f"a 32-bit status code, or one of {', '.join(Status.__members__)}"

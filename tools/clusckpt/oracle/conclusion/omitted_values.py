@@ -10,7 +10,7 @@ from msgspec import structs
 from clusckpt.messages import counted, quoted
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
 from clusckpt.oracle.conclusion.case import TraceCase
-from clusckpt.oracle.conclusion.writes import Omission
+from clusckpt.oracle.conclusion.values import Omission
 from clusckpt.oracle.decision import BudgetedLines, decide
 from clusckpt.oracle.preparation import without_refused_writes
 from clusckpt_model.names import SEPARATOR, fold, parse_path

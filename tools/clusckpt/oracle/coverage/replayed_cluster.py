@@ -77,8 +77,7 @@ class ReplayedCluster:
         self._wrong: dict[str, WrongCopies] = {}
         self._crashing: set[Folded] = set()
         self._pending: set[Folded] = set()
-        pending_timeout = start.pending_timeout if isinstance(start, Header) else None
-        self._unseen_ends = UnseenEnds(cluster, self._groups, pending_timeout)
+        self._unseen_ends = UnseenEnds(cluster, self._groups)
         self._unfinished: set[tuple[Folded, Folded]] = set()
         self._just_started: set[Folded] = set()
         self._hindrances: set[tuple[Folded, FoldedPath, bool]] = set()

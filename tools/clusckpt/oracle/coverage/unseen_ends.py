@@ -1,4 +1,4 @@
-"""Which resources of a timed log may still be running, although the accepted run has ended them.
+"""Which resources of a log may still be running, although the accepted run has ended them.
 
 That run is only one of several. After `2 Stopped A N1`, it may take `4 set N1 5` for an offline
 change that the next start overwrites. But the stop could as well have saved the 5, so its loss
@@ -12,7 +12,6 @@ from math import inf
 from clusckpt.files.traces.trace_line import has_succeeded
 from clusckpt.oracle.common.calls import may_be_pending, resource_of
 from clusckpt.oracle.common.steps import Step, source_of
-from clusckpt_model.logs.times import STOP_SECONDS
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
@@ -24,22 +23,17 @@ class UnseenEnds:
 
     Attributes:
         _shown: for each, the time by which a line shows it ended, or infinity.
-        _usual: for each that a line shows stopping, the time at which that stop is usually over.
         _logging: the resources that log `Started`, and so cannot restart unseen after a failure.
     """
 
-    def __init__(
-        self, cluster: Cluster, groups: Mapping[Folded, Folded], pending_timeout: float | None
-    ) -> None:
+    def __init__(self, cluster: Cluster, groups: Mapping[Folded, Folded]) -> None:
         """Start with every resource offline. `groups` has the present group of each resource."""
         self._groups = groups
         self._dependents = defaultdict[Folded, list[Folded]](list)
         for resource in cluster.resources:
             for provider in resource.dependencies:
                 self._dependents[fold(provider)].append(fold(resource.name))
-        self._stop_seconds = min(STOP_SECONDS, pending_timeout or inf)
         self._shown: dict[Folded, float] = {}
-        self._usual: dict[Folded, float] = {}
         self._logging: set[Folded] = set()
         self._is_timed = False
 
@@ -49,30 +43,28 @@ class UnseenEnds:
             return False
         if write.at is None:
             return self._shown[resource] == inf
-        return write.at < self._shown[resource] and write.at <= self._usual.get(resource, inf)
+        return write.at < self._shown[resource]
 
     def start(self, resource: Folded) -> None:
         """Record that the accepted run has started a resource."""
         self._shown[resource] = inf
-        self._usual.pop(resource, None)
 
     def follow(self, step: TraceLine) -> None:
         """Take the line of a step, before its call is applied."""
-        self._is_timed |= isinstance(step, Step) and step.is_timed
+        self._is_timed |= step.at is not None or (isinstance(step, Step) and step.is_timed)
         if not self._is_timed:  # Any other trace is taken to have one order.
             return
         line = source_of(step)
         name = resource_of(line.event)
+        # The accepted run has such steps too, but no line of its own for them.
+        is_logged_end = isinstance(line.event, events.DllOffline) and not isinstance(line, Step)
         if isinstance(line.event, events.Started):
             self._logging.add(name)
-        elif isinstance(line.event, events.Died):
+        elif isinstance(line.event, events.Died) or is_logged_end:
             self._end_by(name, line)
-        elif isinstance(line.event, events.Stopped):
-            self._begin_stop(name, line)
-        elif isinstance(line.event, events.OfflineClusterResource) and has_succeeded(line):
-            note = self._begin_stop if may_be_pending(line) else self._end_by
-            for stopped in self._with_dependents(name):
-                note(stopped, line)
+        elif type(line.event) is events.OfflineClusterResource and has_succeeded(line):
+            for stopped in () if may_be_pending(line) else self._with_dependents(name):
+                self._end_by(stopped, line)
         for polled in self._polled_as_ended(line.observed or Observation()):
             self._end_by(polled, line)
 
@@ -81,11 +73,6 @@ class UnseenEnds:
         for provider in found:  # The list grows.
             found += [own for own in self._dependents[provider] if own not in found]
         return found
-
-    def _begin_stop(self, name: Folded, line: TraceLine) -> None:
-        if line.at is not None:
-            end = (line.done or line.at) + self._stop_seconds
-            self._usual[name] = max(end, self._usual.get(name, end))
 
     def _end_by(self, name: Folded, line: TraceLine) -> None:
         # A step can precede a write although its line is later, so times count where they exist.
