@@ -1,6 +1,6 @@
 """Convert the results of checking traces to `clusckpt-check/1`."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 import msgspec
@@ -98,7 +98,7 @@ def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
         inferred=checked.inferred,
         untested=checked.untested.code.value if checked.untested else "",
     )
-    deciding = _reading_report(judgement.deciding_report, checked.files)
+    deciding = _reading_report(judgement.deciding_report, checked)
     if len(judgement.reports) == 1:
         fields = msgspec.structs.asdict(deciding)
         return msgspec.structs.replace(report, **fields | {"verdict": report.verdict})
@@ -110,16 +110,19 @@ def _trace_report(checked: CheckedTrace) -> doc.TraceReport:
         deciding=judgement.deciding,
         consistent_with=judgement.consistent,
         silences=silences,
-        readings=tuple(_reading_report(x, checked.files) for x in judgement.reports.values()),
+        readings=tuple(_reading_report(x, checked) for x in judgement.reports.values()),
     )
 
 
-def _reading_report(report: Report, files: Sequence[doc.LogFile]) -> doc.ReadingReport:
+def _reading_report(report: Report, checked: CheckedTrace) -> doc.ReadingReport:
+    beats: Iterable[int] = checked.dropped
+    if checked.dropped and report.kind is not VerdictKind.CONFORMS:
+        beats = {step.number for step in (report.run or ())[: report.accepted]}
     return doc.ReadingReport(
         report.reading,
         _READING_VERDICTS[report.kind],
-        report.explained,
-        tuple(_violation(violation, files) for violation in report.violations),
+        report.explained + sum(checked.dropped.get(number, 0) for number in beats),
+        tuple(_violation(violation, checked.files) for violation in report.violations),
         decisive=report.decisive,
         order=report.order,
         reason=report.reason.code.value if report.reason else "",

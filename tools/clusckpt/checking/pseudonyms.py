@@ -109,6 +109,7 @@ def _renamed(trace: TraceFile, pseudonyms: Pseudonyms) -> TraceFile:
         tuple(structs.replace(log, path=_file_name(log.path, pseudonyms)) for log in trace.files),
         tuple(_renamed_cut(cut, pseudonyms) for cut in trace.cuts),
         trace.warnings,
+        trace.dropped,
     )
 
 

@@ -1,6 +1,6 @@
 """The result of checking one trace, with the lines that its slice and diagram need."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
@@ -57,6 +57,7 @@ class CheckedTrace:
         recovery: the diagnosis of that loss, and the steps that recover the setting.
         errors: the parts of the report that are missing because of an internal error.
         files: the files of the trace, if there are several.
+        dropped: the `Alive` lines that `lines` leaves out, as in `TraceFile`.
         warnings: the defects of the log.
         inferred: the failures, failovers and refusals of a pass that no line states.
         untested: why a pass shows nothing, if the user has allowed that.
@@ -78,6 +79,7 @@ class CheckedTrace:
     recovery: tuple[str, ...] = ()
     errors: tuple[str, ...] = ()
     files: tuple[LogFile, ...] = ()
+    dropped: Mapping[int, int] = frozendict()
     warnings: tuple[LogWarning, ...] = ()
     inferred: tuple[InferenceRecord, ...] = ()
     untested: Reason | None = None

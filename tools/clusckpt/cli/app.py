@@ -296,7 +296,8 @@ def _print_failure(error: Exception) -> int:
     elif is_out_of_memory(error):
         # Checked first: describing an internal error imports modules, which needs memory too.
         jobs = " or use a smaller --jobs" if WITH_JOBS.intersection(sys.argv[1:2]) else ""
-        print_error(f"out of memory; free some memory{jobs}")
+        log = " or check a shorter log" if sys.argv[1:2] == ["check"] else ""
+        print_error(f"out of memory; free some memory{jobs}{log}")
         return UNDECIDED
     else:
         print_error(describe_internal_error(error))

@@ -11,6 +11,8 @@ from clusckpt.files.syntax.json_text import parse_json
 _TOKEN: Final = re.compile(r'"(?:[^"\\]++|\\.?)*+(?P<closed>")?|[][{}:,]|[^][{}:,"\s]++')
 _REVERSED_TOKEN: Final = re.compile(r'"(?:[^"]++|"(?=\\))*+"|[{}]')
 _CUT_ESCAPE: Final = re.compile(r"(\\u[dD][89abAB]..)?(\\(u[0-9a-fA-F]{0,3})?)?$")
+_MAX_CUT_TOKEN: Final = 12
+"""The length of two escapes, which one character can take."""
 
 
 class CutObject(NamedTuple):
@@ -55,6 +57,8 @@ def cut_object(text: str) -> CutObject | None:
     >>> cut_object('{"name": "Port", "value": 14'), cut_object('{"name" "Port"')
     (CutObject(whole={'name': 'Port'}, field='value', start='14'), None)
     """
+    if _has_early_error(text):
+        return None
     closers = list[str]()
     comma = 0
     colon = 0
@@ -81,3 +85,15 @@ def cut_object(text: str) -> CutObject | None:
     field = [*json.loads(text[:colon] + "0}")][-1] if colon else ""
     start = text[colon:].lstrip() if colon else ""
     return CutObject(object_in(text[:comma] + "}") or {}, field, start)
+
+
+def _has_early_error(text: str) -> bool:
+    """Return whether a text is invalid well before its end. That is quick, unlike the tokens."""
+    try:
+        json.loads(text)
+    except json.JSONDecodeError as error:
+        is_cut_string = error.msg.startswith("Unterminated string")
+        return not is_cut_string and error.pos < len(text.rstrip()) - _MAX_CUT_TOKEN
+    except RecursionError, ValueError:  # The text is nested too deeply, or has a huge number.
+        return True
+    return False

@@ -48,19 +48,24 @@ class BudgetedLines:
     """The lines of a trace. Its budget grows as they are read, so they need not be counted."""
 
     def __init__(
-        self, lines: Iterable[TraceLine], factor: float | None = 1, progress: Progress | None = None
+        self,
+        lines: Iterable[TraceLine],
+        factor: float | None = 1,
+        progress: Progress | None = None,
+        dropped: int = 0,
     ) -> None:
-        """`factor` multiplies every budget. With None, the work is not limited."""
+        """`factor` multiplies every budget, and None lifts it. The `dropped` lines count too."""
+        self._dropped = dropped
         self._lines = lines
         self._factor = factor
         self._progress = progress
-        self._count = BASE_LINES
+        self._count = max(dropped // BASE_LINES, 1) * BASE_LINES
         self.spent = 0
         self._current: tuple[Budget, float] | None = None
 
     def __iter__(self) -> Iterator[TraceLine]:
         """Yield the lines."""
-        for count, line in enumerate(self._lines):
+        for count, line in enumerate(self._lines, self._dropped):
             if count > self._count:
                 self._count += BASE_LINES
                 if self._current:
