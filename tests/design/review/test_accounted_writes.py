@@ -266,3 +266,22 @@ def test_a_line_is_reported_once():
     done = run("review", DESIGN, DATA / "scripts" / "lose-09-reg-import.ps1")
 
     assert done.stdout.count("lose-09-reg-import.ps1:2: the") == 1
+
+
+OWNER_IS = "(Get-ClusterResource Payroll).OwnerNode.Name"
+COMPUTED = EDIT.removesuffix("1")
+
+
+@pytest.mark.parametrize(
+    ("script", "expected"),
+    [
+        (f"if ({OWNER_IS} -ne 'N1') {{ throw }}\n{on('N1')}", 0),
+        (f"if ({OWNER_IS} -ne 'N1') {{ throw }}\n{on('N2')}", 1),
+        (f"{on('N1', COMPUTED + '$using:A')}\n{on('N2', COMPUTED + '$using:B')}", 3),
+        (f"{REMOVE}\n{COMPUTED}$SqlComputerName", 1),
+        (f"if ({IS_ONLINE}) {{ throw }}\n{EDIT}", 1),
+        (f"{STOP}\nRemove-Item $PrivateKeyPath\n{START}", 0),
+    ],
+)
+def test_guards_and_computed_values(script, expected, status):
+    assert status(script) == expected

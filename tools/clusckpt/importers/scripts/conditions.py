@@ -9,11 +9,13 @@ lazy from tree_sitter import Node
 from clusckpt.importers.facts import Target
 from clusckpt.importers.powershell.syntax import descendants, name_of, parts_of, source_of
 from clusckpt.importers.powershell.variables import VARIABLE, variable_name
+from clusckpt.importers.scripts.other_code import expanded
 from clusckpt.importers.scripts.partial_values import PartialEvaluator, Passed
 from clusckpt.importers.scripts.targets import followed, inner, targets_in, written_as
 from clusckpt.importers.step_list import UNKNOWN
 
 _STATE_TEST = re.compile(r"""(?s).*\.state\s*+-(eq|ne)\s*+['"](online|offline)['"]""")
+_OWNER_TEST = re.compile(r"""(?s).*-(eq|ne)\s*+['"]([\w.-]++)['"]""")
 _MAY_CHANGE: Final = frozenset({"command", "invokation_expression", "ERROR", "type_literal"})
 _LIVE_PROPERTY = re.compile(r"\.(?:state|status|owner)|\$\?|\$(?:_|psitem|lastexitcode|error)\b")
 _FIRST_PASS = re.compile(
@@ -49,6 +51,26 @@ def state_test(condition: Node, evaluator: PartialEvaluator) -> StateTest | None
         return None  # A group with one stopped member is neither online nor offline.
     is_equal = (found[1] == "eq") != is_negated(condition)
     return StateTest(targets, is_equal == is_exact, is_exact)
+
+
+class OwnerTest(NamedTuple):
+    """The owner that a condition shows on each path, or "" if that may be any node."""
+
+    if_true: str = ""
+    if_false: str = ""
+
+
+def owner_test(condition: Node, evaluator: PartialEvaluator) -> OwnerTest | None:
+    """Return what a condition such as `(Get-ClusterGroup G).OwnerNode -ne 'N1'` tests."""
+    text = expanded(source_of(condition), evaluator.variables).lower()
+    if "ownernode" not in text:
+        return None
+    node = inner(condition)
+    found = _OWNER_TEST.fullmatch(source_of(node).lower())
+    if not found or node.type != "comparison_expression":
+        return OwnerTest()
+    is_equal = (found[1] == "eq") != is_negated(condition)
+    return OwnerTest(if_true=found[2]) if is_equal else OwnerTest(if_false=found[2])
 
 
 def lists_cluster_objects(node: Node, evaluator: PartialEvaluator) -> bool:
