@@ -118,12 +118,15 @@ def other_commands(folder, factor):
     CONSOLE.print(f"watch with {roles} roles: {seconds(lambda: watched(roles)):.2f} s")
 
 
-def command(title, *arguments):
-    """Print the CPU time and the exit status of a command."""
-    before = sum(os.times()[2:4])
-    words = [sys.executable, "-m", "clusckpt", *arguments]
-    status = subprocess.run(words, capture_output=True, check=False).returncode  # noqa: S603
-    CONSOLE.print(f"{title}: {sum(os.times()[2:4]) - before:.2f} s, status {status}")
+def command(title, *arguments, python=sys.executable):
+    """Print the CPU time, the peak memory and the exit status of a command."""
+    words = [python, "-m", "clusckpt", *arguments]
+    quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+    with subprocess.Popen(words, **quiet) as process:  # noqa: S603
+        _, status, used = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+    cost = f"{used.ru_utime + used.ru_stime:.2f} s, {used.ru_maxrss // 1024} MiB"
+    CONSOLE.print(f"{title}: {cost}, status {process.returncode}")
 
 
 def main():
@@ -145,7 +148,6 @@ def main():
             other_commands(folder, factor)
     command("review of 50 roles that share ten keys", "review", DATA / "c50x10.json")
     command("an omitted value in 2,000 lines", "check", DATA / "big-tree.jsonl.gz")
-    command("a late violation in 300 lines", "check", "--strict", DATA / "late-violation.jsonl.gz")
 
 
 if __name__ == "__main__":
