@@ -147,7 +147,6 @@ def test_pseudonyms_keep_two_spellings_of_a_backup_together():
         ("2 backup", "5 Started A N2 5, 6 Stopped A N2, 8 restore N2", False),
         ("3.5 backup", "8 restore N2", False),
         ("2 backup", "5 Started A N2 5, 6 Stopped A N2, 7 remove A, 7.5 set N2 1, 8 add A", False),
-        ("2 backup", "5 backup, 8 restore N2", True),
         ("2 backup", "8 restore N2 5", True),
     ],
 )

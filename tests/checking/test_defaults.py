@@ -46,7 +46,7 @@ UNDECIDED = {
     "untested-b.bad": UNTESTED,
     "omitted-offline.ok": UNTESTED,
     "untested-d.bad": "every write is outside the checkpoints",
-    "transition-a.bad": "no read shows a write that survived a start",
+    "transition-a.bad": "no line excuses that",
     "omitted-a.bad": 'leaves out "Host"',
     "omitted-b.bad": 'leaves out "Size"',
     "omitted-partial.ok": 'leaves out "Pid"',
@@ -226,14 +226,14 @@ def test_the_states_of_a_slow_start_turn_an_assumption_into_a_pass():
 
 def test_a_poll_after_the_capture_delay_decides_an_undated_failure():
     poll = {"call": "Observe", **at(600), **observed(states={"App": "Online"}, owners={"G": "N1"})}
-    advice = "a read of the key on that node"
+    advice = "read the key on that node"
 
     assert verdict_after("inferred-a.bad", advice, {4.5: poll}, strict=True) == "violates"
 
 
-@pytest.mark.parametrize(("second", "status"), [(70, 0), (110, 3)])
-def test_a_short_pending_timeout_also_shortens_the_time_to_notice_a_failure(second, status):
-    """The group is only polled, so the write at 30 may be lost until 30 + 30 + 10 + 10."""
+@pytest.mark.parametrize(("second", "status"), [(55, 0), (70, 3)])
+def test_a_poll_must_show_a_failure_within_the_capture_delay(second, status):
+    """The group is only polled, so the write at 30 may be lost until 30 + 30."""
     log = tiny_log(
         *("1 online A 0", "2 set N1 5", "10 move G N2 0", "20 read N2 5", "30 set N2 6"),
         *(f"{second} poll A Online N1", f"{second + 1} read N1 5"),
@@ -251,7 +251,7 @@ def test_the_time_of_a_failure_decides_whether_it_explains_a_loss(second, verdic
     changes = {4.5: failure, **dict(enumerate(later, 7))}
 
     assert (
-        verdict_after("inferred-a.bad", "log Died or FailClusterResource", changes, strict=True)
+        verdict_after("inferred-a.bad", "Died or FailClusterResource", changes, strict=True)
         == verdict
     )
 
@@ -283,10 +283,13 @@ def test_a_checkpoint_decides_a_log_that_writes_elsewhere(is_kept, verdict):
 
 
 def test_a_write_while_online_decides_a_log_with_only_a_loss():
-    lines = write("N2", 3, **at(90)), move("N1", **at(95)), read("N1", 3, **at(99))
-    advice = "write while the resource is known to be online"
+    lost = "1 Started A N1 1", "2 set N1 5", "3 NodeCrash N1", "9 Started A N2 1"
+    survivor = "10 set N2 6", "11 Stopped A N2", "20 Started A N1 6"
 
-    assert verdict_after("transition-a.bad", advice, dict(enumerate(lines, 8))) == "conforms"
+    report = clusckpt.check(tiny_log(*lost), other_readings=False)
+
+    assert "write while the resource is known to be online" in " ".join(str(report).split())
+    assert clusckpt.check(tiny_log(*lost, *survivor), other_readings=False).passed
 
 
 @pytest.mark.parametrize(

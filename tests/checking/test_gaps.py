@@ -95,8 +95,8 @@ def test_strict_mode_decides_an_unexpected_line():
         (f"{MOVED}, 10 Stopped A N2, 39 set N2 6, 99 Started A N1 6", ""),
         (f"{MOVED}, 10 Stopped A N2, 41 set N2 6, 99 Started A N1 6", "slow-stop"),
         (f"{MOVED}, 10 Stopped A N2, 40 poll A OfflinePending, 60 set N2 6, 99 Started A N1 6", ""),
-        (f"{POLLED}, 10 set N2 6, 60 poll A Online N1, 61 read N1 5", ""),
-        (f"{POLLED}, 10 set N2 6, 80 poll A Online N1, 81 read N1 5", "undated-death"),
+        (f"{POLLED}, 200 set N2 6, 250 poll A Online N1, 251 read N1 5", ""),
+        (f"{POLLED}, 200 set N2 6, 270 poll A Online N1, 271 read N1 5", "lost-write"),
         (f"{POLLED}, 300 poll G N2, 351 set N1 7, 900 poll A Online N1, 901 read N1 7", ""),
         (
             (

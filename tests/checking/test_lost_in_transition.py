@@ -175,9 +175,9 @@ def test_a_loss_that_only_a_harmless_capture_allows_tests_no_restore():
 
 
 def test_the_default_verdict_has_the_note():
-    log = tiny_log("1-20 online A 0", "10 set N1 5", "50-60 move G N2 0", "99 read N2 1")
+    lines = "3 set N1 4", "5-30 move G N2 0", "10 set N1 5", "99 read N2 4"
 
-    report = clusckpt.check(log)
+    report = clusckpt.check(tiny_log(ONLINE, *lines))
 
-    assert report.traces[0].reason == "only-losses"
-    assert named_lines(" ".join(str(clusckpt.check(log, allow_untested=True)).split())) == [(3, 5)]
+    assert report.passed
+    assert named_lines(" ".join(str(report).split())) == [(5, 6)]

@@ -1,4 +1,4 @@
-"""The report on a long log names the first losses, and does not search for all of them."""
+"""The report on a long log names the first losses, and counts the others."""
 
 import pytest
 
@@ -6,8 +6,8 @@ import clusckpt
 from tests.support.oracle.histories.tiny_logs import tiny_log
 
 
-@pytest.mark.parametrize(("deaths", "rest"), [(12, "lost 2 more"), (35, "lost at least 20 more")])
-def test_the_count_of_further_losses_says_whether_it_is_complete(deaths, rest):
+@pytest.mark.parametrize(("deaths", "rest"), [(12, "lost 2 more"), (35, "lost 25 more")])
+def test_the_count_of_further_losses(deaths, rest):
     lines = ["1 Started A N1 1"]
     for number in range(1, deaths + 1):
         lines.append(f"{10 * number} set N1 {number + 100}")

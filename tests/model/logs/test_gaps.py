@@ -46,7 +46,7 @@ USUAL = [
     "1 Started A N1, 2 set N1 5, 3 move G N2 5, 9 Started A N2 1",
     "1 Started A N1, 2 set N1 5, 3 move G N2 997, 5 poll A Failed, 9 Started A N2 1",
     "1 Started A N1, 2 Stopped A N1, 30 set N1 5, 99 Started A N1 5",
-    f"{POLLED}, 200 poll A Online N2, 201 read N2 1",
+    f"{POLLED}, 60 poll A Online N2, 61 read N2 1",
     f"{POLLED}, 100 set N2 7, 900 poll A Online N2, 901 read N2 7",
 ]
 

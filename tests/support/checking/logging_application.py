@@ -203,8 +203,8 @@ class Application:
         """Return the example, which runs some code, and is then asked to stop."""
         if self.is_python:
             asks = "signal.raise_signal(signal.SIGTERM)"
-            serve = f"def serve():\n{indent(code, '    ')}\n    {asks}\n"
-            return serve + self.example.replace("stop.get()", "serve(); stop.get()")
+            serve = f"def serve(key):\n{indent(code, '    ')}\n    {asks}\n"
+            return serve + self.example.replace("stop.get()", "serve(key); stop.get()")
         asks = "[IO.File]::WriteAllText($stop, '')"
         return f"function Start-Sleep {{\n{code}\n{asks}\n}}\n{self.example}"
 

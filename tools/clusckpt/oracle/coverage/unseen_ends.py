@@ -60,6 +60,8 @@ class UnseenEnds:
         is_logged_end = isinstance(line.event, events.DllOffline) and not isinstance(line, Step)
         if isinstance(line.event, events.Started):
             self._logging.add(name)
+        elif isinstance(line.event, events.OnlineClusterResource):
+            self.start(name)  # The accepted run may start it much later.
         elif isinstance(line.event, events.Died) or is_logged_end:
             self._end_by(name, line)
         elif type(line.event) is events.OfflineClusterResource and has_succeeded(line):

@@ -195,10 +195,8 @@ def _until_second_start(
         ):
             old = log.start.nodes[sign_of_life.node].name
             got = f"a start of {resource.name} on {event.node} while it runs on {old}"
-            return [
-                *steps[:position],
-                replace(step, broken=BrokenGuard(got, _ONE_NODE, _MOVE, "two lifetimes")),
-            ]
+            broken = BrokenGuard(got, _ONE_NODE, _MOVE, "two lifetimes", sign_of_life.line.number)
+            return [*steps[:position], replace(step, broken=broken)]
     return None
 
 

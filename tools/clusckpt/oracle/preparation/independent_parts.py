@@ -1,6 +1,7 @@
 """Divide the lines of a trace among the sets of groups that share no key."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import cache
 from itertools import combinations
 
@@ -9,7 +10,7 @@ from msgspec import structs
 from clusckpt.oracle.common.calls import input_text, resource_of
 from clusckpt_model.components import connected_components
 from clusckpt_model.logs.cluster import container_path
-from clusckpt_model.names import Folded, FoldedPath, fold, overlap
+from clusckpt_model.names import Folded, FoldedPath, InvalidPath, fold, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -40,8 +41,10 @@ class IndependentParts:
             self._group_of[fold(event.resource)] = fold(event.group)
         elif isinstance(event, events.ClusterResourceControl) and (text := input_text(event)):
             group = self._group_of.get(fold(event.resource), Folded(""))
-            paths = key_path(text), key_path(text, "32", self._platform), container_path(text)
-            self._roots |= {(group, path) for path in paths}
+            self._roots.add((group, container_path(text)))
+            with suppress(InvalidPath):  # Some readings accept a leading backslash.
+                for view in ("32", "64"):
+                    self._roots.add((group, key_path(text.strip("\\"), view, self._platform)))
 
     def _groups_overlapping(self, path: FoldedPath) -> frozenset[Folded]:
         return frozenset(group for group, root in self._roots if overlap(root, path))
