@@ -16,6 +16,7 @@ from msgspec import structs
 
 from clusckpt.oracle.common.budget import BASE_UNITS, OutOfWork, spend, work_budget
 from clusckpt.oracle.common.reasons import IN_A_LOG, Spelling
+from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.decision.advice import NOTHING, Gaps
 from clusckpt.oracle.decision.histories import GuardSearch
 from clusckpt.oracle.decision.passes import Findings, ordinary_report
@@ -190,7 +191,11 @@ class _CauseFinder:
         The two longest gaps between recent lines are tried. A gap counts if the violation remains
         with a slightly shorter delay. If neither does, the result is the delay of the ordinary run.
         """
-        times = [line.at for line in self._earlier if line.at is not None][-_RECENT_TIMES:]
+        # Whether the beats of a long log were dropped must make no difference.
+        lines = (
+            line for line in self._earlier if not isinstance(source_of(line).event, events.Alive)
+        )
+        times = [line.at for line in lines if line.at is not None][-_RECENT_TIMES:]
         bound = capture_seconds(self._trace.header)
         for gap in sorted((later - earlier for earlier, later in pairwise(times)), reverse=True)[
             :2
