@@ -37,7 +37,8 @@ def read(at, node, values, key=KEY):
 def test_a_wrong_verdict_says_what_it_rests_on(path):
     trace = checked(path)
 
-    counts = len(advice(trace, CONDITIONAL)), len(advice(trace, UNSEEN))
+    is_doubted = bool(advice(trace, CONDITIONAL)) or trace.reason == "lost-write"
+    counts = is_doubted, len(advice(trace, UNSEEN))
     assert counts == ((1, 0) if path.stem.endswith(".bad") else (0, 1))
 
 
@@ -63,7 +64,6 @@ def test_every_format_has_the_sentences(form, tmp_path):
         f"{WRITTEN}, 6 poll A Online N2, 7 poll A Online N1, 99 read N1",
         f"{WRITTEN}, 6 poll A Online N2, 7 move G N1 0, 99 read N1",
         f"{WRITTEN}, 6 poll A Failed N1, 7 poll A Failed N2, 8 online A 0, 99 read N2",
-        f"{WRITTEN}, 6 poll A OfflinePending N1, 7 poll A Online N1, 99 read N1",
         "1 Started A N1, 5 set N1 5, 9 Started A N2",
         "1 Started A N1, 5 set N1 5, 6 poll A Failed, 7 Stopped A N1, 9 Started A N2",
     ],
@@ -75,6 +75,13 @@ def test_a_pass_names_a_write_only_if_it_was_lost(lines):
     assert kept.verdict != "violates"
     (text,) = advice(lost, CONDITIONAL)
     assert_facts(text, KEY, "1 write", "from <trace 1>:3 on")
+
+
+def test_a_loss_in_a_stop_that_only_a_poll_shows_is_named():
+    trace = checked(f"{WRITTEN}, 6 poll A OfflinePending N1, 7 poll A Online N1, 99 read N1 1")
+
+    assert trace.verdict == "undecided"
+    assert "the write of line 3 was lost" in trace.decisive
 
 
 @pytest.mark.parametrize(
