@@ -141,3 +141,8 @@ def test_a_result_can_be_printed_in_a_code_page(monkeypatch):
     monkeypatch.setattr(sys, "stdout", io.TextIOWrapper(io.BytesIO(), "cp1252"))
 
     assert str(result).splitlines()[1] == "    forall n : Node. up(n) -> up(n)"
+
+
+@pytest.mark.parametrize("query", load_queries(DATA / "python_tests.py"), ids=lambda own: own.name)
+def test_a_constant_that_is_or_in_has_computed_is_not_proved(query):
+    assert check_invariant(query).verdict == "unknown"

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
-from clusckpt.pytest_plugin.watched import FULLY_READ_WRITES
+from clusckpt.pytest_plugin.recorder import FULLY_READ_WRITES
 from clusckpt_spec.formats.trace import ConformSettings
 from tests.support.messages import assert_facts
 from tests.support.plain_cluster import PlainCluster

@@ -8,7 +8,7 @@ import pytest
 
 import clusckpt
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
-from clusckpt.pytest_plugin.watched import FULLY_READ_WRITES
+from clusckpt.pytest_plugin.recorder import FULLY_READ_WRITES
 from tests.support.messages import assert_facts
 from tests.support.plain_cluster import PlainCluster
 from tests.support.selection import REPOSITORY

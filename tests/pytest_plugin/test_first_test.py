@@ -12,7 +12,7 @@ import clusckpt
 from clusckpt import Copier, MemoryCopier, ReferenceCluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
-from clusckpt.pytest_plugin.watched import FULLY_READ_WRITES
+from clusckpt.pytest_plugin.recorder import FULLY_READ_WRITES
 from clusckpt.stateful import CheckpointMachine
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.values import RawValue

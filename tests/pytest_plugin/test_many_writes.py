@@ -9,7 +9,7 @@ import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.common import budget
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster, UndecidedWarning
-from clusckpt.testkit.next_steps import regression_test
+from clusckpt.testkit.next_steps import ClassUnderTest, regression_test
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.trace import Observation
@@ -203,7 +203,7 @@ def test_undecided_test_gets_advice_for_pytest_and_fails_a_printed_regression_te
         run_calls(oracle.watch(Correct), SHAPES["values"](3))
         trace = oracle.trace
     names = {"Correct": Correct}
-    exec("\n".join(regression_test(trace, "Correct")), names)  # noqa: S102 - our own text
+    exec("\n".join(regression_test(trace, ClassUnderTest("Correct"))), names)  # noqa: S102 - our own text
     monkeypatch.setattr(budget, "BASE_UNITS", 100)
 
     with closing(CheckpointOracle()) as oracle:

@@ -9,7 +9,7 @@ from msgspec.structs import asdict
 from clusckpt import ReferenceCluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
-from clusckpt.pytest_plugin.watched import FULLY_READ_WRITES
+from clusckpt.pytest_plugin.recorder import FULLY_READ_WRITES
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.api.status import Status

@@ -17,7 +17,7 @@ from clusckpt.stateful.coverage import Coverage, take_reports
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.reduction import shrink_program
 from clusckpt.testkit.conformance.reports.text import text
-from clusckpt.testkit.next_steps import exclusion_advice, literal, regression_test
+from clusckpt.testkit.next_steps import ClassUnderTest, exclusion_advice, literal, regression_test
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import (
@@ -197,7 +197,7 @@ def test_a_run_of_calls_is_one_line_and_a_loop(oracle):
         system.online("SQL")
     trace, names = oracle.trace, {"Merges": Merges}
     lines = counterexample_lines(trace, oracle.judgement.deciding_report.violation)
-    test = regression_test(trace, "Merges")
+    test = regression_test(trace, ClassUnderTest("Merges"))
     exec("\n".join(test), names)  # noqa: S102 - what a user would paste
     again = CheckpointOracle(strict=True)
     with pytest.raises(RuleBroken):

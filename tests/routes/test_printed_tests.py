@@ -7,7 +7,7 @@ import pytest
 
 import clusckpt
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
-from clusckpt.testkit.next_steps import regression_test
+from clusckpt.testkit.next_steps import ClassUnderTest, regression_test
 from tests.support.stateful.machine_runs import machine_summary, run_pasted_test
 from tests.support.stateful.small_cluster import Correct, fold, under
 
@@ -87,6 +87,6 @@ def test_the_test_for_any_calls_passes_on_a_correct_class(calls):
         system = oracle.watch(Correct)
         for method, *arguments in calls:
             getattr(system, method)(*arguments)
-        source = "\n".join(regression_test(oracle.trace, "Correct"))
+        source = "\n".join(regression_test(oracle.trace, ClassUnderTest("Correct")))
 
     run_pasted_test(source, "Correct", Correct)

@@ -25,7 +25,8 @@ def default_scopes(formula: Term, steps: int | None) -> list[Bounds]:
     counted = _variables(Reader().read(formula)) if is_finite(formula) else Counter()
     needed = [max(1, min(counted[sort], MAX_SIZE)) for sort in ("Node", "Resource", "Key")]
     usual = [(1, 1, 1), (2, 2, 1), (2, 2, 2)]
-    scopes = {*usual, *TINY_SCOPES} | {
+    # Nested keys need a run of several steps, which is far cheaper to find with one resource.
+    scopes = {*usual, *TINY_SCOPES, (1, 1, 2)} | {
         (max(nodes, needed[0]), max(resources, needed[1]), max(keys, needed[2]))
         for nodes, resources, keys in usual
     }

@@ -1,5 +1,7 @@
-"""Generated tests refuse a method whose work they would never await."""
+"""Generated tests await the methods of a class, and refuse those that they cannot await."""
 
+import asyncio
+from contextlib import closing, nullcontext
 from functools import partial
 
 import pytest
@@ -9,10 +11,15 @@ from hypothesis.stateful import run_state_machine_as_test
 
 import clusckpt
 from clusckpt.files.errors import UnusableInput
+from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine
+from clusckpt.testkit.systems.blocking import WRAPPER
+from tests.support.documents import page
 from tests.support.machines import bounded
-from tests.support.plain_cluster import PlainCluster
+from tests.support.plain_cluster import PlainCluster, cluster_class
 
+REQUIRED_METHODS = "set_value", "read_key", "online", "offline", "move"
 conform = partial(clusckpt.conform, budget=3, shrink=False)
 
 
@@ -47,8 +54,6 @@ def run_machine(system):
 @pytest.mark.parametrize(
     ("base", "name", "method"),
     [
-        (PlainCluster, "fail", never_runs),
-        (PlainCluster, "wait", never_runs),
         (PlainCluster, "online", returns_a_coroutine),
         (Copies, "capture", never_runs),
         (Copies, "restore", never_runs),
@@ -82,3 +87,74 @@ def test_conform_runs_inside_an_example_of_hypothesis():
     example()
 
     assert [report.passed for report in reports] == [True]
+
+
+def awaited(name):
+    async def method(self, *arguments):
+        assert asyncio.get_running_loop() is self.task.get_loop()
+        await asyncio.sleep(0)
+        return getattr(self.plain, name)(*arguments)
+
+    return method
+
+
+class Async:
+    """A class whose constructor starts a task."""
+
+    quirk = ""
+
+    def __init__(self, cluster, registry):
+        """Forward to a plain class."""
+        self.task = asyncio.create_task(asyncio.Event().wait())
+        self.plain = cluster_class(self.quirk)(cluster, registry)
+
+    set_value, read_key, online, offline, move = map(awaited, REQUIRED_METHODS)
+
+
+class NoRestore(Async):
+    """It has a bug."""
+
+    quirk = "no restore at a move"
+
+
+def create(cluster, registry):
+    """Only its result shows that a function makes async objects."""
+    return Async(cluster, registry)
+
+
+@pytest.mark.parametrize("factory", [Async, create])
+def test_a_correct_async_class_conforms(factory):
+    assert conform(factory).passed
+
+
+def test_the_machine_awaits_and_finds_a_bug():
+    run_machine(Async)
+    with pytest.raises(RuleBroken) as raised:
+        run_machine(NoRestore)
+
+    assert "watch(Blocking, cluster)" in "".join(raised.value.__notes__)
+
+
+def test_conform_works_inside_a_running_loop():
+    async def main():
+        return conform(Async)
+
+    assert asyncio.run(main()).passed
+
+
+@pytest.mark.parametrize(
+    ("system", "outcome"), [(NoRestore, pytest.raises(RuleBroken)), (Async, nullcontext())]
+)
+def test_the_printed_regression_test_runs(system, outcome):
+    names = {"NoRestore": system}
+    exec("\n".join(conform(NoRestore).findings[0].regression_test), names)  # noqa: S102 - our own text
+
+    with outcome, closing(CheckpointOracle()) as oracle:
+        names["test_regression"](oracle, SmallCluster())
+
+
+def test_watch_refuses_it_and_points_to_the_wrapper_of_the_manual():
+    with closing(CheckpointOracle()) as oracle, pytest.raises(UnusableInput, match="Async classes"):
+        oracle.watch(Async)
+
+    assert WRAPPER in page("reference/classes.md")

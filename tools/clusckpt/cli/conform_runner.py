@@ -126,8 +126,11 @@ def diff_reports(old: Path, new: Path, output: Path | None) -> int:
     changes = compare_reports(before, after)
     reasons = () if changes.newly_broken else islice(reasons_to_doubt(before, after), 5)
     doubts = [f"may be worse: {shortened(reason)}" for reason in reasons]
-    if not (doubts or changes.newly_broken) and (after.findings or after.faults):
-        doubts = ["a known failure can hide a new one; leave out its input with --exclude"]
+    if not (doubts or changes.newly_broken) and after.verdict != "conforms":
+        doubts = [
+            "undecided: a known failure can hide a new one, even with --keep-going",
+            "to see past it, run the new build with the --exclude that its report names",
+        ]
     with open_output(output) as console:
         for line in (*difference_lines(changes), *compared_verdicts(before, after), *doubts):
             console.out(line, highlight=False)

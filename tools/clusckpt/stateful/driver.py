@@ -163,7 +163,7 @@ class Driver(Settings, Operations):
             # The reset creates the object, so its methods are known only afterwards.
             adapter.reset(start)
             self._capabilities = adapter.initialize()
-            self.system = adapter.target
+            self.system = adapter.calls
             lacking = [name for name in OPERATIONS if not adapter.has(name)]
         else:
             # Each program gets a new process, whose first request must be `initialize`.

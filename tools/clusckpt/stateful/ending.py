@@ -19,7 +19,8 @@ from clusckpt.testkit.hypothesis_internals import (
     is_final_example,
     withheld_output,
 )
-from clusckpt.testkit.next_steps import NOT_REPRODUCIBLE
+from clusckpt.testkit.next_steps import NOT_REPRODUCIBLE, ClassUnderTest
+from clusckpt.testkit.systems.objects import ObjectSystem
 
 
 class Ending(Driver):
@@ -156,10 +157,10 @@ class Ending(Driver):
         if has_passed:
             shown.error.add_note(NOT_REPRODUCIBLE)
             factory = None  # A regression test would mostly pass.
-        elif self.command:
-            factory = ""  # A regression test needs a class.
+        elif isinstance(self._adapter, ObjectSystem):
+            factory = ClassUnderTest(self._capabilities.implementation.name, self._adapter.is_async)
         else:
-            factory = self._capabilities.implementation.name
+            factory = ClassUnderTest("")  # A regression test needs a class.
         shrinking.add_final_notes(shown, steps, factory)
         return shown
 

@@ -19,6 +19,7 @@ from clusckpt.stateful.reduction import Case
 from clusckpt.testkit.next_steps import (
     MAX_SHOWN_TEST,
     PASTE_TITLE,
+    ClassUnderTest,
     exclusion_advice,
     regression_test,
 )
@@ -89,17 +90,17 @@ class Artifacts:
         command = shell_command(("clusckpt", "check", *self.check_options, str(path)))
         return [f"Full trace: {escaped(command)}"] if path else []
 
-    def next_steps(self, failure: Failure, factory: str) -> list[str]:
+    def next_steps(self, failure: Failure, factory: ClassUnderTest) -> list[str]:
         """Return the exclusion that skips a failure and, for a class, a regression test."""
         header = failure.trace.header
         calls = failure.case.events
         roots = [root.key for r in header.cluster.resources for root in r.registry_checkpoints]
         notes = exclusion_advice(header, calls, roots) if failure.is_shrunk else []
-        if factory and not failure.case.reads_at_end:
+        if factory.name and not failure.case.reads_at_end:
             notes += self._regression_test_notes(failure, factory)
         return notes
 
-    def _regression_test_notes(self, failure: Failure, factory: str) -> list[str]:
+    def _regression_test_notes(self, failure: Failure, factory: ClassUnderTest) -> list[str]:
         lines = list(failure.trace.lines)
         if not isinstance(failure.error, RuleBroken):
             # The trace lacks a call that raised an exception.

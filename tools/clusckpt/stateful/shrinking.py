@@ -22,7 +22,7 @@ from clusckpt.stateful.failures import NO_STEPS, Artifacts, Failure
 from clusckpt.stateful.printing import print_uncaptured
 from clusckpt.stateful.reduction import Case, reduce_case
 from clusckpt.testkit.hypothesis_internals import Engine
-from clusckpt.testkit.next_steps import NOT_REPRODUCIBLE, PASTE_TITLE
+from clusckpt.testkit.next_steps import NOT_REPRODUCIBLE, PASTE_TITLE, ClassUnderTest
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import WrittenValue
 
@@ -273,7 +273,7 @@ class Shrinking:
         return self._can_replay and settings().database is not None
 
     def add_final_notes(
-        self, failure: Failure | None, steps: Sequence[str], factory: str | None
+        self, failure: Failure | None, steps: Sequence[str], factory: ClassUnderTest | None
     ) -> None:
         """Add the notes that Hypothesis prints below the final failure.
 

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 import msgspec
 
@@ -9,6 +10,7 @@ from clusckpt.oracle import Violation
 from clusckpt.oracle.conclusion import Writes
 from clusckpt.reporting.abbreviation import counted_runs, numbered_part
 from clusckpt.testkit.exclusions import ORDINARY_KEY, is_plain, kinds_of
+from clusckpt.testkit.systems.blocking import WRAPPER
 from clusckpt.testkit.systems.methods import arguments_of, method_of
 from clusckpt_model.names import SEPARATOR
 from clusckpt_model.rules import Part
@@ -23,8 +25,8 @@ NOT_READ_BETWEEN = (
     "the system's data was not read between these calls, only after the last one; "
     "a test that reads after each call, as watch does, may pass"
 )
-MAX_SHOWN_TEST = 1200
-"""A regression test with more characters is only saved."""
+MAX_SHOWN_TEST = 2000
+"""A regression test with more characters is only saved. The wrapper of an async class has 800."""
 
 _MAX_SUSPECTS = 3
 """With more unusual values than this, a failure is not shrunk far enough to show its cause."""
@@ -75,12 +77,20 @@ def first_copy_notes(trace: Trace, violation: Violation) -> list[str]:
     return []
 
 
-def regression_test(trace: Trace, factory: str) -> list[str]:
+class ClassUnderTest(NamedTuple):
+    """The name of a class under test. If it `is_async`, `watch` needs a wrapper for it."""
+
+    name: str
+    is_async: bool = False
+
+
+def regression_test(trace: Trace, tested: ClassUnderTest) -> list[str]:
     """Return a pytest test that repeats a trace on a class, or nothing if a call has no method."""
     # `watch` makes its own observations.
     calls = [(method_of(x.event), x.event) for x in trace.lines if not isinstance(x.event, Observe)]
     if not all(name for name, _ in calls):
         return []
+    factory = "Blocking" if tested.is_async else tested.name
     body = [*_cluster(trace.header), f"system = checkpoint_oracle.watch({factory}, cluster)"]
     rows = [(name, *arguments_of(event)) for name, event in calls]
     for loop, (_, *arguments), (name, *_) in _loops(rows):
@@ -96,6 +106,8 @@ def regression_test(trace: Trace, factory: str) -> list[str]:
     if any("RawValue(" in line for line in body):
         body.insert(0, f"from {RawValue.__module__} import RawValue")
     head = "def test_regression(checkpoint_oracle, checkpoint_cluster):"
+    if tested.is_async:
+        body[:0] = filter(None, WRAPPER.replace("Mine", tested.name).splitlines())
     return [head, *(f"    {line}" for line in body)]
 
 
