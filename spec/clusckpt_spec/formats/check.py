@@ -136,10 +136,15 @@ class RestsOn(_Part, frozen=True):
     first_lines: int | None = None
 
 
+INSERTED: Final = 0
+"""The `line` of a step that no line of the trace has, such as the end of the capture delay."""
+
+
 class ToldLine(_Part, frozen=True):
     """A line of a trace, with a plain-text description (`told`).
 
     `is_implied` marks a move or a request that is implied by a later entry for the same line.
+    `line` is 0 for a step that was inserted.
     """
 
     line: int

@@ -63,7 +63,8 @@ class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     `resources` lists the colliding resources, or the places that the warning applies to. `keys`
     lists the shared roots, `nodes` those that can host both resources, and `conflicts` counts the
     colliding pairs. `accepted` is the baseline's reason. `repair` lists its commands, in order,
-    without the checks of the repair script, and `changes` says in words what they do.
+    without the checks of the repair script, and `changes` says in words what they do. Of the
+    warnings, only a loss has `changes`.
     If the finding is more severe than what the cluster has today, `differences` says why.
     """
 

@@ -8,6 +8,7 @@ from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt.reporting.seven_rules import RULE_7_NOTE, SUBJECTS
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.check import (
+    INSERTED,
     CheckReport,
     InferenceRecord,
     LogFile,
@@ -15,6 +16,7 @@ from clusckpt_spec.formats.check import (
     RestsOn,
     SilenceRecord,
     SliceRecord,
+    TogetherReport,
     TraceReport,
 )
 from clusckpt_spec.register import RuleID
@@ -183,7 +185,24 @@ def question_of(silence: SilenceRecord) -> str:
 
 
 def describe_counterexample(minimized: SliceRecord, files: Sequence[LogFile] = ()) -> Iterator[str]:
-    """Yield a heading that says whether a slice is minimal, followed by its lines."""
-    yield f"{'minimal set of lines' if minimized.is_shortest else 'lines'} showing the violation:"
+    """Yield a heading, followed by the steps of a slice."""
+    yield f"steps that reproduce the violation ({slice_note(minimized)}):"
     logged = (line for line in minimized.lines if not line.is_implied)
-    yield from (f"{describe_line(line.line, files)}: {line.told}" for line in logged)
+    yield from (f"{describe_step(line.line, files)}: {line.told}" for line in logged)
+
+
+def slice_note(minimized: SliceRecord) -> str:
+    """Say how to get the steps of a slice, and whether they are minimal."""
+    return "--slice writes them" + ("" if minimized.is_shortest else "; fewer may be enough")
+
+
+def describe_step(line: int, files: Sequence[LogFile]) -> str:
+    """Return the place of a step of a slice."""
+    return "inserted" if line == INSERTED else describe_line(line, files)
+
+
+def consistent_readings(together: TogetherReport) -> str:
+    """Name the readings that allow all traces. An undecided trace rules out none."""
+    open_ones = [entry.reading for entry in together.against if entry.verdict == "undecided"]
+    perhaps = [f"perhaps {name}" for name in open_ones]
+    return ", ".join(together.consistent_with or perhaps) or "none of the readings"

@@ -5,6 +5,7 @@ from typing import Final
 from xml.etree import ElementTree as ET
 
 from clusckpt.checking.descriptions import (
+    consistent_readings,
     deciding_report,
     describe_assumptions,
     describe_counterexample,
@@ -31,7 +32,7 @@ def junit(report: CheckReport) -> str:
     """Return a suite in which a violation is a failure, and a trace without a verdict an error."""
     suite = ET.Element("testsuite", name="clusckpt check")
     if report.together is not None:
-        names = ", ".join(report.together.consistent_with) or "none of the readings"
+        names = consistent_readings(report.together)
         add(add(suite, "properties"), "property", name="together consistent with", value=names)
     for trace in map(for_readers, report.traces):
         _add_result(_add_case(suite, trace.trace), trace)

@@ -24,10 +24,10 @@ from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 
 def lag_advice(
     trace: TraceFile, lines: Iterable[TraceLine], rules: Rulebook, create: FollowerFactory
-) -> list[str]:
-    """Describe the first lagging copy in `lines`, a run that explains a trace."""
+) -> tuple[list[str], tuple[int, ...]]:
+    """Describe the first lagging copy in `lines`, a run that explains a trace. Name its lines."""
     if not rules.delays_captures:
-        return []
+        return [], ()
     added = _AddedCheckpoints()
     if trace.has(ClusterResourceControl):
         follow_watched(create(trace.header, rules), lines, [added])
@@ -46,8 +46,8 @@ def lag_advice(
             option = (
                 f"to require that each change is captured at once, use --reading {MSCS_PAGE.name}"
             )
-            return [escaped(remark), option]
-    return []
+            return [escaped(remark), option], (line.number, write.number)
+    return [], ()
 
 
 def _lags(

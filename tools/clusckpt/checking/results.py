@@ -57,6 +57,8 @@ class CheckedTrace:
         recovery: the diagnosis of that loss, and the steps that recover the setting.
         errors: the parts of the report that are missing because of an internal error.
         files: the files of the trace, if there are several.
+        logged: the lines as the log has them, without the implied ones.
+        noted: the further lines that `advice` names.
         dropped: the `Alive` lines that `lines` leaves out, as in `TraceFile`.
         warnings: the defects of the log.
         inferred: the failures, failovers and refusals of a pass that no line states.
@@ -79,6 +81,8 @@ class CheckedTrace:
     recovery: tuple[str, ...] = ()
     errors: tuple[str, ...] = ()
     files: tuple[LogFile, ...] = ()
+    logged: Iterable[TraceLine] = ()
+    noted: tuple[int, ...] = ()
     dropped: Mapping[int, int] = frozendict()
     warnings: tuple[LogWarning, ...] = ()
     inferred: tuple[InferenceRecord, ...] = ()

@@ -8,6 +8,7 @@ from rich.markup import escape
 
 from clusckpt.checking.descriptions import (
     allowing_readings,
+    consistent_readings,
     deciding_report,
     deciding_reports,
     describe_assumptions,
@@ -102,7 +103,7 @@ def _print_warnings(console: Console, trace: TraceReport) -> None:
 
 
 def _print_together(console: Console, report: CheckReport, together: TogetherReport) -> None:
-    names = _literal(", ".join(together.consistent_with) or "none of the readings")
+    names = _literal(consistent_readings(together))
     console.print(f"all {len(report.traces)} traces together are consistent with {names}")
     reports = {
         (trace.trace, entry.reading): (entry, trace.files)

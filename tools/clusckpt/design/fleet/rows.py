@@ -142,6 +142,7 @@ def _finding_row(place: str, finding: Finding | Advice) -> FindingRow:
             title=finding.title,
             resources=finding.places[:MAX_NAMES],
             accepted=accepted,
+            changes=(finding.advice,) if finding.is_loss else (),
         )
     commands = finding.repair.commands if finding.repair else ()
     return FindingRow(

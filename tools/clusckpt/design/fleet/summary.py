@@ -33,9 +33,6 @@ from clusckpt_spec.formats.review import SEVERITIES
 MAX_CLUSTERS = 1_000
 """Limit on the clusters listed in a summary, worst first. The tables have all of them."""
 
-UNLISTED = ("", "note")
-"""A passing cluster is not listed if its worst grade is one of these."""
-
 MAX_DETAILED = 100
 """The number of leading clusters whose findings the summary includes."""
 
@@ -148,7 +145,7 @@ def worst_first(rows: Iterable[ClusterRow]) -> tuple[ClusterRow, ...]:
 
 
 def _needs_attention(row: ClusterRow) -> bool:
-    return row.status != HOLDS or row.worst not in UNLISTED
+    return row.status != HOLDS or bool(row.worst)
 
 
 @dataclass(slots=True)

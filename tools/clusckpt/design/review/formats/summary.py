@@ -194,7 +194,7 @@ def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
         if finding.repair is not None and not finding.repair.refusal
     ]
     names = [*repair.names for repair in repairs]
-    owners = [*repair.owners for repair in repairs]
+    owners = {new.resource for repair in repairs for new in repair.owners}
     changes = []
     if len(names) == 1:
         kind = "key container" if names[0].kind == "crypto" else "registry key"

@@ -47,11 +47,19 @@
   const showDetails = () => {
     // The only finding is right below the map, and needs no repeating.
     if (!chosen || (map.shared.length === 1 && resource === null)) return selected.replaceChildren();
-    const title = [...article(chosen).querySelector("summary").childNodes].map((node) => node.cloneNode(true));
     const about = map.resources[resource];
+    const own = about ? shown.filter((one) => one.resources.includes(resource)).map((one) => one.id) : [chosen];
+    const titles = own.map((id) => {
+      const title = [...article(id).querySelector("summary").childNodes].map((node) => node.cloneNode(true));
+      return [...title, link(id)];
+    });
     const name = document.createElement("bdi");
-    name.textContent = about ? `${about.name}, in ${about.group}, on ${map.nodes[about.node] ?? "an unknown node"}:` : "";
-    selected.replaceChildren(...(about ? [name] : []), ...title, link(chosen));
+    name.textContent = about ? `${about.name}, in ${about.group}, ${place(resource)}:` : "";
+    selected.replaceChildren(...(about ? [name] : []), ...titles.flat());
+  };
+  const place = (at) => {
+    const nodes = failure?.moves[at] ?? [map.resources[at].node];
+    return nodes.length ? `on ${nodes.map((node) => map.nodes[node] ?? "an unknown node").join(" or ")}` : "offline";
   };
   const draw = () => {
     const drawn = drawing.show(shown, chosen, failure, resource);
@@ -82,6 +90,10 @@
     if (by) {
       event.preventDefault();
       step(by);
+    } else if (event.key === " " && chosen) {
+      event.preventDefault();
+      const { resources } = shown.find((one) => one.id === chosen);
+      choose(chosen, resources[(resources.indexOf(resource) + 1) % resources.length]);
     } else if (event.key === "Enter" && chosen) {
       event.preventDefault();  // The key would go on to the summary, and close it.
       article(chosen).open = true;
@@ -98,6 +110,7 @@
     input.addEventListener("change", () => {
       failure = input.value === "" ? null : map.failures[input.value];
       tellFailure();
+      showDetails();
       draw();
     });
   }
@@ -119,6 +132,7 @@
     for (const one of map.shared) article(one.id).hidden = !visible.has(one.id);
     filters.querySelector("output").textContent = `${shown.length} of ${map.shared.length} findings`;
     if (!visible.has(chosen)) chosen = shown[0]?.id ?? null;
+    resource = null;
     showDetails();
     draw();
   };
