@@ -32,7 +32,7 @@ def _run(rng, number, node, begin, end, values, *, writes, read_period, poll_per
             seen = {"states": {own["resource"]: "Online"}, "owners": {f"G{number}": node}}
             yield {"at": now, "done": now, "call": "Observe", "clock": node, "observed": seen}
         else:
-            name = f"V{rng.randrange(1, 30) if index else 0}"
+            name = f"V{rng.randrange(1, 20) if index else 0}"
             values[name] = rng.randrange(10**6)
             write = {"call": "RegSetValueEx", "node": node, "key": key, "name": name}
             call = f"{begin}/{number}/{index}"
@@ -49,7 +49,7 @@ def write_logs(
     A faulty cluster loses a write before the last start.
     """
     rng = Random(1)  # noqa: S311 - repeatable
-    first = {f"V{number}": number for number in range(30)}
+    first = {f"V{number}": number for number in range(20)}
     roots = {number: f"Software\\App{number}" for number in range(resources)}
     cluster = {
         "format": "clusckpt-cluster/1",
