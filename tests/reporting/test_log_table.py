@@ -92,6 +92,7 @@ def test_a_log_of_an_hour(shape, is_faulty, tmp_path):
 @pytest.mark.parametrize("name", ["describe_observation", "named_lines"])
 def test_that_comparison_fails_if_a_row_leaves_something_out(name, tmp_path, monkeypatch):
     monkeypatch.setattr(log_table, name, lambda _: ())
+    monkeypatch.setattr(log_table, "MAX_LINES", 2)
 
     assert list(faults_of(write_logs(tmp_path, 1, writes=200, is_faulty=True)))
 
@@ -114,6 +115,7 @@ def test_an_inserted_step_has_no_line_number(tmp_path):
 
     assert "steps that reproduce the violation (--slice writes them" in text
     assert "inserted: The application of App0 dies" in text
+    assert "inserted: The capture delay passes" in text
 
 
 def test_an_undecided_trace_rules_out_no_reading():
