@@ -158,3 +158,17 @@ def test_watch_refuses_it_and_points_to_the_wrapper_of_the_manual():
         oracle.watch(Async)
 
     assert WRAPPER in page("reference/classes.md")
+
+
+def test_the_wrapper_forwards_a_helper():
+    class Mine(Async):
+        async def port(self):
+            return (await self.read_key("N1", "Software\\Acme"))["port"]
+
+    names = {"Mine": Mine}
+    exec(WRAPPER, names)  # noqa: S102 - our own text
+
+    with closing(CheckpointOracle()) as oracle:
+        system = oracle.watch(names["Blocking"])
+        system.online("SQL")
+        assert system.port() == 1

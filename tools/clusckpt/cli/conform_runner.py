@@ -129,7 +129,7 @@ def diff_reports(old: Path, new: Path, output: Path | None) -> int:
     if not (doubts or changes.newly_broken) and after.verdict != "conforms":
         doubts = [
             "undecided: a known failure can hide a new one, even with --keep-going",
-            "to see past it, run the new build with the --exclude that its report names",
+            "to see past it, fix it, or use --exclude if the report names a kind of input",
         ]
     with open_output(output) as console:
         for line in (*difference_lines(changes), *compared_verdicts(before, after), *doubts):

@@ -26,7 +26,7 @@ NOT_READ_BETWEEN = (
     "a test that reads after each call, as watch does, may pass"
 )
 MAX_SHOWN_TEST = 2000
-"""A regression test with more characters is only saved. The wrapper of an async class has 800."""
+"""A regression test with more characters is only saved. The wrapper of an async class has 900."""
 
 _MAX_SUSPECTS = 3
 """With more unusual values than this, a failure is not shrunk far enough to show its cause."""
