@@ -47,7 +47,7 @@ def test_the_two_commands_precede_the_first_section():
 
 
 def test_the_readme_is_short():
-    assert len(README.split()) <= 1350
+    assert len(README.split()) < 1300
 
 
 def test_the_pages_for_a_first_adapter_are_short():
@@ -57,13 +57,8 @@ def test_the_pages_for_a_first_adapter_are_short():
     assert len(f"{README} {guide} {protocol}".split()) <= 5000
 
 
-def test_the_line_of_a_log_is_valid(tmp_path):
-    header = page("examples/skipped-restore.jsonl").splitlines()[0]
-    (line,) = blocks("jsonl fragment")
-    path = tmp_path / "log.jsonl"
-    path.write_text(f"{header}\n{line}", encoding="utf-8")
-
-    assert clusckpt.load_trace(path).lines[0].event.name == "Port"
+def test_the_script_is_the_example_file():
+    assert blocks("powershell") == [page("examples/edit.ps1")]
 
 
 @pytest.mark.parametrize(

@@ -2,6 +2,10 @@ r"""Recognize a valid key that is probably not what its author meant, and sugges
 
 Windows allows slashes, quotes and spaces in key names, so such a key cannot be rejected or changed.
 A correction is never applied: the review only checks whether it would collide.
+
+A named instance such as `MSMQ$Orders` is not a variable, but `App_$x` and `App$suffix` are. A key
+container is doubted only for doubled backslashes, stray spaces, quotes, invisible characters,
+placeholders and a remark. A key that YAML may have split or joined is doubted unless it is quoted.
 """
 
 import re
