@@ -10,9 +10,12 @@ from pathlib import Path
 
 import pytest
 
+import clusckpt
 from clusckpt.checking import log_table
+from clusckpt.checking.log_overview import overview
 from tests.support.checking.long_logs import write_logs
 from tests.support.commands import run
+from tests.support.oracle.histories.tiny_logs import tiny_log
 from tests.support.selection import REPOSITORY, sampled
 
 SUPERVISOR = REPOSITORY / "docs/examples/service/supervisor.py"
@@ -106,16 +109,26 @@ def test_the_page_has_the_name_of_the_folder_a_link_and_a_bar_for_each_run(tmp_p
     assert page.count('<line class="run"') == 4
 
 
-def test_an_inserted_step_has_no_line_number(tmp_path):
-    paths = write_logs(tmp_path, 0.2, is_faulty=True)
-    for path in paths:
-        path.write_text(re.sub(r'.*"Stopped".*\n', "", path.read_text()))
+def test_an_inserted_step_has_no_line_number():
+    log = tiny_log("1 Started A N1 1", "2 set N1 5", "600 Alive A N1", "601 Started A N2 1")
 
-    text = " ".join(run("check", *paths).stdout.split())
+    text = " ".join(str(clusckpt.check(log, strict=True, other_readings=False)).split())
 
     assert "steps that reproduce the violation (--slice writes them" in text
-    assert "inserted: The application of App0 dies" in text
+    assert "inserted: The application of A dies" in text
     assert "inserted: The capture delay passes" in text
+
+
+def test_a_bar_reaches_the_writes_and_the_death_of_its_run():
+    lines = "0 Started A N1 1", "20 set N1 5", "40 Died A", "50 Started A N2 5", "70 set N1 6"
+    log = tiny_log(*lines, "100 set N2 7")
+
+    lanes = overview(log.header.cluster, log.lines, ())
+
+    assert [(bar.begin, bar.end) for lane in lanes.values() for bar in lane.bars] == [
+        (0, 40),
+        (50, 100),
+    ]
 
 
 def test_an_undecided_trace_rules_out_no_reading():

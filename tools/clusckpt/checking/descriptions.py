@@ -204,5 +204,6 @@ def describe_step(line: int, files: Sequence[LogFile]) -> str:
 def consistent_readings(together: TogetherReport) -> str:
     """Name the readings that allow all traces. An undecided trace rules out none."""
     open_ones = [entry.reading for entry in together.against if entry.verdict == "undecided"]
-    perhaps = [f"perhaps {name}" for name in open_ones]
-    return ", ".join(together.consistent_with or perhaps) or "none of the readings"
+    if together.consistent_with or not open_ones:
+        return ", ".join(together.consistent_with) or "none of the readings"
+    return f"{', '.join(open_ones)}, as far as they are decided"

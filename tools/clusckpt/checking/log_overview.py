@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from clusckpt.checking.log_table import node_of
-from clusckpt_model.names import Folded, fold
+from clusckpt_model.names import Folded, FoldedPath, fold, lies_under
+from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import TraceLine
@@ -43,7 +44,15 @@ def overview(
     starts = (line.event for line in lines if isinstance(line.event, events.Started))
     logging = {groups.get(fold(start.resource)) for start in starts}
     lanes = {node: Lane() for node in (*cluster.nodes, "")}
-    running: dict[tuple[str, str], Bar] = {}
+    roots = {
+        fold(resource.name): [
+            key_path(root.key, root.view, cluster.platform)
+            for root in resource.registry_checkpoints
+        ]
+        for resource in cluster.resources
+    }
+    running: dict[tuple[Folded, str], Bar] = {}
+    latest: dict[Folded, str] = {}
     polled: dict[str, tuple[str, Bar]] = {}
     for line in lines:
         place = round(100 * ((line.at or 0) - first) / length, _PLACES)
@@ -53,12 +62,14 @@ def overview(
             lanes[node].writes.add(place)
         if line.number in named:
             lanes[node].named[line.number] = place
-        if isinstance(event, events.Started | events.Alive | events.Stopped):
-            own = fold(event.resource), node
-            if isinstance(event, events.Started) or own not in running:
-                running[own] = Bar(event.resource, place, place)
-                lanes[node].bars.append(running[own])
+        if isinstance(event, events.Started):
+            running[fold(event.resource), node] = Bar(event.resource, place, place)
+            lanes[node].bars.append(running[fold(event.resource), node])
+            latest[fold(event.resource)] = node
+        for own in [own for own in running if _is_of_run(event, *own, roots, latest)]:
             running[own].end = place
+            if isinstance(event, events.Stopped | events.Died | events.NodeCrash):
+                del running[own]
         for name, owner in _polled(line, groups, logging):
             host = nodes.get(fold(owner), "")
             former, bar = polled.pop(fold(name), ("", Bar(name, place, place)))
@@ -69,6 +80,27 @@ def overview(
                 bar.end = place
                 polled[fold(name)] = host, bar
     return {node: lane for node, lane in lanes.items() if lane != Lane()}
+
+
+def _is_of_run(
+    event: events.AnyEvent,
+    resource: Folded,
+    node: str,
+    roots: Mapping[Folded, Sequence[FoldedPath]],
+    latest: Mapping[Folded, str],
+) -> bool:
+    """Return whether a line is about a run. After a start elsewhere, only its own lines are."""
+    is_here = fold(getattr(event, "node", None) or "") == fold(node)
+    if isinstance(event, events.Alive | events.Stopped):
+        return is_here and fold(event.resource) == resource
+    if latest[resource] != node:
+        return False
+    if isinstance(event, events.RegistryWrite):
+        path = key_path(event.key, event.view)
+        return is_here and any(lies_under(root, path) for root in roots.get(resource, ()))
+    if isinstance(event, events.Died):
+        return fold(event.resource) == resource
+    return is_here and isinstance(event, events.NodeCrash)
 
 
 def _polled(
