@@ -131,6 +131,14 @@ def test_a_bar_reaches_the_writes_and_the_death_of_its_run():
     ]
 
 
+def test_a_write_after_a_poll_of_failed_is_outside_the_bar():
+    log = tiny_log("0 Started A N1 1", "10 Alive A N1", "15 poll A Failed N1", "100 set N1 5")
+
+    (bar,) = overview(log.header.cluster, log.lines, ())["N1"].bars
+
+    assert bar.end == 10
+
+
 def test_an_undecided_trace_rules_out_no_reading():
     data = Path(__file__).parents[1] / "data" / "visible"
 

@@ -70,6 +70,9 @@ def overview(
             running[own].end = place
             if isinstance(event, events.Stopped | events.Died | events.NodeCrash):
                 del running[own]
+        for name, state in line.observed.states.items() if line.observed else ():
+            if state in {"Offline", "Failed"}:  # A later write is not one of this run.
+                latest.pop(fold(name), None)
         for name, owner in _polled(line, groups, logging):
             host = nodes.get(fold(owner), "")
             former, bar = polled.pop(fold(name), ("", Bar(name, place, place)))
@@ -93,7 +96,7 @@ def _is_of_run(
     is_here = fold(getattr(event, "node", None) or "") == fold(node)
     if isinstance(event, events.Alive | events.Stopped):
         return is_here and fold(event.resource) == resource
-    if latest[resource] != node:
+    if latest.get(resource) != node:
         return False
     if isinstance(event, events.RegistryWrite):
         path = key_path(event.key, event.view)
