@@ -348,5 +348,8 @@ def test_cut_line_is_undecided_and_private_with_pseudonyms(form):
 def test_memory_advice_names_jobs_only_where_it_exists(monkeypatch):
     monkeypatch.setattr("clusckpt.cli.check.read_trace", Mock(side_effect=MemoryError))
 
-    assert run("check", "a").stderr == "clusckpt: out of memory; free some memory\n"
+    assert (
+        run("check", "a").stderr
+        == "clusckpt: out of memory; free some memory or check a shorter log\n"
+    )
     assert {name for name in SUMMARIES if "--jobs" in run(name, "--help").stdout} == WITH_JOBS

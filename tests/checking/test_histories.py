@@ -9,9 +9,7 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import dump_trace, parse_trace
-from clusckpt.oracle.preparation.history import History
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
-from clusckpt.reporting.diagram_builder import build_diagram
 from clusckpt_spec.formats import events
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.by_the_rules import check_by_the_rules
@@ -182,7 +180,7 @@ def test_orderly_moves_lose_no_setting():
     assert not report_on(HISTORIES / "good-moves.application.jsonl").lost_setting
 
 
-def test_timeline_draws_the_duration_of_each_call(tmp_path):
+def test_timeline_gives_the_duration_of_each_call(tmp_path):
     trace, page = tmp_path / "trace.jsonl", tmp_path / "page.html"
     trace.write_text(
         text_of(ONLINE, move(at=1, done=4), write(2, at=2, done=2.5)), encoding="utf-8"
@@ -190,9 +188,8 @@ def test_timeline_draws_the_duration_of_each_call(tmp_path):
     run("check", str(trace), "--format", "html", "--output", str(page))
     html = page.read_text(encoding="utf-8")
 
-    assert html.count('<path class="call"') == 2
-    assert "<dd>took 3 s</dd>" in html
-    assert "<dd>took 0.5 s</dd>" in html
+    assert "<bdi>took 3 s</bdi>" in html
+    assert "<bdi>took 0.5 s</bdi>" in html
 
 
 def test_timeline_shows_a_request_that_an_application_carries_out(tmp_path):
@@ -201,17 +198,9 @@ def test_timeline_shows_a_request_that_an_application_carries_out(tmp_path):
     trace.write_text(text_of(*lines), encoding="utf-8")
     run("check", str(trace), "--format", "html", "--output", str(page))
 
-    assert "Accepted: Group G is moved to N2" in page.read_text(encoding="utf-8")
-
-
-def test_timeline_keeps_a_short_call_short_during_a_long_one():
-    writes = write(2, at=2, done=2.1), write(3, at=3, done=3.1)
-    trace = trace_of(ONLINE, move(at=1, done=9), *writes)
-    lines = History(trace.header, trace.lines).steps
-    steps = build_diagram(trace.header, lines, clusckpt.WINDOWS_OBSERVED_RULES).steps
-
-    # The move begins first, and spans both writes.
-    assert [step.overlaps for step in steps if step.duration] == [(0, 2), (0, 0), (0, 0)]
+    assert "Group G is moved to N2 (MoveClusterGroup) → ERROR_IO_PENDING" in page.read_text(
+        encoding="utf-8"
+    )
 
 
 TWO = [resource("R", KEY), resource("S", OTHER)]

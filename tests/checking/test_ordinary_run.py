@@ -267,10 +267,13 @@ def test_advice_does_not_cost_the_ordinary_run_its_precision(tmp_path):
     assert only(path, strict=True).verdict == "conforms"
 
 
-def test_diagram_past_its_budget_has_blank_steps(monkeypatch):
+def test_a_diagram_past_its_budget_becomes_a_table(monkeypatch):
     """The verdict stays."""
     monkeypatch.setattr(html, "DIAGRAM_SHARE", 0.0005)
     options = CheckOptions(other_readings=False)
     checked = trace_check.check_trace(read_trace(DATA / "lost-write-8.jsonl"), options)
 
-    assert html.draw_trace(checked).diagram.steps[-1].why_blank.startswith("not checked")
+    drawing = html.draw_trace(checked)
+
+    assert drawing.diagram is None
+    assert any(row.violation for row in drawing.rows)

@@ -84,7 +84,7 @@ def test_status_is_kept_as_written(returned: int | str) -> None:
     assert parse_line(crash(returned=returned), "a.jsonl", 5, NAMES).returned == returned
 
 
-@pytest.mark.parametrize("returned", [2**32, -(2**31) - 1, True, 1.0, [], "ERROR_UNKNOWN", ""])
+@pytest.mark.parametrize("returned", [2**32, -(2**31) - 1, True, 1.5, [], "ERROR_UNKNOWN", ""])
 def test_invalid_status_error_lists_valid_names(returned: object) -> None:
     message = message_of(crash(returned=returned))
 

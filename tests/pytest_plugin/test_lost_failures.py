@@ -216,8 +216,8 @@ def test_unchecked_containers_hide_no_violation(oracle):
         oracle.check()
 
 
-def test_a_test_that_only_reads_is_advised_to_call_an_operation(oracle):
-    oracle.watch(ReferenceCluster).state("SQL")
+def test_a_test_without_a_call_is_advised_to_call_an_operation(oracle):
+    oracle.watch(ReferenceCluster)
 
     with pytest.warns(UndecidedWarning, match="called no operation"):
         oracle.warn()

@@ -1,6 +1,7 @@
 """`watch` checks every operation of an object, which behaves as it does unwatched."""
 # ruff: noqa: D101, D102
 
+import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from threading import Thread
@@ -106,8 +107,8 @@ def test_a_change_without_an_operation_gets_no_verdict(oracle, system):
 
 def test_an_asynchronous_operation_gets_no_verdict(oracle):
     class Asynchronous(PlainCluster):
-        async def online(self, resource):
-            super().online(resource)
+        def online(self, resource):  # Only its result shows that.
+            return asyncio.sleep(0, resource)
 
     with pytest.raises(UnusableInput, match="asynchronous"):
         oracle.watch(Asynchronous).online("SQL")

@@ -13,9 +13,9 @@ from tests.support.browsing import chromium, logged
 from tests.support.commands import run
 from tests.support.pages.traces import judged, render_page, unrestored
 
-LOST_PORT = Path(__file__).parents[1] / "data" / "pictures" / "lost-port.jsonl"
+LOST_PORT = Path(__file__).parents[1] / "data" / "pictures" / "lost-port-untimed.jsonl"
+MOVES = Path(__file__).parents[1] / "data" / "drawn" / "moves-bad.jsonl"
 MERGE = Path(__file__).parents[2] / "docs" / "examples" / "pacemaker" / "traces" / "merge.jsonl"
-VIOLATIONS = [MERGE, LOST_PORT, *map(MERGE.with_stem, ("no-save-at-stop", "no-order", "one-write"))]
 
 
 @pytest.fixture(scope="module")
@@ -136,20 +136,20 @@ def hidden(driver, *selectors):
     return [selector for selector in selectors if not driver.execute_script(IS_VISIBLE, selector)]
 
 
-@pytest.mark.gate_cases("merge-*", "lost-port-375")
 @pytest.mark.parametrize("width", [1280, 375])
-@pytest.mark.parametrize("trace", VIOLATIONS, ids=lambda path: path.stem)
-def test_a_page_opens_at_the_violation_and_its_wrong_value(open_report, trace, width):
+@pytest.mark.parametrize("trace", [MERGE, MOVES], ids=lambda path: path.stem)
+def test_a_page_opens_at_its_verdict_with_a_link_to_the_violation(open_report, trace, width):
     driver = open_report(width, trace, "--strict")
 
-    assert hidden(driver, ".step.violating", ".wrong-value") == []
-    if width == 1280:  # A small screen shows the steps, and the wrong value only in words.
-        assert hidden(driver, ".diagram .wrong", ".verdict", ".panel dd.got:nth-of-type(2)") == []
+    assert driver.execute_script("return scrollY") == 0
+    assert hidden(driver, ".verdict", ".wrong-value") == []
+    driver.find_element(By.LINK_TEXT, "go to its row").click()
+    assert "violating" in driver.find_element(By.CSS_SELECTOR, ":target").get_attribute("class")
     assert logged(driver) == []
 
 
 def test_the_selected_step_stays_below_the_headings(open_report):
-    driver, selected = open_report(1280, MERGE), '.step[aria-pressed="true"]'
+    driver, selected = open_report(1280, MOVES), '.step[aria-pressed="true"]'
     first, *_, last = steps = driver.find_elements(By.CSS_SELECTOR, "a.step")
     driver.execute_script("arguments[0].focus()", last)
 
@@ -163,7 +163,7 @@ def test_the_selected_step_stays_below_the_headings(open_report):
 
 
 def test_a_printed_timeline_does_not_cover_the_text_below_it(open_report):
-    driver = open_report(1280, MERGE)
+    driver = open_report(1280, MOVES)
     driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
     try:
         rows, legend = (driver.find_element(By.CSS_SELECTOR, x).rect for x in (".rows", ".legend"))

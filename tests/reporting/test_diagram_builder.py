@@ -4,7 +4,6 @@ import pytest
 
 from clusckpt.reporting import diagram_builder
 from clusckpt.reporting.diagram import DiagramStep
-from clusckpt.reporting.diagram_builder import MAX_STEPS
 from clusckpt.reporting.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place, Root
 from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
 from clusckpt_model.names import fold
@@ -146,17 +145,6 @@ def test_steps_after_a_violation_are_drawn() -> None:
     assert broken.wrong == {STATE: "Online"}
     assert online.violation is None
     assert shown(online, STATE) == ("Online",)
-
-
-def test_long_traces_are_drawn_around_the_violation() -> None:
-    """The number of steps is limited, and the first violation is among them."""
-    many = [write(str(number)) for number in range(300)]
-    example = trace(*many, (ONLINE, Observation(states={"R": "Failed"})), *many[:40])
-    drawn = diagram(example)
-
-    assert len(drawn.steps) == MAX_STEPS
-    assert drawn.steps_left_out == 141
-    assert [step.number for step in drawn.steps if step.violation] == [301]
 
 
 def test_likely_states_are_drawn_if_there_are_too_many(

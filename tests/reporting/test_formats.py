@@ -40,8 +40,8 @@ def test_html_of_long_trace_draws_only_relevant_lines(tmp_path: Path) -> None:
     path = written(tmp_path, "long.jsonl", trace(ONLINE, *many, (MOVE, seen)))
     _, page = check(path, "--format", "html", "--reading", "mscs-page")
 
-    assert "Only the lines that show the violation are drawn." in page
-    assert f"Step 3, line {MAX_STEPS + 3}: Group G is moved to N2" in page
+    assert f'class="violating"><th scope="row"> <bdi>line {MAX_STEPS + 3}</bdi>' in page
+    assert page.count("<tr") < 60
 
 
 def test_html_counts_omitted_lines_of_a_long_trace(tmp_path: Path) -> None:
@@ -49,7 +49,7 @@ def test_html_counts_omitted_lines_of_a_long_trace(tmp_path: Path) -> None:
     long = trace(*(write(str(at)) for at in range(MAX_STEPS + 300)))
 
     assert (
-        "Not drawn: 300 steps."
+        "<bdi>472 writes</bdi>"
         in check(written(tmp_path, "long.jsonl", long), "--format", "html")[1]
     )
 

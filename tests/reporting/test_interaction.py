@@ -71,14 +71,16 @@ def press(driver, *keys):
 
 
 @pytest.mark.parametrize("size", [(1280, 800), (375, 700)], ids=["wide", "narrow"])
-@pytest.mark.parametrize("trace", [DRAWN / "three-bad.jsonl", MERGE], ids=lambda path: path.stem)
-def test_a_violation_opens_with_its_step_and_its_details(trace, size, opened):
-    assert opened("check", trace, size=size).execute_script(HIDDEN_PARTS) == []
+def test_a_diagram_opens_with_the_violating_step_and_its_details(size, opened):
+    driver = opened("check", DRAWN / "moves-bad.jsonl", size=size)
+    driver.execute_script("document.querySelector('.explorer').scrollIntoView()")
+
+    assert driver.execute_script(HIDDEN_PARTS) == []
 
 
 @pytest.mark.parametrize("size", [(1280, 800), (375, 700)], ids=["wide", "narrow"])
 def test_each_selected_step_is_visible(size, opened):
-    driver = opened("check", DRAWN / "three-ok.jsonl", size=size)
+    driver = opened("check", DRAWN / "moves-ok.jsonl", size=size)
     driver.execute_script("document.querySelector('.step').focus()")
     for key in [Keys.ENTER, *[Keys.DOWN] * 20, *[Keys.UP] * 10]:
         press(driver, key)
@@ -96,7 +98,7 @@ def test_each_selected_step_is_visible(size, opened):
 )
 def test_the_violating_row_has_what_was_seen_and_allowed(trace, seen, allowed, opened):
     driver = opened("check", trace)
-    text = " ".join(find(driver, "svg.rows").get_attribute("textContent").split())
+    text = " ".join(find(driver, "tr.violating").get_attribute("textContent").split())
 
     assert seen in text
     assert allowed in text

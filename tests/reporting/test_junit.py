@@ -50,7 +50,7 @@ def test_a_violation_fails_and_says_why() -> None:
     assert lines[7].startswith("   because  CKPT-RESTORE-BEFORE-ONLINE Restore before online: “")
     seen = lines[2].removeprefix("   got      ")
     assert lines[-4:-1] == [
-        "minimal set of lines showing the violation:",
+        "steps that reproduce the violation (--slice writes them):",
         "line 2: R is asked to come online (OnlineClusterResource)",
         (
             "line 3: Group G is moved to N2 (MoveClusterGroup) → ERROR_SUCCESS (0); "

@@ -30,7 +30,17 @@ def marked_steps(page):
         step["aria-label"] for step in HtmlReader(page).with_class("violating") if step.get("role")
     )
     pattern = r"(?s)Step \d+, line (\d+).*\. (Violates|May violate) (CKPT-\S+)"
-    return [re.fullmatch(pattern, label).groups() for label in labels]
+    steps = [re.fullmatch(pattern, label).groups() for label in labels]
+    rows = [
+        (line, re.search(r"✖ (violates|may violate) (CKPT-[\w-]+)", row))
+        for line, row in rows_in(page)
+    ]
+    return steps + [(line, mark[1].capitalize(), mark[2]) for line, mark in rows if mark]
+
+
+def rows_in(page):
+    """Return the line and the markup of each row of a log's table that has one line."""
+    return re.findall(r"(?s)<tr id=[^>]*><th[^>]*>[^<]*<bdi>line (\d+)</bdi>(.*?)</tr>", page)
 
 
 def losses_in(page):
@@ -42,7 +52,7 @@ def losses_in(page):
     ]
     marks = [mark for mark in HtmlReader(page).all("tspan") if mark.get("class") == "lost"]
     assert len(marks) == 2 * len(losses)  # for a wide and a narrow screen
-    return losses
+    return losses + [int(line) for line, row in rows_in(page) if "✖ lost" in row]
 
 
 def assert_marks_agree(path):
@@ -50,6 +60,7 @@ def assert_marks_agree(path):
     (document,) = json.loads(run("check", path, "--format", "json").stdout)["traces"]
     page = page_of(path)
     drawn = {int(line) for line in re.findall(r"\(line (\d+) of the trace", page)}
+    drawn |= {int(line) for line, _ in rows_in(page)}
     losses = document.get("losses", ())
     lost = {line for loss in losses for line in loss.get("writes") or [loss["shown_by"]]}
     text = unwrapped(run("check", path).stdout)
@@ -73,7 +84,7 @@ def assert_timeline_agrees(path):
     rule, line = re.search(r"(?m)^violates (CKPT-\S+) .*:(\d+)\b", report.stdout).groups()
     assert f"Violates {rule} at line {line}" in page, path
     assert (line, "Violates", rule) in steps[:1], path
-    assert f"<b>{rule}</b>" in re.search(r'(?s)<li [^>]*class="violating">.*?</li>', page)[0], path
+    assert rule in re.search(r'(?s)<(li|tr) [^>]*class="violating">.*?</\1>', page)[0], path
     return True
 
 
@@ -109,8 +120,6 @@ def test_an_undecided_trace_looks_like_neither_a_pass_nor_a_violation():
 
     assert marked_steps(undecided) == [("5", "May violate", "CKPT-CAPTURE-ONLINE")]
     assert marked_steps(strict) == [("5", "Violates", "CKPT-CAPTURE-ONLINE")]
-    assert "only a possible one" in undecided
-    assert "only a possible one" not in strict
     assert [p["class"] for p in HtmlReader(undecided).with_class("verdict")] == [
         "verdict undecided"
     ]
@@ -299,7 +308,7 @@ def test_a_write_that_is_read_back_is_not_marked(name):
 def test_an_undecided_log_has_its_caution_first_and_claims_no_capture():
     page = page_of(REPOSITORY / "tests" / "data" / "drawn" / "undecided.jsonl")
 
-    assert page.index("only a possible one") < page.index('lane-title"')
+    assert page.index("Undecided: ") < page.index('<table class="log">')
     assert "every change is captured" not in page
     assert losses_in(page) == [3]
 

@@ -51,10 +51,10 @@ def hostile() -> Trace:
 
 
 def test_sections_are_ordered_verdict_diagram_reasons() -> None:
-    """The cause and the verdict come first, then the diagram, and then the details."""
+    """The verdict and the cause come first, then the diagram, and then the details."""
     text = violating().text
-    order = ["At line 3, N2 still has its own old tree."]
-    order += ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "Timeline", "allowed", "because"]
+    order = ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3"]
+    order += ["At line 3, N2 still has its own old tree.", "Timeline", "allowed", "because"]
     order += ["Verdict under each reading", "Steps"]
     places = [text.index(one) for one in order]
 
@@ -188,7 +188,7 @@ def test_report_has_no_unprintable_characters() -> None:
     ("kind", "told"),
     [
         (JudgementKind.UNSPECIFIED, "Unspecified: the sources do not rule it out"),
-        (JudgementKind.UNDECIDED, "Undecided: look at line 2 ("),
+        (JudgementKind.UNDECIDED, "look at line 2"),
     ],
 )
 def test_undecided_or_unspecified_verdict_is_explained(kind: JudgementKind, told: str) -> None:
@@ -201,12 +201,12 @@ def test_undecided_or_unspecified_verdict_is_explained(kind: JudgementKind, told
 
 def test_minimal_violating_lines_are_listed() -> None:
     """The lines that explain the violation appear below the reasons, with their numbers."""
-    found, heading = judged(unrestored()), "Minimal set of lines showing the violation"
+    found, heading = judged(unrestored()), "Steps that reproduce the violation"
     text = HtmlReader(render_page([explained(unrestored())])).text
 
     assert heading in text
     assert text[text.index("line 2") + 1] == "R is asked to come online (OnlineClusterResource)"
-    assert "lines showing the violation" not in render_page([found]).lower()
+    assert heading not in render_page([found])
 
 
 def test_a_trace_that_needs_a_missing_event_is_undecided() -> None:
@@ -214,7 +214,7 @@ def test_a_trace_that_needs_a_missing_event_is_undecided() -> None:
     lacking = msgspec.structs.replace(told.header, missing=("registry",))
     text = render_page([check_trace(TraceFile("t", lacking, told.lines), CheckOptions())])
 
-    assert "Undecided: line 2 needs an event that the log omits" in text
+    assert ">line 2 needs an event that the log omits" in text
 
 
 def test_report_lists_readings_that_explain_all_traces() -> None:
@@ -239,7 +239,7 @@ def test_long_values_are_truncated() -> None:
 def test_omitted_steps_are_counted() -> None:
     long = trace(*(write(str(number)) for number in range(210)))
 
-    assert "Not drawn: 10 steps." in render_page([judged(long)])
+    assert "<bdi>182 writes</bdi>" in render_page([judged(long)])
     assert "Not drawn:" not in render_page([judged(unrestored())])
 
 

@@ -35,7 +35,7 @@ def test_a_missing_key_is_marked_although_no_line_shows_a_state_or_an_owner():
 def test_a_write_and_a_move_are_a_capture_from_the_old_node_and_a_restore_to_the_new(
     port, tmp_path
 ):
-    *lines, last = (DATA / "lost-port.jsonl").read_text().splitlines()
+    *lines, last = (DATA / "lost-port-untimed.jsonl").read_text().splitlines()
     read = json.loads(last) | {"observed": {"registry": {"N2": {"Software\\Acme": {"Port": port}}}}}
     path = tmp_path / "trace.jsonl"
     path.write_text("\n".join([*lines, json.dumps(read)]))
@@ -51,16 +51,10 @@ def test_a_write_and_a_move_are_a_capture_from_the_old_node_and_a_restore_to_the
     assert len(HtmlReader(page).with_class("wrong")) == (port == 1)
 
 
-def test_a_duration_stays_on_one_line_with_its_unit():
-    lines = re.findall(r"<tspan[^>]*>([^<]*took[^<]*)<", page_of(DATA / "lost-port.jsonl"))
-
-    assert [line.split()[-2:] for line in lines] == [[seconds, "s"] for seconds in "5191"]
-
-
-def test_the_banner_begins_with_the_plain_sentence():
+def test_the_banner_has_the_rule_and_then_the_plain_sentence():
     page = page_of(DATA / "lost-port.jsonl", "--strict")
 
-    _, sentence, rules = HtmlReader(re.search(r'(?s)<p class="verdict.*?</p>', page)[0]).text
+    _, rules, sentence = HtmlReader(re.search(r'(?s)<p class="verdict.*?</p>', page)[0]).text
 
     assert re.match("At line 5 .* N2 has the tree from before line 3", sentence)
     assert rules.startswith("Violates CKPT-")

@@ -250,7 +250,7 @@ def test_a_crash_that_hides_a_bug_is_not_a_fix():
     assert "fixed" not in ended.stdout
     assert all(word in ended.stdout for word in ("violates", "undecided", "crashed"))
     assert f"fixed: {RESTORE}" in diff(old, conform("correct", *QUICK)).stdout
-    assert diff(crashed, crashed).returncode == 0
+    assert diff(crashed, crashed).returncode == 3
 
 
 def test_a_case_without_a_start_is_skipped():

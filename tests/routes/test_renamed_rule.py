@@ -185,7 +185,7 @@ def test_diff_calls_a_renamed_bug_neither_new_nor_fixed(database, monkeypatch):
     compared = run("conform", "--diff", "old", "new")
 
     assert compare_reports(old, new) == compare_reports(new, old) == Difference()
-    assert compared.returncode == 0
+    assert compared.returncode == 3
     assert "CKPT-" not in compared.stdout
 
 

@@ -112,8 +112,9 @@ def test_clusters_are_sorted_worst_first() -> None:
         row("g", undecided=9),
         row("d", status=0, worst="owner-change", owner_change=1),
         row("h", status=0, worst="advice", advice=3),
+        row("j", status=0, worst="note", notes=9),
     ]
-    well = row("i", status=0), row("j", status=0, worst="note", notes=9)
+    well = [row("i", status=0)]
 
     assert worst_first([*well, *reversed(ordered)]) == tuple(ordered)
 

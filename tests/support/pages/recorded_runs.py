@@ -72,8 +72,7 @@ class RecordedRun:
         self.groups = {name: "GA" if is_one_group else f"G{name}" for name in self.roots}
         self.owners = dict.fromkeys(self.groups.values(), "N1")
         self.states = dict.fromkeys(self.roots, "Offline")
-        self.is_timed = rng.random() < 0.25
-        self.is_prompt = self.is_timed or rng.random() < 0.5
+        self.is_prompt = rng.random() < 0.6
         self.values = count(10) if rng.random() < 0.7 else None  # Otherwise, old trees return.
         trees = {
             (node, root): {"a": 1} if node == "N1" else rng.choice([None, {"a": 1}, {"b": 2}])
@@ -121,9 +120,7 @@ class RecordedRun:
         seen = self._data()
         if shows_states or self.rng.random() < self.share:
             seen |= {"states": dict(self.states), "owners": dict(self.owners)}
-        at = 20 * len(self.lines)
-        times = {"at": at, "done": at + 1} if self.is_timed else {}
-        self.lines.append({"call": call, **fields, **times, "observed": seen})
+        self.lines.append({"call": call, **fields, "observed": seen})
 
     def _data(self):
         seen = {"registry": {}, "stored": {}, "exact": True}

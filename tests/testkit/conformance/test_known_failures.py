@@ -41,18 +41,18 @@ def test_another_bug_under_the_same_rule_is_no_known_failure(worse):
     assert any(reasons_to_doubt(*reports))
 
 
-def test_a_report_is_no_worse_than_itself():
+def test_a_known_failure_is_no_pass():
     known = report(COPIERS["DropsDefault"])
 
-    assert difference_status(known, known) == 0
+    assert difference_status(known, known) == 3
 
 
-def test_a_pass_with_a_known_failure_says_that_it_can_hide_another(tmp_path):
+def test_a_known_failure_says_that_it_can_hide_another(tmp_path):
     path = tmp_path / "report.json"
     path.write_bytes(msgspec.json.encode(report(COPIERS["DropsDefault"])))
     done = run("conform", "--diff", path, path)
 
-    assert done.returncode == 0
+    assert done.returncode == 3
     assert "a known failure can hide a new one" in done.stdout
 
 

@@ -20,7 +20,7 @@ from tests.support.stateful.replicators import Replicator
 )
 def test_spelling_of_value_names(returned, observed):
     system = ObjectSystem(Replicator)
-    system.target = SimpleNamespace(read_key=lambda _node, _key: returned)
+    system.calls = SimpleNamespace(read_key=lambda _node, _key: returned)
     seen = system.observe(ObserveParams(registry={"N1": {"Software": ("Port",)}}))
 
     assert seen.registry == {"N1": {"Software": observed}}

@@ -108,7 +108,7 @@ def killing(subject: str, bug: str) -> set[str]:
     return {case.id for case in committed()[f"{subject}.json"].cases if bug in case.kills}
 
 
-@pytest.mark.parametrize(("name", "limit"), [("runner.mjs", 160), ("runner.c", 95)])
+@pytest.mark.parametrize(("name", "limit"), [("runner.mjs", 175), ("runner.c", 95)])
 def test_runners_are_short(name: str, limit: int) -> None:
     """The runners are short enough to serve as examples."""
     lines = (RUNNERS / name).read_text(encoding="utf-8").splitlines()

@@ -33,7 +33,7 @@ class Lane:
     named: dict[int, float] = field(default_factory=dict)
 
 
-def overview(
+def overview(  # noqa: C901 - one pass over the lines
     cluster: Cluster, lines: Sequence[TraceLine], named: Collection[int]
 ) -> dict[str, Lane]:
     """Return the lane of each node, and of "" for requests and polls. Each line has a time."""
@@ -70,9 +70,8 @@ def overview(
             running[own].end = place
             if isinstance(event, events.Stopped | events.Died | events.NodeCrash):
                 del running[own]
-        for name, state in line.observed.states.items() if line.observed else ():
-            if state in {"Offline", "Failed"}:  # A later write is not one of this run.
-                latest.pop(fold(name), None)
+        for resource in _seen_down(line):  # A later write is not one of this run.
+            latest.pop(resource, None)
         for name, owner in _polled(line, groups, logging):
             host = nodes.get(fold(owner), "")
             former, bar = polled.pop(fold(name), ("", Bar(name, place, place)))
@@ -104,6 +103,11 @@ def _is_of_run(
     if isinstance(event, events.Died):
         return fold(event.resource) == resource
     return is_here and isinstance(event, events.NodeCrash)
+
+
+def _seen_down(line: TraceLine) -> list[Folded]:
+    states = line.observed.states if line.observed else {}
+    return [fold(name) for name, state in states.items() if state in {"Offline", "Failed"}]
 
 
 def _polled(

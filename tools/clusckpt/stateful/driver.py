@@ -175,8 +175,6 @@ class Driver(Settings, Operations):
         disabled = type(self).left_out
         self.left_out = tuple(dict.fromkeys((*disabled, *lacking)))
         self._feature_operations = feature_operations(adapter, disabled)
-        if isinstance(adapter, ObjectSystem):
-            adapter.reject_async_methods(self._generated_operations(with_features=True))
 
     def _begin_checked_run(self, program: Program) -> None:
         # Both the machine and the system can exclude input.

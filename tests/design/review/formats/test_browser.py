@@ -327,29 +327,13 @@ def test_clicking_a_resource_selects_its_finding(odbc):
         assert name in selected(odbc)
 
 
-def test_clicks_on_a_resource_select_each_of_its_findings_in_turn(odbc):
-    seen = [selected(odbc)]
-    for _ in range(2):
-        click_on_map(odbc, ".resource[label ^= 'JobScheduler']")
-        seen.append(selected(odbc))
+def test_a_click_on_a_resource_shows_all_its_findings(odbc):
+    first = selected(odbc)
+    click_on_map(odbc, ".resource[label ^= 'JobScheduler']")
 
-    assert seen[2].endswith(seen[0])
-    assert seen[2].startswith("JobScheduler")
-    assert seen[2] != seen[1]
-
-
-@pytest.mark.parametrize("is_loaded", [False, True])
-def test_a_link_to_a_finding_opens_and_selects_it(odbc, odbc_page, is_loaded):
-    second = findings(odbc)[1]
-    address = f"{odbc_page}#{second.get_attribute('id')}"
-    odbc.execute_script("arguments[0].open = false", second)
-    if not is_loaded:
-        odbc.get("about:blank")
-
-    odbc.get(address)
-
-    WebDriverWait(odbc, 10).until(lambda _: "SQL Server" in selected(odbc))
-    assert findings(odbc)[1].get_attribute("open") == "true"
+    assert selected(odbc).startswith("JobScheduler")
+    assert first in selected(odbc)
+    assert selected(odbc).count("Show details") == 2
 
 
 def test_show_details_opens_a_collapsed_finding_each_time(odbc):

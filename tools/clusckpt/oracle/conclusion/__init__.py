@@ -13,10 +13,12 @@ do not, because they choose their own calls and reads.
 from clusckpt.oracle.conclusion.case import TraceCase, TraceSource
 from clusckpt.oracle.conclusion.polls import unseen_event_advice
 from clusckpt.oracle.conclusion.table import Conclusion, conclude
+from clusckpt.oracle.conclusion.values import Loss
 from clusckpt.oracle.conclusion.writes import TrackedLines, Writes
 
 __all__ = [
     "Conclusion",
+    "Loss",
     "TraceCase",
     "TraceSource",
     "TrackedLines",

@@ -9,13 +9,18 @@ what `request_results` finds in the other lines. Before all of that, each entry 
 """
 
 from clusckpt.oracle.preparation.alternatives import Alternatives
-from clusckpt.oracle.preparation.capture_delay import WithCaptureDelay, with_capture_delay
+from clusckpt.oracle.preparation.capture_delay import (
+    IMPLIED_DELAY,
+    WithCaptureDelay,
+    with_capture_delay,
+)
 from clusckpt.oracle.preparation.independent_parts import IndependentParts
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace, exact_header, prepare
 from clusckpt.oracle.preparation.refused_writes import without_refused_write, without_refused_writes
 from clusckpt.oracle.preparation.resource_failures import WithImpliedFailures, is_failure
 
 __all__ = [
+    "IMPLIED_DELAY",
     "Alternatives",
     "IndependentParts",
     "PreparedTrace",
