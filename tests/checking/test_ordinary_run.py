@@ -276,4 +276,4 @@ def test_a_diagram_past_its_budget_becomes_a_table(monkeypatch):
     drawing = html.draw_trace(checked)
 
     assert drawing.diagram is None
-    assert any(row.violation for row in drawing.rows)
+    assert 12 in {row.line.number for row in drawing.rows if row.line}

@@ -56,6 +56,8 @@ class Comparison(NamedTuple):
 def compare(run):
     """Return the arrows that the run has not made, those that are missing, and missing marks."""
     report, diagram = timeline(run.text())
+    if diagram is None:  # Too many states are possible, so the page has a table.
+        return Comparison([], 0, 0, 0)
     violation, last = report.violation, len(run.lines)
     faults = []
     if violation and not (run.wrong and violation.line == last):
