@@ -379,7 +379,7 @@ def test_files_with_one_name_keep_their_folders_and_quoted_data_stays():
 def test_the_banner_of_a_page_names_both_rules():
     html = report_on("merge-report.jsonl", "--format", "html")
 
-    assert re.search(f"Violates {RESTORE} at line \\d+, or {CAPTURE}<", html)
+    assert re.search(f"Violates {RESTORE} at line \\d+, or {CAPTURE} <bdi", html)
 
 
 def test_a_name_cannot_reorder_or_break_a_junit_message(tmp_path):
