@@ -121,6 +121,7 @@ def test_an_attribute_that_is_set_too_late_is_explained(oracle):
         oracle.watch(Late)
 
 
+@pytest.mark.repeated
 def test_a_bug_in_the_order_of_deletions_gets_a_plain_report():
     report = clusckpt.conform(ParentsFirst, seed=0)
     (finding,) = report.findings
@@ -242,6 +243,7 @@ def test_pytest_prints_code_that_can_be_pasted(pytester, factory):
 
 
 @pytest.mark.usefixtures("no_awkward_data")
+@pytest.mark.repeated
 def test_a_pass_of_a_class_mentions_no_refusal():
     report = clusckpt.conform(Correct, budget=30)
 

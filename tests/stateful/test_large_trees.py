@@ -90,6 +90,7 @@ def search(machine, examples=100, steps=50):
 
 
 @pytest.mark.usefixtures("machine_steps")
+@pytest.mark.repeated
 def test_a_skipped_subkey_is_found_at_the_defaults():
     """The printed steps name the sizes of the tree, and reproduce the failure."""
     # With some seeds, a run of many writes shows the bug before a large tree does.

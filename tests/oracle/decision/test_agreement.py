@@ -63,7 +63,7 @@ def test_ruling_out_old_writes_with_one_fact_changes_no_verdict(monkeypatch, see
 
 
 def without_other_orders(monkeypatch):
-    monkeypatch.setattr(linearizability._Search, "_consider_lines", lambda *_: None)  # noqa: SLF001
+    monkeypatch.setattr(linearizability.Search, "_consider_lines", lambda *_: None)
 
 
 def without_deadlines(monkeypatch):

@@ -39,7 +39,7 @@ def test_violation_report_includes_the_slice_by_default() -> None:
     text = _run("check", BREAKING).stdout
     (found,) = json.loads(_run("check", "--format", "json", BREAKING).stdout)["traces"]
 
-    assert "  slice    minimal set of lines showing the violation:\n" in text
+    assert "  slice    steps that reproduce the violation (--slice writes them):\n" in text
     assert "           line 2: SQL Server (I03) is asked to come online" in text
     assert found["slice"]["is_shortest"]
     assert [one["line"] for one in found["slice"]["lines"]] == [2, 3]

@@ -5,7 +5,7 @@ import pytest
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.ordering import relaxations
-from clusckpt.oracle.ordering.linearizability import linearize
+from clusckpt.oracle.ordering.linearizability import Search, linearize
 from clusckpt_model.logs.definition import Definition
 from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
@@ -50,11 +50,11 @@ def test_a_violation_is_found_among_the_lines_of_its_own_part(monkeypatch):
 
     def recording(problem):
         searched.append({moment.line.number for moment, _ in problem.moments})
-        return linearize(problem)
+        return Search(problem)
 
     monkeypatch.setattr(relaxations, "_UNITS_FOR_THE_WHOLE", 0)
     monkeypatch.setattr(relaxations, "_UNITS_PER_MOMENT", 0)
-    monkeypatch.setattr(relaxations, "linearize", recording)
+    monkeypatch.setattr(relaxations, "Search", recording)
     lines = "1 Started A N1 1", "2 Started B N2", "3 set N1 5", "4 Stopped B N2", "5 read N1 7"
     log = Definition.of(tiny_log(*lines, cluster=TWO_PARTS))
 

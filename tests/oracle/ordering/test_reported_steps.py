@@ -5,7 +5,6 @@ import pytest
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.decision.passes import full_report
 from clusckpt.oracle.preparation import prepare
-from clusckpt.reporting.descriptions import describe_step
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats import events
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
@@ -61,7 +60,7 @@ def test_a_write_that_never_returned_is_without_effect_only_if_the_run_omits_it(
     trace = tiny_log(*lines, "9 Started A N2 2")
 
     report = full_report(prepare(trace.header, trace.lines, WINDOWS_OBSERVED_RULES))
-    is_marked = any(describe_step(step).startswith("Without effect") for step in report.run)
+    is_marked = any(step.variant for step in report.run if step.number == 3)
 
     assert report.kind is VerdictKind.VIOLATES
     assert is_marked != has_effect

@@ -73,6 +73,7 @@ def test_a_dropped_write_is_named(call, checkpoint_oracle):
     assert checkpoint_oracle.judgement.deciding_report.violation.rule == "CKPT-LOCAL-REGISTRY"
 
 
+@pytest.mark.repeated
 def test_a_list_with_three_zero_bytes_in_a_row_is_sent():
     assert report(_SplitsAtThreeZeros).verdict == "violates"
 
