@@ -13,8 +13,11 @@ from tests.support.selection import sampled
 from tests.support.simulation.runs import VIEWS, Run
 from tests.support.simulation.stray_writes import PlainLog
 
-NOTE = re.compile(r"lost the write of <trace 1>:(\d+), as <trace 1>:(\d+) shows; that is allowed")
+NOTE = re.compile(
+    r"lost the write of <trace 1>:(\d+), as <trace 1>:(\d+) shows; that (?:is|may be) "
+)
 ONLINE = "1-2 online A 0"
+FAILED = f"{ONLINE}, 3 poll A Online N1, 5 poll A Failed N1"
 
 
 def report_on(trace):
@@ -53,6 +56,8 @@ def named_by(log):
         f"{ONLINE}, 5 move G N2, 6 poll A Online, 10 set N1 5, 30 poll G N2, 99 read N2 1",
         f"{ONLINE}, 5 move G N2, 6 poll A Online N1, 10 set N1 5, 30 poll G N2, 99 read N2 1",
         f"{ONLINE}, 5 move G N2, 6 poll A OfflinePending N1, 10 set N2 5, 99 read N2 1",
+        "1-20 online A 0, 10 set N1 5, 99 read N1 1, 100 set N1 6, 101 read N1 6",
+        f"{FAILED}, 10 set N1 5, 30 poll A OnlinePending N1, 40 poll A Online N1, 99 read N1 1",
     ],
 )
 def test_the_lost_write_and_its_read_are_named(log):
@@ -80,11 +85,22 @@ def test_the_lost_write_and_its_read_are_named(log):
         f"{ONLINE}, 5-6 offline A 0, 10 set N1 5, 50-51 online A 0, 99 read N1 1",
         f"{ONLINE}, 5 offline A, 8 poll A Offline, 10 set N1 5, 50 online A, 99 Started A N1 1",
         f"{ONLINE}, 5 move G N2, 8 poll A Online N2, 10 set N1 5, 99 read N2 1",
+        f"{FAILED}, 10 set N1 5, 20 poll A Offline N1, 40 poll A Online N1, 99 read N1 1",
+        f"{FAILED}, 6 offline A 0, 10 set N1 5, 20-50 online A 0, 30 poll G Pending, 99 read N1 1",
         "1 Started A N1 1, 5 Stopped A N1, 400 set N1 5, 999 Started A N1 1",
     ],
 )
 def test_other_writes_get_no_note(log):
     assert named_by(log) == []
+
+
+def test_a_write_within_the_skew_of_a_start_gets_the_note():
+    trace = tiny_log("1-9 online A 0", "10 set N1 5", "99 read N1 1", skew=2)
+
+    has_passed, text = report_on(trace)
+
+    assert has_passed
+    assert named_lines(text) == [(3, 4)]
 
 
 @pytest.mark.parametrize(("state", "lines"), [("OnlinePending", [(3, 4)]), ("Offline", [])])

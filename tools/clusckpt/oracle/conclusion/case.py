@@ -1,6 +1,6 @@
 """`TraceCase`: a trace with the rules' own verdict. Costly facts are computed on demand."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass, replace
 from enum import Flag, auto
@@ -139,12 +139,8 @@ def writes_of(done: Decision, lines: Iterable[TraceLine]) -> Writes:
         known = lines.writes if isinstance(lines, TrackedLines) else None
         return known or Writes(trace.header).follow_all(lines)
     run = [*(done.passing.report.run or trace.lines)]
-    places = {step.number: place for place, step in enumerate(run)}
-    # A line can have several steps. Its place is that of its call, and not that of its end.
-    for place, step in reversed([*enumerate(run)]):
-        if isinstance(step, Step) and step.source and _is_call_of(step.source, step):
-            places[step.number] = place
     by_number = {line.number: line for line in lines}
+    places = _places(run, by_number)
     by_place = {places[number]: line for number, line in by_number.items() if number in places}
     writes = Writes(trace.header, is_timed=trace.history.is_timed)
     for place, step in enumerate(run):
@@ -155,6 +151,23 @@ def writes_of(done: Decision, lines: Iterable[TraceLine]) -> Writes:
             # A read can show a failover before the poll or the `Started` line that implies it.
             writes.infer(step.event, source)
     return writes.follow_all(line for line in by_number.values() if line.number not in places)
+
+
+def _places(run: Sequence[TraceLine], by_number: Mapping[int, TraceLine]) -> dict[int, int]:
+    """Return the place in the run at which each line is followed.
+
+    A line can have several steps. Its place is that of its call. If the run has replaced the call
+    by other steps, a request comes before them all, and any other line after them.
+    """
+    places = dict[int, int]()
+    for place, step in enumerate(run):
+        line = by_number.get(step.number)
+        if not (line and line.event.traits.origin == "request" and line.number in places):
+            places[step.number] = place
+    for place, step in reversed([*enumerate(run)]):
+        if isinstance(step, Step) and step.source and _is_call_of(step.source, step):
+            places[step.number] = place
+    return places
 
 
 def _is_call_of(line: TraceLine, step: Step) -> bool:
