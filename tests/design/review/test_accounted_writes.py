@@ -55,7 +55,7 @@ def test_scripts_that_were_written_without_knowledge_of_the_review():
     passed = [name for name in found if name.startswith("lose") and found[name] == 0]
     correct = [found[name] for name in found if name.startswith("ok")]
 
-    assert passed == ["lose-02", "lose-16", "lose-17", "lose-23", "lose-25"]
+    assert passed == ["lose-02", "lose-16", "lose-23"]
     assert (correct.count(0), correct.count(3)) == (25, 5)
 
 
@@ -285,3 +285,36 @@ COMPUTED = EDIT.removesuffix("1")
 )
 def test_guards_and_computed_values(script, expected, status):
     assert status(script) == expected
+
+
+MOVE = "Move-ClusterGroup PayrollRole"
+MOVE_HERE = f"{MOVE} -Node $env:COMPUTERNAME"
+LOOKUP = f"$owner = {OWNER_IS}"
+OTHERS = "$others = Get-ClusterNode | Where-Object { $_.Name -ne $owner }"
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ((LOOKUP, MOVE, on("$owner")), 3),
+        (
+            (LOOKUP, MOVE, "$s = New-PSSession $owner", f"Invoke-Command -Session $s {{ {EDIT} }}"),
+            3,
+        ),
+        ((LOOKUP, on("$owner"), MOVE), 0),
+        ((LOOKUP, MOVE, LOOKUP, on("$owner")), 0),
+        ((LOOKUP, MOVE, f"{MOVE} -Node $owner", on("$owner")), 0),
+        ((LOOKUP, "Move-ClusterGroup BillingRole", on("$owner")), 0),
+        ((LOOKUP, OTHERS, on("$others.Name")), 3),
+        ((LOOKUP, OTHERS, f"foreach ($n in $others) {{ {on('$n.Name')} }}"), 3),
+        ((LOOKUP, OTHERS, on("$others.Name"), on("$owner")), 0),
+        ((LOOKUP, OTHERS, f"{MOVE} -Node $others.Name", on("$others.Name")), 0),
+        ((EDIT, MOVE_HERE), 3),
+        ((STOP, REMOVE, EDIT, ADD, MOVE_HERE, START), 3),
+        ((MOVE_HERE, EDIT), 0),
+        ((EDIT, MOVE, MOVE_HERE), 0),
+        ((EDIT, MOVE_HERE.replace("Payroll", "Billing")), 0),
+    ],
+)
+def test_a_script_can_show_that_an_edit_is_not_on_the_owner(lines, expected, status):
+    assert status("\n".join(lines)) == expected
