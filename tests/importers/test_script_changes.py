@@ -55,7 +55,8 @@ def status_of(folder, script, design=APART, name="install.ps1"):
         ("60", "", 3, "is not known"),
     ],
 )
-def test_sample_script(row, design, status, message):
+def test_sample_script(monkeypatch, row, design, status, message):
+    monkeypatch.setattr("clusckpt.importers.scripts.steps.MAX_REPEATED_NODES", 20_000)
     actual, text, _ = review(SCRIPTS / f"design{design}.yaml", *SCRIPTS.glob(f"{row}-*"))
 
     assert actual == status

@@ -199,7 +199,9 @@ def test_script_without_collision_passes(tmp_path, script):
         f"{ADD_KEY} {'(' * 400}$key{')' * 400}",
     ],
 )
-def test_unresolved_script_is_reported_as_unknown(tmp_path, script):
+def test_unresolved_script_is_reported_as_unknown(tmp_path, monkeypatch, script):
+    monkeypatch.setattr("clusckpt.importers.powershell.variables.MAX_STEPS", 2_000)
+
     assert status_of(tmp_path, script) == 3
 
 

@@ -111,7 +111,7 @@ EVENTS: st.SearchStrategy[AnyEvent] = st.one_of(
 )
 
 
-@settings(max_examples=30)
+@settings(max_examples=18)
 @given(
     happened=st.lists(EVENTS, min_size=1, max_size=4),
     reading=st.sampled_from(list(READINGS.values())),

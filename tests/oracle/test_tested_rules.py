@@ -212,7 +212,12 @@ def test_no_rule_about_data_is_tested_if_no_resource_starts(checkpoint_oracle):
 
 @pytest.mark.parametrize(
     ("quirk", "status", "cases"),
-    [("", 0, []), ("skip capture", 1, ["captured-while-online"]), repeated("skip capture", 1, [])],
+    [
+        ("", 0, ["captured-while-online"]),
+        ("skip capture", 1, ["captured-while-online"]),
+        repeated("", 0, []),
+        repeated("skip capture", 1, []),
+    ],
 )
 def test_the_quick_suite_tests_capture_with_a_failure(quirk, status, cases):
     report = clusckpt.conform(

@@ -139,6 +139,7 @@ def test_a_missing_watcher_shows_after_a_crash():
         machine.crash("N1")
 
 
+@pytest.mark.usefixtures("no_awkward_data")
 def test_custom_rules_and_invariants_run():
 
     class Machine(machine_for(Replicator)):
@@ -182,6 +183,7 @@ def test_missing_required_method_is_named_in_the_error():
         machine_for(type("Typo", (Replicator,), {"read_key": None}))()
 
 
+@pytest.mark.usefixtures("no_awkward_data")
 def test_machine_confines_adapter_keys_to_the_prefix():
     """Test keys are moved under the prefix, and other keys are rejected."""
 

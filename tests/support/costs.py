@@ -6,7 +6,8 @@
     python -m tests.support.costs FILE --check-limit   fail if a test is clearly over two seconds
 
 Machines differ, and a busy one is slower. So each worker also times a reference job from time to
-time, and `--check-limit` scales the limit by the median of those times.
+time, and `--check-limit` scales the limit by the median of those times. One measurement can still
+be twice too high, so a test fails the check only if it is also too slow when its file runs alone.
 
 The time of a test includes the programs that it starts and waits for. A fixture or a cache that
 tests share is charged to the first of them. So after marking, measure `.ci/check` again: another
@@ -20,6 +21,7 @@ import argparse
 import json
 import os
 import re
+import subprocess
 import sys
 import time
 import tomllib
@@ -29,6 +31,7 @@ from fnmatch import fnmatchcase
 from itertools import count
 from pathlib import Path
 from statistics import median
+from tempfile import TemporaryDirectory
 
 import pytest
 
@@ -139,24 +142,50 @@ def with_slow_tests(listed, records):
     )
 
 
-def over_limit(records, reference_times, exceptions):
-    """Yield a line for each test that is clearly over the limit, and is not an exception.
+def over_limit(records, limit, exceptions):
+    """Return the time of each test that is clearly over the limit, and is not an exception.
 
     `exceptions` has patterns for the IDs of test functions, in the syntax of `fnmatch`.
     """
-    limit = MAX_SECONDS * median(reference_times) / REFERENCE_SECONDS
-    for test_id, cost, _ in records:
-        is_excepted = any(fnmatchcase(function_of(test_id), pattern) for pattern in exceptions)
-        if cost > MARGIN * limit and not is_excepted:
-            yield f"{test_id} took {cost} CPU seconds; the limit on this machine is {limit:.1f}"
+    return {
+        test_id: cost
+        for test_id, cost, _ in records
+        if cost > MARGIN * limit
+        and not any(fnmatchcase(function_of(test_id), pattern) for pattern in exceptions)
+    }
 
 
-def check_limit(records, reference_times):
-    """Exit with a list of the tests that are over the limit, if there are any."""
+def measure_alone(test_ids):
+    """Run the files of some tests in one process, and return the costs of their tests."""
+    files = sorted({test_id.partition("::")[0] for test_id in test_ids})
+    with TemporaryDirectory() as folder:
+        path = Path(folder, "times.jsonl")
+        options = ["--all", "-q", "-n", "0", "-m", "not repeated", f"--cpu-times={path}"]
+        subprocess.run(["bash", ".ci/test", *options, *files], check=False)  # noqa: S603, S607
+        return read_costs(path)[0]
+
+
+def check_limit(records, reference_times, measure_again=measure_alone):
+    """Exit with a list of the tests that are over the limit in two measurements, if any are."""
     exceptions = tomllib.loads(EXCEPTIONS_FILE.read_text(encoding="utf-8"))
-    if lines := list(over_limit(records, reference_times, exceptions)):
+    limit = MAX_SECONDS * median(reference_times) / REFERENCE_SECONDS
+    first = over_limit(records, limit, exceptions)
+    second = over_limit(measure_again(first), limit, exceptions) if first else {}
+    lines = [
+        f"{test_id} took {first[test_id]} CPU seconds, and {cost} when its file ran alone"
+        for test_id, cost in second.items()
+        if test_id in first
+    ]
+    if lines:
         advice = f"Shrink its input, mark it as repeated, or give a reason in {EXCEPTIONS_FILE}."
-        sys.exit("\n".join((*lines, advice)))
+        sys.exit("\n".join((*lines, f"The limit on this machine is {limit:.1f} seconds.", advice)))
+
+
+def read_costs(path):
+    """Return the records of the tests in a file, and the times of the reference job."""
+    rows = [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()]
+    records = [row for row in rows if row[0] != REFERENCE]
+    return records, [cost for name, cost, _ in rows if name == REFERENCE]
 
 
 def main():
@@ -168,10 +197,9 @@ def main():
     parser.add_argument("--mark-slow", action="store_true", help="update tests/slow.txt")
     parser.add_argument("--check-limit", action="store_true", help="fail if a test is too slow")
     options = parser.parse_args()
-    rows = [json.loads(line) for line in options.file.read_text(encoding="utf-8").splitlines()]
-    records = [row for row in rows if row[0] != REFERENCE]
+    records, reference_times = read_costs(options.file)
     if options.check_limit:
-        check_limit(records, [cost for name, cost, _ in rows if name == REFERENCE])
+        check_limit(records, reference_times)
     elif options.mark_slow:
         entries = with_slow_tests(slow_tests(), records)
         SLOW_LIST.write_text("".join(f"{entry}\n" for entry in entries), encoding="utf-8")

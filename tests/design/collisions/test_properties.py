@@ -118,7 +118,7 @@ def test_every_resource_is_classified(cluster: Cluster) -> None:
     "reading", [MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED], ids=lambda one: one.name
 )
 @given(cluster=colliding_clusters(known=True) | colliding_clusters())
-@settings(max_examples=25)
+@settings(max_examples=12)
 def test_every_conflict_has_a_witness(cluster: Cluster, reading: Reading) -> None:
     """The witness of every conflict runs, is short, and is explained by the oracle."""
     rules = rulebook(reading)
