@@ -7,7 +7,8 @@
 
 Machines differ, and a busy one is slower. So each worker also times a reference job from time to
 time, and `--check-limit` scales the limit by the median of those times. One measurement can still
-be twice too high, so a test fails the check only if it is also too slow when its file runs alone.
+be twice too high, so a test fails the check only if it is also too slow in a second run, which
+has only the files of such tests, in one process.
 
 The time of a test includes the programs that it starts and waits for. A fixture or a cache that
 tests share is charged to the first of them. So after marking, measure `.ci/check` again: another
@@ -156,13 +157,13 @@ def over_limit(records, limit, exceptions):
 
 
 def measure_alone(test_ids):
-    """Run the files of some tests in one process, and return the costs of their tests."""
+    """Run the files of some tests in one process, and return their costs if all have passed."""
     files = sorted({test_id.partition("::")[0] for test_id in test_ids})
     with TemporaryDirectory() as folder:
         path = Path(folder, "times.jsonl")
         options = ["--all", "-q", "-n", "0", "-m", "not repeated", f"--cpu-times={path}"]
-        subprocess.run(["bash", ".ci/test", *options, *files], check=False)  # noqa: S603, S607
-        return read_costs(path)[0]
+        done = subprocess.run(["bash", ".ci/test", *options, *files], check=False)  # noqa: S603, S607
+        return [] if done.returncode else read_costs(path)[0]
 
 
 def check_limit(records, reference_times, measure_again=measure_alone):
@@ -170,11 +171,11 @@ def check_limit(records, reference_times, measure_again=measure_alone):
     exceptions = tomllib.loads(EXCEPTIONS_FILE.read_text(encoding="utf-8"))
     limit = MAX_SECONDS * median(reference_times) / REFERENCE_SECONDS
     first = over_limit(records, limit, exceptions)
-    second = over_limit(measure_again(first), limit, exceptions) if first else {}
+    second = {test_id: cost for test_id, cost, _ in measure_again(first)} if first else {}
     lines = [
-        f"{test_id} took {first[test_id]} CPU seconds, and {cost} when its file ran alone"
-        for test_id, cost in second.items()
-        if test_id in first
+        f"{test_id} took {cost} CPU seconds; measured again: {second.get(test_id, 'no result')}"
+        for test_id, cost in first.items()
+        if second.get(test_id, cost) > MARGIN * limit
     ]
     if lines:
         advice = f"Shrink its input, mark it as repeated, or give a reason in {EXCEPTIONS_FILE}."

@@ -2,11 +2,12 @@
 
 import re
 from collections.abc import Iterator, Mapping
+from typing import Final
 
 lazy from tree_sitter import Node
 
 from clusckpt.importers.facts import StepKind
-from clusckpt.importers.powershell.syntax import name_of, source_of
+from clusckpt.importers.powershell.syntax import name_of, piped_into, source_of
 from clusckpt.importers.scripts.constructs import BLOCK
 from clusckpt.importers.scripts.other_code import expanded
 from clusckpt.importers.scripts.partial_values import Passed
@@ -14,7 +15,11 @@ from clusckpt.importers.scripts.targets import followed, inner, written_as
 from clusckpt.importers.step_list import FORMER_OWNER, NOT_THE_OWNER, THIS_NODE, UNKNOWN, StepList
 
 _OWNER = re.compile(r"\bownernode\b", re.IGNORECASE)
-_OWN_NAME = re.compile(r"env:computername|\bhostname\b|::machinename|::gethostname")
+_OWN_NAME = re.compile(
+    r"\W*+(?:env:computername|hostname(?:\.exe)?\)|(?:system\.)?environment\]::machinename)\W*+"
+    r"|hostname(?:\.exe)?"
+)
+_KEEPS_ITEMS: Final = frozenset({"select-object", "sort-object", "get-random", "where-object"})
 
 
 class Computers:
@@ -37,7 +42,7 @@ class Computers:
 
     def of_move(self, passed: Passed) -> str:
         """Return the target of a move."""
-        return THIS_NODE if _OWN_NAME.search(written_as(passed)) else "".join(passed.texts)
+        return THIS_NODE if _OWN_NAME.fullmatch(written_as(passed)) else "".join(passed.texts)
 
     def moved_to(self, passed: Passed) -> None:
         """Note a finished move. One to a former owner makes that the owner again."""
@@ -66,16 +71,22 @@ class Computers:
 
 
 def _origins(passed: Passed) -> Iterator[tuple[Passed, Node]]:
-    """Yield the expression that an argument has. If that ends with `.Name`, also its object's."""
+    """Yield the expression that an argument has, and those of which it is a name or an item."""
     source, node = followed(passed)
-    if node:
-        yield source, node
-        if node.type == "member_access" and source_of(node).lower().endswith(".name"):
-            yield from _origins(Passed(node.named_children[:1], source.evaluator))
+    if node is None:
+        return
+    yield source, node
+    is_name = node.type == "member_access" and source_of(node).lower().endswith(".name")
+    if is_name or node.type == "element_access":
+        yield from _origins(Passed(node.named_children[:1], source.evaluator))
+    elif name_of(node) in _KEEPS_ITEMS and (piped := piped_into(node)):
+        yield from _origins(Passed([piped], source.evaluator))
 
 
 def _leaves_out_owner(passed: Passed, node: Node) -> bool:
     """Return whether an expression is a filter such as `Where-Object Name -ne $owner`."""
-    if name_of(node) != "where-object" or not re.search(r"(?i)-ne\b", source_of(node)):
+    if name_of(node) != "where-object" and node.type != "comparison_expression":
         return False
-    return _OWNER.search(expanded(source_of(node), passed.evaluator.variables)) is not None
+    tests = re.split(r"-and\b|-or\b", source_of(node).lower())
+    unequal = (test for test in tests if re.search(r"-ne\b", test))
+    return any(_OWNER.search(expanded(test, passed.evaluator.variables)) for test in unequal)
