@@ -15,11 +15,12 @@ from clusckpt.importers.scripts.targets import followed, inner, written_as
 from clusckpt.importers.step_list import FORMER_OWNER, NOT_THE_OWNER, THIS_NODE, UNKNOWN, StepList
 
 _OWNER = re.compile(r"\bownernode\b", re.IGNORECASE)
-_OWN_NAME = re.compile(
-    r"\W*+(?:env:computername|hostname(?:\.exe)?\)|(?:system\.)?environment\]::machinename)\W*+"
-    r"|hostname(?:\.exe)?"
+_OWN_NAME = re.compile(r"env:computername|(?<![\w$.])hostname\b|::machinename|::gethostname")
+_CHOOSES = re.compile(r"-(?:ne|not\w*+)\b|\b(?:if|switch)\b")
+"""With one of these, an expression that has the script's own node may well give another."""
+_KEEPS_ITEMS: Final = frozenset(
+    {"foreach-object", "get-random", "select-object", "sort-object", "where-object"}
 )
-_KEEPS_ITEMS: Final = frozenset({"select-object", "sort-object", "get-random", "where-object"})
 
 
 class Computers:
@@ -42,7 +43,9 @@ class Computers:
 
     def of_move(self, passed: Passed) -> str:
         """Return the target of a move."""
-        return THIS_NODE if _OWN_NAME.fullmatch(written_as(passed)) else "".join(passed.texts)
+        text = written_as(passed)
+        is_here = _OWN_NAME.search(text) and not _CHOOSES.search(text)
+        return THIS_NODE if is_here else "".join(passed.texts)
 
     def moved_to(self, passed: Passed) -> None:
         """Note a finished move. One to a former owner makes that the owner again."""
@@ -85,7 +88,8 @@ def _origins(passed: Passed) -> Iterator[tuple[Passed, Node]]:
 
 def _leaves_out_owner(passed: Passed, node: Node) -> bool:
     """Return whether an expression is a filter such as `Where-Object Name -ne $owner`."""
-    if name_of(node) != "where-object" and node.type != "comparison_expression":
+    is_filter = name_of(node) == "where-object" or ".where(" in source_of(node).lower()
+    if not (is_filter or node.type == "comparison_expression"):
         return False
     tests = re.split(r"-and\b|-or\b", source_of(node).lower())
     unequal = (test for test in tests if re.search(r"-ne\b", test))
