@@ -138,6 +138,17 @@ def test_an_offline_edit_of_another_value_hides_no_loss():
     assert "lost 1 write" in text
 
 
+def test_the_note_names_a_key_that_has_all_the_lost_writes():
+    write = {"call": "RegSetValueEx", "node": "N1", "name": "X", "value": 5, "at": 21, "done": 21}
+    writes = [write | {"key": f"{KEY}\\{name}"} for name in ("One", "Two")]
+    seen = {"registry": {"N2": {KEY: {"X": 1}}}, "whole_tree": True}
+    start = {"call": "Started", "resource": "A", "node": "N2", "observed": seen, "at": 99}
+
+    _, text = report_on(tiny_log("1 Started A N1 1", *writes, "22 NodeCrash N1", start))
+
+    assert f"{KEY} lost 2 writes" in text
+
+
 def test_a_deletion_that_an_offline_write_undoes_is_not_lost():
     key = f"{KEY}\\Sub"
     start = {"N1": {KEY: {"X": 1}, key: {"X": 1}}}

@@ -220,7 +220,8 @@ def test_a_folder_gives_its_name_and_an_unknown_owner_is_no_shared_node(tmp_path
 @pytest.mark.repeated
 def test_each_kind_of_page_works_in_firefox(fleet, tmp_path):
     pages = {
-        ("check", MERGE): "return document.querySelector('.panel').textContent",
+        ("check", DRAWN / "moves-bad.jsonl"): "return document.querySelector('.panel').textContent",
+        ("check", MERGE): "return document.querySelector('table.log').rows.length",
         ("review", EXAMPLES / "cluster.yaml"): f"return {MAP}.nodes('.resource').length",
         ("review", "--fleet", fleet): (
             "document.querySelector('a[href^=\"#repair-\"]').click();"

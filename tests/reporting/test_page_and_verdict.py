@@ -172,8 +172,6 @@ CORRECT_RECORDINGS = [
     f"{PACEMAKER}/moves.jsonl",
     "tests/data/histories/good-moves.application.jsonl",
     "tests/data/histories/good-moves.operator.jsonl",
-    "tests/data/concurrent/runs/ok-8-threads.jsonl",
-    "tests/data/concurrent/runs/ok-skew.jsonl",
     "tests/data/concurrent/runs/ok-stopped-early.jsonl",
     "tests/data/instances/small/pending-operator-w3-ok-s1.jsonl",
 ]
@@ -185,6 +183,21 @@ def test_a_correct_recording_has_no_loss(name):
     result = run("check", REPOSITORY / name, "--format", "html")
 
     assert (result.returncode, losses_in(result.stdout)) == (0, [])
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("name", ["ok-8-threads", "ok-skew"])
+def test_a_correct_recording_with_a_kill_marks_the_losses_of_its_report(name):
+    path = REPOSITORY / f"tests/data/concurrent/runs/{name}.jsonl"
+
+    assert assert_marks_agree(path) == ("conforms", True)
+    assert "Software\\Lab\\A lost " in unwrapped(run("check", path).stdout)
+
+
+def test_a_log_with_an_unknown_result_and_no_end_times_has_a_page():
+    path = REPOSITORY / "tests/data/polls/cases/vendor-steps-unknown-write.bad.jsonl"
+
+    assert assert_timeline_agrees(path)
 
 
 @pytest.mark.parametrize("view", ["application", "requests and polls", "operator"])

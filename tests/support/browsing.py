@@ -85,6 +85,8 @@ def firefox():
     options.add_argument("-headless")
     options.set_preference("network.dns.disabled", value=True)
     service = webdriver.FirefoxService(executable_path=program("geckodriver"))
+    # geckodriver rejects that request, and Selenium leaves the response open, which is a warning.
+    service.send_remote_shutdown_command = lambda: None
     driver = webdriver.Firefox(options=options, service=service)
     try:
         yield driver

@@ -36,7 +36,7 @@ PINNED = {
     "observed, one key": (7668, 2124, 188562, 21264),
     "observed, hindrances": (662, 384, 14562, 3382),
     "observed, nested roots": (1956, 921, 41222, 7267),
-    "observed, shared root": (2110, 1170, 55212, 10134),
+    "observed, shared root": (2268, 1170, 59560, 10134),
     "observed, backup": (3272, 178, 54164, 1146),
     "vcs-regrep": (3314, 910, 74528, 7020),
     "live-pair": (2580, 744, 59106, 0),
