@@ -4,11 +4,13 @@ from typing import Final
 
 from clusckpt.files.traces.trace_line import status_number
 from clusckpt_model.buffers import read_string
-from clusckpt_model.names import Folded, fold
+from clusckpt_model.names import Folded, fold, lies_under
+from clusckpt_model.registry import key_path
 from clusckpt_model.rules.capture import SAVE_FAILED
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import Event
 from clusckpt_spec.formats.trace import UNKNOWN, LoggedEvent, Observation, TraceLine
 
@@ -26,6 +28,16 @@ def input_text(event: events.ClusterResourceControl) -> str | None:
         return event.input
     string = read_string(bytes.fromhex(event.input_bytes))
     return None if string.flaws else string.text
+
+
+def is_on_checkpoint(event: Event, cluster: Cluster, resource: Folded | None = None) -> bool:
+    """Return whether a call is on a key under a checkpoint of one resource, or else of any."""
+    if not isinstance(event, events.KeyEvent):
+        return False
+    path = key_path(event.key, event.view, cluster.platform)
+    resources = (own for own in cluster.resources if resource in {None, fold(own.name)})
+    roots = (*own.registry_checkpoints for own in resources)
+    return any(lies_under(key_path(own.key, own.view, cluster.platform), path) for own in roots)
 
 
 def is_online_trigger(event: events.Event | type[events.Event]) -> bool:
