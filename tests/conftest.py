@@ -11,7 +11,11 @@ from hypothesis.internal.conjecture import providers
 
 from clusckpt.secondary_output import RAISE_VARIABLE
 
-pytest_plugins = ["tests.support.selection", "tests.support.costs", "tests.support.missing_tools"]
+pytest_plugins = [
+    "tests.support.suite.selection",
+    "tests.support.suite.costs",
+    "tests.support.suite.missing_tools",
+]
 
 # Deadlines are off, because a loaded machine is not a bug.
 _COMMON = {
@@ -38,7 +42,7 @@ providers._get_local_constants = lambda: _NO_CONSTANTS  # noqa: SLF001 - see abo
 
 collect_ignore = [
     "data/queries",  # they are query files, and some import their neighbours
-    "data/other_project",  # tests/project/releases/test_other_project.py runs its tests
+    "data/classes/downstream-project",  # test_other_project.py runs its tests
     "support/hives/hivex_program.py",  # it runs under Debian's own Python, which has hivex
 ]
 

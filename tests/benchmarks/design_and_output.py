@@ -9,7 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.support.benchmarks.cut_rows import review_seconds
+from tests.benchmarks.cut_rows import review_seconds
 from tests.support.design.review.design_and_output import GROUPS, NODES, design_text, output_text
 
 

@@ -1,6 +1,6 @@
 """Count the bugs of a test replicator that each route finds, and its false violations.
 
-python -m tests.support.benchmarks.detection journal_replicator --route machine
+python -m tests.benchmarks.detection journal_replicator --route machine
 """
 
 import argparse

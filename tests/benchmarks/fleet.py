@@ -1,6 +1,6 @@
 """Benchmark the review of a fleet: 10,000 clusters of 2 to 20 resources, with some bad input.
 
-`python -m tests.support.benchmarks.fleet` writes the fleet to a temporary folder and reviews it
+`python -m tests.benchmarks.fleet` writes the fleet to a temporary folder and reviews it
 twice in a subprocess: once with all files new, and once with none changed. On a shared machine, CPU
 time is more reliable than elapsed time.
 """
@@ -18,7 +18,7 @@ from time import perf_counter
 from rich.console import Console
 from rich.table import Table
 
-from tests.support.fleets import write_fleet
+from tests.support.design.fleets import write_fleet
 
 COMMAND = [sys.executable, "-c", "from clusckpt.cli import main; main()", "review", "--fleet"]
 

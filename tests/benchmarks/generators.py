@@ -1,6 +1,6 @@
 """Find the bugs that `conform` misses without one of its generators.
 
-python -m tests.support.benchmarks.generators --jobs 2
+python -m tests.benchmarks.generators --jobs 2
 """
 
 import argparse

@@ -1,6 +1,6 @@
 """Time `clusckpt check` on what applications log, beside two direct checkers.
 
-    python -m tests.support.benchmarks.histories [--lines 100000] [--rounds 5] [--direct FILE]
+    python -m tests.benchmarks.histories [--lines 100000] [--rounds 5] [--direct FILE]
 
 All run as programs, so the times include the start-up of Python. `--direct` names another checker
 for the recorded runs, in place of `every_version.py`.
@@ -19,10 +19,11 @@ from rich.table import Table
 
 from tests.support.oracle.histories.model_logs import Setup, Simulation
 from tests.support.oracle.histories.threads import Workload, one_thread, simulate
+from tests.support.samples import TEST_DATA, matching
 
 CHECK = sys.executable, "-m", "clusckpt", "check"
 FLOOR = sys.executable, str(Path(__file__).with_name("survives.py"))
-RECORDED = Path(__file__).parents[2] / "data" / "concurrent" / "runs"
+RECORDED = TEST_DATA / "traces/several-writers/recorded"
 
 
 def seconds(command, path, status):
@@ -54,10 +55,10 @@ def compared(first, second, rounds):
 
 def recorded_runs(direct, rounds):
     table = Table("run", "direct", "check", "--strict", "/ (1 + 10 x direct)", title="CPU seconds")
-    for path in sorted(RECORDED.glob("*.jsonl")):
-        status = int(not path.stem.startswith("ok") or path.stem == "ok-crash-after-stopped")
+    for path in matching(RECORDED, "*.jsonl"):
+        status = int(not path.stem.endswith(".ok") or path.stem == "crash-after-stopped.ok")
         # Only the direct checker takes `exact` to include the subkeys, so `check` is undecided.
-        own = 3 if path.stem == "bad-prune" else status
+        own = 3 if path.stem == "prune.bad" else status
         commands = ((sys.executable, direct), status), (CHECK, own), ((*CHECK, "--strict"), own)
         times = [
             [seconds(command, path, code) for command, code in commands] for _ in range(rounds)
@@ -108,7 +109,7 @@ def main():
         table.add_row(
             "a shared key / separate keys", *compared((CHECK, one, 0), (CHECK, other, 0), rounds)
         )
-    text = CHECK, RECORDED / "ok-8-threads.jsonl", 0
+    text = CHECK, RECORDED / "8-threads.ok.jsonl", 0
     for form in ("json", "junit", "html"):
         table.add_row(
             f"{form} / text", *compared(((*CHECK, "--format", form), *text[1:]), text, rounds)

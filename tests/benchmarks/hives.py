@@ -1,6 +1,6 @@
 """Benchmark the registry file readers on 1,000,000 values, as a 100 MB hive and a `.reg` file.
 
-`python -m tests.support.benchmarks.hives` also times hivex, a C library, reading every value of the
+`python -m tests.benchmarks.hives` also times hivex, a C library, reading every value of the
 same hive from Debian's Python. `--values` sets the number of values.
 """
 
@@ -22,7 +22,7 @@ from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt_model.names import fold
 from clusckpt_model.registry import RegistryKey, Value
 from tests.support.hives.hive_writer import hive_file
-from tests.support.programs import hivex_python
+from tests.support.suite.programs import hivex_python
 
 VALUES_OF_A_KEY = 10
 KEYS_OF_A_KEY = 1000

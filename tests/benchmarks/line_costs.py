@@ -17,8 +17,8 @@ from rich.console import Console
 from rich.table import Table
 
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.benchmarks.oracle import REALISTIC, WIDTH, checked, timed
-from tests.support.benchmarks.width import save
+from tests.benchmarks.oracle import REALISTIC, WIDTH, checked, timed
+from tests.benchmarks.width import save
 
 BASE = REALISTIC / "one-fci.jsonl"
 EVENTS = 2000
@@ -160,7 +160,7 @@ def _seconds(path, options):
 def main(arguments=None):
     """Run the benchmark and print the results."""
     parser = argparse.ArgumentParser(
-        prog="python -m tests.support.benchmarks.line_costs", description=__doc__
+        prog="python -m tests.benchmarks.line_costs", description=__doc__
     )
     parser.add_argument("--rounds", type=int, default=3, help="default: %(default)s")
     parser.add_argument("--events", type=int, default=EVENTS, help="default: %(default)s")

@@ -20,8 +20,9 @@ from rich.table import Table
 from clusckpt.importers.logs.cluster_log import read_log
 from clusckpt.importers.logs.event_csv import read_event_csv
 from clusckpt.importers.logs.event_xml import read_event_xml
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
+DATA = TEST_DATA / "cluster-output/exports/logs"
 MEGABYTE = 1024 * 1024
 WIDTH = 110
 

@@ -1,6 +1,6 @@
 """Time `check` on the logs of days and of a month, and `prove`.
 
-    python -m tests.support.benchmarks.long_logs [PYTHON]
+    python -m tests.benchmarks.long_logs [PYTHON]
 
 PYTHON is the interpreter of another version, which then runs each command too.
 """
@@ -9,7 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.support.benchmarks.scale import DATA, command
+from tests.benchmarks.scale import DATA, command
 from tests.support.checking.long_logs import write_logs
 
 LOGS = {

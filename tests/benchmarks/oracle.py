@@ -31,13 +31,14 @@ from clusckpt.cli.app import app
 from clusckpt.oracle import replay
 from clusckpt.oracle.following.factored.transitions import shared_transitions
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
-from tests.support.benchmarks.hard_traces import SHAPES, hard_trace
-from tests.support.benchmarks.width import SIZES, save, width_table
+from tests.benchmarks.hard_traces import SHAPES, hard_trace
+from tests.benchmarks.width import SIZES, save, width_table
+from tests.support.samples import TEST_DATA
 
 WIDTH = 150
 """The table width when the output is not a terminal."""
 
-REALISTIC = Path(__file__).parents[2] / "data" / "realistic"
+REALISTIC = TEST_DATA / "traces/large-or-incomplete"
 HARD = REALISTIC.with_name("hard")
 
 NODES = ("N1", "N2")
@@ -358,9 +359,7 @@ def _call(call: str, seen: dict[str, object], **fields: object) -> dict[str, obj
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(
-        prog="python -m tests.support.benchmarks.oracle", description=__doc__
-    )
+    parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.oracle", description=__doc__)
     parser.add_argument(
         "--events",
         type=int,

@@ -1,6 +1,6 @@
 """Count the programs, calls and CPU time until a default `conform` reports each plain bug.
 
-python -m tests.support.benchmarks.plain_bugs
+python -m tests.benchmarks.plain_bugs
 """
 
 import sys

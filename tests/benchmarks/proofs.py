@@ -119,9 +119,7 @@ def measured(
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(
-        prog="python -m tests.support.benchmarks.proofs", description=__doc__
-    )
+    parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.proofs", description=__doc__)
     names = [reading.name for reading in PROVED_READINGS]
     parser.add_argument("--reading", action="append", choices=names, help="default: all readings")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="default: all cores")

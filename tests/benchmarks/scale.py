@@ -1,6 +1,6 @@
 """Time the model and the commands on clusters of many roles, and on long logs.
 
-    python -m tests.support.benchmarks.scale
+    python -m tests.benchmarks.scale
 
 To compare two versions, run it with the packages of each on the path.
 """
@@ -20,9 +20,10 @@ from rich.console import Console
 
 from clusckpt import ReferenceCluster
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[2] / "data" / "scale"
-EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
+DATA = TEST_DATA / "traces/benchmarks"
+EXAMPLES = Path(__file__).parents[2] / "docs" / "examples"
 CONSOLE = Console(highlight=False, soft_wrap=True)
 KEY = "Software\\Litware"
 
@@ -146,7 +147,11 @@ def main():
             command(f"check of a log of {count} lines", "check", path)
         for factor in (1, 10):
             other_commands(folder, factor)
-    command("review of 50 roles that share ten keys", "review", DATA / "c50x10.json")
+    command(
+        "review of 50 roles that share ten keys",
+        "review",
+        TEST_DATA / "designs/benchmarks/c50x10.json",
+    )
     command("an omitted value in 2,000 lines", "check", DATA / "big-tree.jsonl.gz")
 
 

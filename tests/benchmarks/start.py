@@ -51,9 +51,7 @@ def _clock() -> float:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the benchmark and print the results. The exit status is always 0."""
-    parser = argparse.ArgumentParser(
-        prog="python -m tests.support.benchmarks.start", description=__doc__
-    )
+    parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.start", description=__doc__)
     parser.add_argument("--rounds", type=int, default=9, help="number of rounds after one warm-up")
     rounds = parser.parse_args(arguments).rounds
     table = Table("clusckpt", "median", "min", "max", title="`import typer` = 1")

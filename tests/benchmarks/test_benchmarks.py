@@ -10,8 +10,8 @@ import pytest
 from clusckpt_proofs import Kind, Result, Verdict
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.symbols import Scope, enumerated, unbounded
-from tests.support.benchmarks import fleet, hives, logs, proofs
-from tests.support.selection import REPOSITORY
+from tests.benchmarks import fleet, hives, logs, proofs
+from tests.support.suite.selection import REPOSITORY
 
 SMALL = enumerated(Scope(node=1, resource=1, key=1, data=2))
 
@@ -105,7 +105,7 @@ def test_fleet_review_is_measured_on_first_and_repeat_run(
 def test_a_benchmark_runs_to_its_last_row(arguments, last_row):
     """Each of these benchmarks checks its own verdicts, so a new rule can break it."""
     name, *options = arguments.split()
-    command = [sys.executable, "-m", f"tests.support.benchmarks.{name}", *options]
+    command = [sys.executable, "-m", f"tests.benchmarks.{name}", *options]
 
     done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, check=False)  # noqa: S603 - our own program
 

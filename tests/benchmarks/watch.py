@@ -18,7 +18,7 @@ from rich.table import Table
 
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.benchmarks.oracle import WIDTH, checked, timed
+from tests.benchmarks.oracle import WIDTH, checked, timed
 from tests.support.stateful.many_writes import SHAPES, Correct, KeepsFirstCopy, run_calls
 
 

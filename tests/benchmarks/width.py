@@ -1,7 +1,7 @@
 """Measure how the oracle's cost grows with the number of roots and resources.
 
 Every root is written in each round. Then the groups move, or their node crashes. Each measurement
-starts with empty caches, and excludes imports. `python -m tests.support.benchmarks.oracle --width`
+starts with empty caches, and excludes imports. `python -m tests.benchmarks.oracle --width`
 runs it.
 """
 

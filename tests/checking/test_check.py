@@ -22,10 +22,11 @@ from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.check import CheckReport, TraceReport
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run, unwrapped
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "realistic"
+DATA = TEST_DATA / "traces/large-or-incomplete"
 FAILURE = str(DATA / "unlogged-failure.jsonl")
 ROWS = {
     "unobserved-online": "pending",
@@ -88,7 +89,8 @@ def test_no_loss_is_reported_if_the_accepted_run_has_none(name):
 
 
 @pytest.mark.parametrize(
-    "path", [DATA / "skew-two-lines.jsonl", DATA.parent / "ordinary" / "skew-order-unnamed.jsonl"]
+    "path",
+    [DATA / "skew-two-lines.jsonl", TEST_DATA / "traces/needs-assumption/skew-order-unnamed.jsonl"],
 )
 def test_an_order_within_the_skew_needs_no_assumption(path):
     report = _report(path, strict=True, allow_untested=True)

@@ -1,7 +1,5 @@
 """A line costs what it touches. Cost is counted in units of the work budget, not in seconds."""
 
-from pathlib import Path
-
 import pytest
 
 import clusckpt
@@ -10,12 +8,13 @@ from clusckpt.oracle.common.budget import BASE_UNITS, work_budget
 from clusckpt.oracle.decision.passes import ordinary_report
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.preparation import PreparedTrace
-from tests.support.benchmarks import line_costs
-from tests.support.benchmarks.line_costs import trace_of
-from tests.support.benchmarks.width import save
-from tests.support.by_the_rules import check_by_the_rules
+from tests.benchmarks import line_costs
+from tests.benchmarks.line_costs import trace_of
+from tests.benchmarks.width import save
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "verdicts"
+DATA = TEST_DATA / "traces/documented-outcomes"
 ROOT = "Software\\App"
 
 

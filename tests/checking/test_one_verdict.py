@@ -3,7 +3,6 @@
 import json
 from contextlib import closing
 from functools import cache, partial
-from pathlib import Path
 from random import Random
 
 import pytest
@@ -34,9 +33,10 @@ from tests.support.checking.routes import (
     by_replay,
 )
 from tests.support.oracle.factored.traces import random_trace
-from tests.support.selection import sampled
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import sampled
 
-VERDICTS = Path(__file__).parents[1] / "data" / "verdicts"
+VERDICTS = TEST_DATA / "traces/documented-outcomes"
 AT_MOVE = with_choice(WINDOWS_OBSERVED, AmbiguityID.A30, "at-move")
 READINGS = (WINDOWS_OBSERVED, MSCS_PAGE, KB174070)
 BUGS = ("skip capture", "choose optional for A1", "choose like-online for A29")

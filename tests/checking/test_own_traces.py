@@ -12,10 +12,10 @@ import clusckpt
 from clusckpt_model.cluster import ModelCluster
 from clusckpt_spec.formats import trace as trace_format
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, READINGS
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
-from tests.support.selection import repeated
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.suite.selection import repeated
 
 KEY = "Software\\A"
 OTHER = "Software\\B"

@@ -5,8 +5,8 @@ import pytest
 import clusckpt
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.by_the_rules import check_by_the_rules
-from tests.support.choice_histories import HISTORIES, reading_with, timed, traces
+from tests.support.model.choice_histories import HISTORIES, reading_with, timed, traces
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
 CHOICES = [

@@ -13,13 +13,14 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli.app import app
 from clusckpt.oracle.coverage import basis
 from clusckpt_spec.formats.check import CheckReport
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.project.schemas import validator_for
 from tests.support.releases.stored import has_all
-from tests.support.schemas import validator_for
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "incidents"
+DATA = TEST_DATA / "traces/published-incidents"
 MOVED = DATA / "01-lab-value-follows-move.jsonl"
 LOST = DATA / "02-altered-change-lost.jsonl"
 EDITED_OFFLINE = DATA / "04-lab-offline-write-lost.jsonl"
@@ -360,7 +361,7 @@ def test_json_report_matches_its_schema(
     assert has_all(json.loads(msgspec.json.encode(read)), document)
 
 
-EXPORTS = Path(__file__).parents[1] / "data" / "exports"
+EXPORTS = TEST_DATA / "cluster-output/exports"
 DESIGN = '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}'
 
 
@@ -370,8 +371,8 @@ DESIGN = '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resou
         b"# ours\nformat: clusckpt-cluster/1\nnodes: [N1]\n",
         DESIGN.encode(),
         DESIGN.replace(", ", ",\r\n").encode("utf-16"),
-        (EXPORTS / "sql-key-management" / "cluster.reg").read_bytes(),
-        (EXPORTS / "logs" / "events-german.csv").read_bytes(),
+        (EXPORTS / "sql-key-management/cluster.reg").read_bytes(),
+        (EXPORTS / "logs/events-german.csv").read_bytes(),
     ],
     ids=["yaml", "json", "utf-16", "reg", "log"],
 )

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from tests.support.commands import run, unwrapped
-from tests.support.documents import page
+from tests.support.project.documents import page
 
 CLASSES = """
 import atexit, os, sys

@@ -20,6 +20,7 @@ from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 from tests.support.testkit.conformance.limited_systems import NoRestore, Replicator
 
 TESTS = Path(__file__).parents[1]
@@ -276,7 +277,7 @@ def test_bug_of_the_how_to_gets_a_slice_and_a_vector():
 @pytest.mark.parametrize(("units", "lines"), [(artifacts.SLICE_UNITS, 6), (1, 357)])
 def test_long_trace_is_sliced_within_the_budget(units, lines):
     """Several values are wrong at once, and too many results are allowed to list them."""
-    packed = (TESTS / "data" / "hard" / "slow-to-slice.jsonl.xz").read_bytes()
+    packed = (TEST_DATA / "traces/slow-to-decide/slow-to-slice.jsonl.xz").read_bytes()
     Path("long.jsonl").write_bytes(lzma.decompress(packed))
     trace = clusckpt.load_trace("long.jsonl")
     why_no_vector = artifacts.slice_trace(trace, WINDOWS_OBSERVED, Path(), "long", units)

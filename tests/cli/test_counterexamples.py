@@ -6,7 +6,7 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
-from tests.support.by_the_rules import check_by_the_rules
+from tests.support.oracle.by_the_rules import check_by_the_rules
 
 
 def _run(*arguments: str) -> tuple[int, str]:

@@ -7,7 +7,7 @@ import pytest
 
 from clusckpt.cli.app import SUMMARIES
 from tests.support.commands import run
-from tests.support.documents import DOCS
+from tests.support.project.documents import DOCS
 
 RUNS = {
     "review cluster.yaml --witness": (1, "Payroll overwrites the data of Billing"),

@@ -8,9 +8,10 @@ from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
 from clusckpt.importers.hives.reg_text import read_reg
+from tests.support.samples import TEST_DATA
 
-KEYS = Path(__file__).parents[1] / "data" / "exports" / "sql-key-management"
-SAVED = KEYS / "3d0208ae-e09d-56b8-83e6-e4fb7dc93cd0" / "00000006.CPT"
+KEYS = TEST_DATA / "cluster-output/exports/sql-key-management"
+SAVED = KEYS / "3d0208ae-e09d-56b8-83e6-e4fb7dc93cd0/00000006.CPT"
 KEY = "SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider"
 
 

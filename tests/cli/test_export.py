@@ -11,9 +11,9 @@ from clusckpt.cli.app import app
 from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).resolve().parents[1] / "data"
-LOGS = DATA / "exports" / "logs"
+LOGS = TEST_DATA / "cluster-output/exports/logs"
 CLUSTER = LOGS / "exchange.yaml"
 PUBLISHED = LOGS / "clusterlog-2003-kb897666.txt"
 STAMP = "2005/04/27-09:54:13.085"

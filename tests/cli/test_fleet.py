@@ -18,9 +18,9 @@ from clusckpt.design.fleet.discovery import DATABASE_NAME
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema
 from tests.support.design.fleet.cases import colliding, sound, written
-from tests.support.fleets import ODD, write_fleet
-from tests.support.programs import python_package
-from tests.support.schemas import validator_for
+from tests.support.design.fleets import ODD, write_fleet
+from tests.support.project.schemas import validator_for
+from tests.support.suite.programs import python_package
 
 WRITTEN = ["clusters.jsonl", "clusters.parquet", "findings.jsonl", "findings.parquet"]
 

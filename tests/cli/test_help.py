@@ -11,10 +11,11 @@ from clusckpt.cli.app import SUMMARIES, TASKS
 from clusckpt.cli.output import write_verbatim
 from clusckpt.reporting.console import PlainConsole
 from tests.support.commands import run
+from tests.support.samples import matching
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 TRACE = DATA / "incidents" / "rc11-login-mode-flips.jsonl"
-DESIGN = min((DATA / "clusters").glob("*.yaml"))
+DESIGN = min(matching(DATA / "clusters", "*.yaml"))
 PYTHON_TYPE = re.compile(r"<(list|bool|str|path|file|dir|int|float)\b|<\w+\||\b(TEXT|INTEGER) {2}")
 RUNS = {
     "review": [DESIGN, "--witness"],

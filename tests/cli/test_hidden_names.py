@@ -4,9 +4,9 @@ import pytest
 
 from clusckpt.cli import review
 from tests.support.commands import run
-from tests.support.installations import REPOSITORY
+from tests.support.samples import TEST_DATA
 
-DATA = REPOSITORY / "tests" / "data" / "edits" / "stand-ins"
+DATA = TEST_DATA / "designs/pseudonyms"
 TRACE = (
     '{"format": "clusckpt-trace/1", "cluster": {"format": "clusckpt-cluster/1", "nodes": ["ZZ1"],'
     ' "groups": [], "resources": []}}\n{"call": "NodeCrash", "node": "ZZ2"}\n'

@@ -3,7 +3,6 @@
 import contextlib
 import io
 import sys
-from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -18,8 +17,9 @@ from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_proofs.proving.obligation import Kind
 from clusckpt_spec.formats.events import NodeCrash
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
-SQL = Path(__file__).parents[1] / "data" / "designs" / "sql.yaml"
+SQL = TEST_DATA / "designs/spellings-and-mistakes/sql.yaml"
 
 
 def _unboxed(text):

@@ -11,8 +11,9 @@ from clusckpt.cli.arguments import expand_wildcards
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.queries.design import load_design
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "everyday"
+DATA = TEST_DATA / "cluster-output/damaged-tables"
 
 
 @pytest.fixture(autouse=True)

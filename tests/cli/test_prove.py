@@ -13,7 +13,7 @@ from clusckpt.cli.app import app
 from clusckpt_proofs import Obligation, engine
 from clusckpt_spec.system.workers import WorkerCrashed
 from tests.support.commands import run_into
-from tests.support.undecided import undecided
+from tests.support.proofs.undecided import undecided
 
 NEEDED = "mscs-page/calls/needed/checkpoint_code_is_answerable/checkpoint code"
 ONE_RULE = ("--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page")

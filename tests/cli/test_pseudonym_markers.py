@@ -8,7 +8,7 @@ import pytest
 
 from clusckpt.cli.options import ReviewFormat
 from tests.support.commands import run
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 MARKER = "zq9x"
 SQL = r"SOFTWARE\Microsoft\Microsoft SQL Server"

@@ -19,7 +19,6 @@ from tests.support.cli.secondary_outputs import (  # noqa: F401 - the last two a
     ARTIFACTS,
     CHECK,
     CONFORM,
-    DATA,
     DESIGN,
     EXPLAIN,
     QUICK,
@@ -29,13 +28,14 @@ from tests.support.cli.secondary_outputs import (  # noqa: F401 - the last two a
     as_for_a_user,
 )
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
 pytest_plugins = ["pytester"]
 
 HOSTILE = "injected <i> --> `\x1b[2J\nnext"
 REPAIRS = "design.review.findings.repair_design"
 REVIEW_FORMATS = "text json html markdown sarif svg dot graphml diff powershell"
-QUERIES = ("prove", "--invariant", str(DATA / "queries" / "never_stored.py"))
+QUERIES = ("prove", "--invariant", str(TEST_DATA / "queries/never_stored.py"))
 CASES = [
     (CHECK, "oracle.minimization.slices.minimize_trace", 1, "text json html junit"),
     (REVIEW, REPAIRS, 1, REVIEW_FORMATS),

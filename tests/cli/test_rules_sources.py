@@ -17,7 +17,7 @@ from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
 from clusckpt_spec.sources import cited, sources_with_ids
 from tests.support.commands import run
-from tests.support.documents import DOCS, page
+from tests.support.project.documents import DOCS, page
 
 SOURCES = {
     **{(str(rule.id),): cited(rule.source) for rule in RULES.values()},

@@ -26,7 +26,8 @@ from tests.support.explain.confirmed_keys import (
     changes,
 )
 from tests.support.explain.printed_plans import PROVIDER, VIEW, printed
-from tests.support.selection import sizes
+from tests.support.samples import matching
+from tests.support.suite.selection import sizes
 
 INCIDENTS = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
 DATABASE = r"Cluster\Resources\0a1b\Parameters"
@@ -206,7 +207,7 @@ def test_checkpoint_with_a_warning_is_neither_added_nor_lost(tmp_path, advice):
 
 
 @pytest.mark.gate_cases("rc1*")
-@pytest.mark.parametrize("trace", sorted(INCIDENTS.glob("*.jsonl")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("trace", matching(INCIDENTS, "*.jsonl"), ids=lambda path: path.stem)
 def test_trace_repair_adds_no_checkpoint_with_a_warning(trace):
     """`check` prints the same repair."""
     answer = printed("It is gone.", "--file", trace)

@@ -19,8 +19,8 @@ from clusckpt.explain.facts import QUESTIONS, Facts, Names
 from clusckpt.explain.topology import locate
 from clusckpt.importers.facts import Facts as FileFacts
 from clusckpt.importers.facts import Sighting, SightingKind
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data"
 INCIDENTS = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
 BASE = "I changed the port while the service was stopped. Then I started it. The old port is back."
 
@@ -148,7 +148,10 @@ def test_trace_confirms_its_cause(tmp_path, name, cause, encoding):
 
 @pytest.mark.parametrize(
     "path",
-    [INCIDENTS / "rc11-login-mode-flips.jsonl", DATA / "incidents/02-altered-change-lost.jsonl"],
+    [
+        INCIDENTS / "rc11-login-mode-flips.jsonl",
+        TEST_DATA / "traces/published-incidents/02-altered-change-lost.jsonl",
+    ],
 )
 def test_a_violation_is_no_evidence_for_a_cause(path):
     """The trace shows neither a blocked key nor a recreated one."""
@@ -159,7 +162,7 @@ def test_a_violation_is_no_evidence_for_a_cause(path):
     "path",
     [
         INCIDENTS / "kb912397-removed-and-added.jsonl",
-        DATA / "incidents/type-lost.jsonl",
+        TEST_DATA / "traces/published-incidents/type-lost.jsonl",
     ],
 )
 def test_check_explains_only_a_lost_setting(path):
@@ -171,7 +174,7 @@ def test_check_explains_only_a_lost_setting(path):
 
 
 def test_a_missing_subkey_is_a_lost_setting_without_a_known_cause():
-    path = DATA / "incidents/no-grandchildren.jsonl"
+    path = TEST_DATA / "traces/published-incidents/no-grandchildren.jsonl"
     output = CliRunner().invoke(app, ["check", str(path), "--diagnose"]).stdout
 
     assert output.startswith("violates")
@@ -180,7 +183,7 @@ def test_a_missing_subkey_is_a_lost_setting_without_a_known_cause():
 
 def test_check_describes_the_accepted_run():
     """The write came while the online was pending."""
-    path = DATA / "explain" / "write-while-pending.jsonl"
+    path = TEST_DATA / "diagnoses/evidence/write-while-pending.jsonl"
     output = " ".join(CliRunner().invoke(app, ["check", str(path), "--diagnose"]).stdout.split())
 
     assert "Line 3: Mode is set on N1, while R is assumed to be OnlinePending" in output

@@ -3,9 +3,10 @@
 import pytest
 
 from tests.support.explain.confirmed_keys import changes
-from tests.support.explain.printed_plans import DATA, follow_ups, printed
+from tests.support.explain.printed_plans import follow_ups, printed
+from tests.support.samples import TEST_DATA
 
-FILES = DATA.parent / "read-back"
+FILES = TEST_DATA / "cluster-output/pasted-text"
 PASTED = FILES / "after-failover.txt"
 FAILOVER = ("--changed-on", "SRV01", "--on-owner", "yes", "--online", "yes", "--then", "failover")
 HOST = ("--setting", "Host", "--key", r"HKLM\SOFTWARE\PaperTrail\Mail", "--should-be", "mx2")

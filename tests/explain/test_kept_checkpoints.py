@@ -1,7 +1,5 @@
 """A repair leaves every checkpoint that it found, and never removes one that a product needs."""
 
-from pathlib import Path
-
 import pytest
 
 import clusckpt
@@ -9,8 +7,9 @@ from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.plans import PlanStep, Property, add_checkpoint, remove_checkpoint, verify
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
-DESIGN = Path(__file__).parents[1] / "data" / "commands" / "ca.yaml"
+DESIGN = TEST_DATA / "scripts/installers/command-forms/ca.yaml"
 SERVICES = "SYSTEM\\CurrentControlSet\\Services"
 
 

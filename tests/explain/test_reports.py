@@ -1,7 +1,6 @@
 """Free text gives the right verdict or none, and never a command that changes the cluster."""
 
 import re
-from pathlib import Path
 
 import pytest
 import yaml
@@ -11,8 +10,9 @@ from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.facts import Facts, Names
 from clusckpt.explain.output import format_answer
 from clusckpt.explain.topology import locate
+from tests.support.samples import TEST_DATA
 
-CALLS = Path(__file__).parents[1] / "data" / "calls"
+CALLS = TEST_DATA / "diagnoses/incident-reports"
 READ_ONLY = re.compile("Get-|reg export |gpresult /h |clusckpt explain")
 
 

@@ -15,13 +15,14 @@ from clusckpt.files.traces.trace_file import dump_trace, load_trace, parse_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.trace import TraceLine
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 from tests.support.messages import assert_facts
-from tests.support.schemas import validator_for
-from tests.support.trace_files import trace_file
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.oracle.trace_files import trace_file
+from tests.support.project.schemas import validator_for
+from tests.support.samples import TEST_DATA
 
-HEADER = (Path(__file__).parents[1] / "data/instances/loggers/header.jsonl").read_text()
+HEADER = (TEST_DATA / "traces/logging-libraries/header.jsonl").read_text()
 KEY = "Software\\Litware"
 
 

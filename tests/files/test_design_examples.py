@@ -7,8 +7,9 @@ import pytest
 import clusckpt
 from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
+from tests.support.samples import TEST_DATA
 
-DESIGNS = Path(__file__).parents[1] / "data" / "designs"
+DESIGNS = TEST_DATA / "designs/spellings-and-mistakes"
 TEMPLATE = (Path(__file__).parents[2] / "docs" / "examples" / "template.yaml").read_text("utf-8")
 
 KEY = r"- key: Software\Acme\Payroll"

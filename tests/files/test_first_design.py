@@ -1,7 +1,6 @@
 """A design that is typed from memory is read, or its first error shows a complete one."""
 
 import json
-from pathlib import Path
 
 import pytest
 import yaml
@@ -13,8 +12,9 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
-DESIGNS = Path(__file__).parents[1] / "data" / "designs"
+DESIGNS = TEST_DATA / "designs/spellings-and-mistakes"
 SHORT = r"""format: clusckpt-cluster/1
 nodes: [N1, N2]
 groups: [G1, {name: G2, owner: N2}]

@@ -6,7 +6,7 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.call_aliases import event_of_cmdlet
-from tests.support import documents
+from tests.support.project import documents
 
 PAGE = documents.page("reference/formats.md")
 

@@ -12,8 +12,9 @@ from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.importers.detection import read_facts
+from tests.support.samples import TEST_DATA
 
-PUBLISHED = (Path(__file__).parents[1] / "data" / "powershell-outputs.txt").read_bytes()
+PUBLISHED = (TEST_DATA / "published/powershell-outputs.txt").read_bytes()
 CLUSTER = {
     "format": "clusckpt-cluster/1",
     "nodes": ["N1", "N2"],

@@ -14,7 +14,7 @@ from clusckpt.pytest_plugin import CheckpointOracle
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.formats.values import RawValue
-from tests.support.schemas import validator_for
+from tests.support.project.schemas import validator_for
 
 KEY = "Software\\Acme"
 HEADER = {

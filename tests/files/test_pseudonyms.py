@@ -19,12 +19,13 @@ from clusckpt.oracle import replay
 from clusckpt_model.rules import MSCS_PAGE_RULES, rulebook
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.readings import READINGS
+from tests.support.samples import TEST_DATA, matching
 
-EXPORTS = Path(__file__).parents[1] / "data" / "exports"
+EXPORTS = TEST_DATA / "cluster-output/exports"
 INCIDENTS = Path(__file__).parents[2] / "tools" / "clusckpt" / "data" / "incidents"
 DESIGNS = [
-    *(one for one in sorted(EXPORTS.iterdir()) if one.is_dir() and one.name != "as-found"),
-    *sorted((EXPORTS / "as-found").glob("[0-9]*")),
+    *(one for one in matching(EXPORTS, "*") if one.is_dir() and one.name != "as-found"),
+    *matching(EXPORTS / "as-found", "[0-9]*"),
 ]
 
 
@@ -45,7 +46,7 @@ def test_pseudonyms_preserve_review_findings(design: Path) -> None:
     assert len(review_design(changed).free) <= len(review_design(given).free)
 
 
-@pytest.mark.parametrize("incident", sorted(INCIDENTS.glob("*.jsonl")), ids=lambda one: one.stem)
+@pytest.mark.parametrize("incident", matching(INCIDENTS, "*.jsonl"), ids=lambda one: one.stem)
 def test_pseudonyms_preserve_trace_verdicts(incident: Path) -> None:
     """Under every reading, an incident's trace keeps its verdict, line and rule."""
     trace = load_trace(incident)

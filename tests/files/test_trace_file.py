@@ -23,7 +23,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
 from clusckpt_spec.formats.values import RawValue
-from tests.support.trace_files import trace_file
+from tests.support.oracle.trace_files import trace_file
 
 CLUSTER = Cluster(
     "clusckpt-cluster/1",

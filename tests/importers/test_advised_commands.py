@@ -15,7 +15,7 @@ from clusckpt.importers.detection import read_facts
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
 from tests.support.commands import run
 from tests.support.importers.reviews import DESIGN, EVIDENCE, MESSAGE, review, saved
-from tests.support.programs import program
+from tests.support.suite.programs import program
 
 KEY = r"Software\Microsoft\Microsoft SQL Server\MSSQL15.A_LONG_INSTANCE_NAME\MSSQLServer\Parameters"
 PROVIDER = "Microsoft Enhanced Cryptographic Provider v1.0"

@@ -1,13 +1,12 @@
 """Autostart keys in any position, and names given to ForEach. The samples are model-labelled."""
 
-from pathlib import Path
-
 import pytest
 
 from tests.support.importers.reviews import review, saved
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data/literals"
-DESIGN = DATA / "two-services.yaml"
+DATA = TEST_DATA / "scripts/autostart-and-foreach"
+DESIGN = TEST_DATA / "cluster-output/cut-after-a-change/two-services.yaml"
 PARENT = r"HKLM:\Software\Microsoft\Windows\CurrentVersion"
 RUN = rf"{PARENT}\Run"
 NATIVE = RUN.replace(":", "")

@@ -1,7 +1,6 @@
 """Output that PowerShell has cut is never a pass, and true output never removes a finding."""
 
 from collections import Counter
-from pathlib import Path
 
 import pytest
 
@@ -15,9 +14,10 @@ from tests.support.importers.printed_clusters import (
     useless_advice,
 )
 from tests.support.importers.printed_tables import table
-from tests.support.selection import repeated, sizes
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import repeated, sizes
 
-DATA = Path(__file__).parents[1] / "data" / "cut"
+DATA = TEST_DATA / "cluster-output/cut-after-a-change"
 DESIGN, CUT, COMMAND = (
     (DATA / name).read_text()
     for name in ("two-services.yaml", "cut-after-add.txt", "add-without-output.txt")

@@ -8,9 +8,9 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.detection import format_names, read_contents, read_facts
 from clusckpt.importers.reader import FileContents
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data"
-PUBLISHED = DATA / "powershell-outputs.txt"
+PUBLISHED = TEST_DATA / "published/powershell-outputs.txt"
 CLUSTER = '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}'
 HEADER = f'{{"format": "clusckpt-trace/1", "cluster": {CLUSTER}}}'
 NEXT = "next: pass a file in one of these formats; see docs/reference/formats.md for the format"
@@ -48,15 +48,15 @@ def test_microsoft_example_is_detected() -> None:
 @pytest.mark.parametrize(
     "name",
     [
-        "powershell-outputs.txt",
-        "exports/logs/clusterlog-2003-kb897666.txt",
-        "exports/logs/events.xml",
-        "exports/sql-key-management/CLUSDB",
-        "exports/sql-key-management/cluster.reg",
+        "published/powershell-outputs.txt",
+        "cluster-output/exports/logs/clusterlog-2003-kb897666.txt",
+        "cluster-output/exports/logs/events.xml",
+        "cluster-output/exports/sql-key-management/CLUSDB",
+        "cluster-output/exports/sql-key-management/cluster.reg",
     ],
 )
 def test_in_memory_contents_give_same_facts_as_file(name: str) -> None:
-    path = DATA / name
+    path = TEST_DATA / name
 
     assert read_contents(FileContents(str(path), path.read_bytes())) == read_facts(path)
 

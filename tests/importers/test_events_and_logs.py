@@ -1,15 +1,16 @@
-"""Run the command line on each file in tests/data/evidence."""
+"""Run the command line on each file in tests/data/cluster-output/events-and-logs."""
 
 import pytest
 
 from clusckpt.importers.detection import read_facts
 from tests.support.commands import run
 from tests.support.importers.reviews import DESIGN, EVIDENCE, FAILED_RESTORE, review
+from tests.support.samples import matching
 
 
 def numbered(number):
     """Return the file with a number."""
-    (path,) = EVIDENCE.glob(f"{number}-*")
+    (path,) = matching(EVIDENCE, f"{number}-*")
     return path
 
 

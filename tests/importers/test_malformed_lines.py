@@ -1,16 +1,15 @@
 """A malformed line neither ends the review nor hides a collision."""
 
-from pathlib import Path
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.support.commands import run
 from tests.support.importers.reviews import EVIDENCE, review, saved
-from tests.support.selection import sizes
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import sizes
 
-DESIGNS = Path(__file__).parents[1] / "data" / "designs"
+DESIGNS = TEST_DATA / "designs/spellings-and-mistakes"
 BIRCH = DESIGNS / "birch.yaml"
 WRAPPED = (DESIGNS / "wmi-list-wrapped.txt").read_text()
 TABLE = "Resource Name\n-------- ----\nLedger   SOFTWARE\\Birch\\Ledger\nStock    SOFTWARE\\Birch\n"

@@ -10,9 +10,10 @@ import clusckpt
 from clusckpt.importers.detection import read_facts
 from tests.support.commands import run
 from tests.support.importers.reviews import review, saved
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "ordinary-files"
-DESIGN = DATA / "design.yaml"
+DATA = TEST_DATA / "scripts/as-saved"
+DESIGN = TEST_DATA / "scripts/owner-and-checkpoint-changes/design.yaml"
 EMPTY = DATA / "design-no-checkpoints.yaml"
 UNKNOWN_ROLE = DATA / "01-role-name-is-parameter.ps1"
 HEADER = '"Resource","Name","Type","Key"\n'
@@ -37,7 +38,10 @@ def test_script_without_checkpoints_passes() -> None:
 
 def test_script_that_only_changes_owners_does_not_pass() -> None:
     """New owners may bring two resources together."""
-    assert review(DATA / "design-apart.yaml", DATA / "06-only-changes-owners.ps1")[0] in {1, 3}
+    assert review(
+        TEST_DATA / "scripts/owner-and-checkpoint-changes/design-apart.yaml",
+        TEST_DATA / "scripts/owner-and-checkpoint-changes/06-only-changes-owners.ps1",
+    )[0] in {1, 3}
 
 
 def test_dash_starts_a_parameter(tmp_path: Path) -> None:

@@ -1,17 +1,17 @@
 """A review is never confidently wrong about an ordinary script. The samples are model-labelled."""
 
 import re
-from pathlib import Path
 
 import pytest
 
 import clusckpt
 from clusckpt.importers.aliases import ALIASES
 from tests.support.importers.reviews import review, saved
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data"
-SAMPLES = DATA / "commands"
-DESIGN, APART = SAMPLES / "design.yaml", SAMPLES / "design-apart.yaml"
+INSTALLERS = TEST_DATA / "scripts/installers"
+SAMPLES = INSTALLERS / "command-forms"
+DESIGN, APART = INSTALLERS / "design.yaml", INSTALLERS / "design-apart.yaml"
 KEY = r"'SOFTWARE\Fabrikam\Orders'"
 ADD = f"Add-ClusterCheckpoint -ResourceName 'Ledger Service' -RegistryCheckpoint {KEY}"
 UNDO = f"Remove-ClusterCheckpoint 'Ledger Service' -CheckpointName {KEY} -Force"
@@ -37,18 +37,18 @@ def reviewed(folder, *lines, design=DESIGN, name="a.ps1"):
 )
 def test_sample(row, status, unknown_lines):
     design = APART if row in {"04", "05"} else DESIGN
-    actual, text, unreadable = review(design, *SAMPLES.glob(f"{row}-*"))
+    actual, text, unreadable = review(design, *matching(SAMPLES, f"{row}-*"))
 
     assert (actual, [part["line"] for part in unreadable]) == (status, unknown_lines)
     assert "the called file" not in text
 
 
-@pytest.mark.parametrize("path", sorted(SAMPLES.glob("07*")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(SAMPLES, "07*"), ids=lambda path: path.stem)
 def test_computed_arguments_give_no_finding(path):
     assert review(DESIGN, path)[0] == 3
 
 
-@pytest.mark.parametrize("path", sorted(SAMPLES.glob("aliases/*.ps1")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(SAMPLES, "aliases/*.ps1"), ids=lambda path: path.stem)
 def test_other_spelling_gets_the_status_of_its_control(path):
     expected = 1 if path.stem.startswith(("svc", "net")) else 3
 
@@ -65,7 +65,7 @@ def respellings(text):
 
 @pytest.mark.parametrize(
     "path",
-    sorted(p for name in ("commands", "installers") for p in (DATA / name).rglob("*.ps1")),
+    matching(INSTALLERS, "**/*.ps1"),
     ids=lambda path: path.stem,
 )
 def test_aliases_display_names_and_letter_case_change_no_verdict(path, tmp_path):

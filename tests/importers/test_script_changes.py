@@ -5,7 +5,6 @@ The scripts are made up, after the layout of public ones. The expected results a
 
 import json
 import time
-from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -17,10 +16,10 @@ from clusckpt.importers.effects import CMDLETS, NOT_KNOWN, SWITCHES, Effect
 from clusckpt.importers.reader import FileContents
 from tests.support.commands import run
 from tests.support.importers.reviews import HEALTHY, review, saved
-from tests.support.selection import sizes
+from tests.support.samples import TEST_DATA, matching
+from tests.support.suite.selection import sizes
 
-DATA = Path(__file__).parents[1] / "data"
-SCRIPTS = DATA / "scripts"
+SCRIPTS = TEST_DATA / "scripts/owner-and-checkpoint-changes"
 APART, COLLIDING = SCRIPTS / "design-apart.yaml", SCRIPTS / "design-colliding.yaml"
 PASSING = r"Add-ClusterCheckpoint -ResourceName Billing -RegistryCheckpoint 'Software\Billing'"
 PASSING_BATCH = "@echo off\ncluster res Billing /addcheck:Software\\Billing"
@@ -57,7 +56,7 @@ def status_of(folder, script, design=APART, name="install.ps1"):
 )
 def test_sample_script(monkeypatch, row, design, status, message):
     monkeypatch.setattr("clusckpt.importers.scripts.steps.MAX_REPEATED_NODES", 20_000)
-    actual, text, _ = review(SCRIPTS / f"design{design}.yaml", *SCRIPTS.glob(f"{row}-*"))
+    actual, text, _ = review(SCRIPTS / f"design{design}.yaml", *matching(SCRIPTS, f"{row}-*"))
 
     assert actual == status
     assert message in text
@@ -65,7 +64,7 @@ def test_sample_script(monkeypatch, row, design, status, message):
 
 def test_table_has_every_cmdlet():
     """The module reference omits Add-ClusterServerRole, which the module has."""
-    module = json.loads((DATA / "failoverclusters" / "cmdlets.json").read_text())
+    module = json.loads((TEST_DATA / "published/failoverclusters/cmdlets.json").read_text())
 
     assert {*CMDLETS} == {*map(str.lower, module), "add-clusterserverrole"}
 

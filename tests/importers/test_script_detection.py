@@ -1,20 +1,21 @@
 """Test that any PowerShell script or batch file is recognized, and that other text is not."""
 
-from pathlib import Path
-
 import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.reader import FileContents
 from clusckpt.importers.script_detection import script_language
-from tests.support.selection import sizes
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import sizes
 
-DATA = Path(__file__).parents[1] / "data" / "ordinary-files"
+DATA = TEST_DATA / "scripts/as-saved"
 
 POWERSHELL = [
     (DATA / "04-script-without-checkpoints.ps1").read_text(encoding="utf-8"),
-    (DATA / "06-only-changes-owners.ps1").read_text(encoding="utf-8"),
+    (TEST_DATA / "scripts/owner-and-checkpoint-changes/06-only-changes-owners.ps1").read_text(
+        encoding="utf-8"
+    ),
     "Restart-Service Spooler",
     "Log 'Starting'\nStart-Service a\nif (-not $?) { throw 'Failed' }\n",
     "Publish-Module -Name a\n\x1a",

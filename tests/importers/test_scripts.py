@@ -6,7 +6,6 @@ The scripts imitate public installation guides. The expected results are model-l
 import json
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
@@ -14,8 +13,9 @@ from clusckpt.importers.detection import read_facts
 from clusckpt.importers.scripts.source import MAX_SCRIPT_BYTES
 from tests.support.commands import run
 from tests.support.importers.reviews import HEALTHY, review, saved
+from tests.support.samples import TEST_DATA
 
-DESIGNS = Path(__file__).parents[1] / "data" / "designs"
+DESIGNS = TEST_DATA / "designs/spellings-and-mistakes"
 BIRCH = DESIGNS / "birch.yaml"
 KEY = r"SOFTWARE\Birch"
 ADD_KEY = "Add-ClusterCheckpoint -ResourceName Stock -RegistryCheckpoint"

@@ -4,15 +4,15 @@ A language model wrote the scripts in `harmless` and `colliding` without sight o
 """
 
 import json
-from pathlib import Path
 
 import pytest
 
 from clusckpt.importers.effects import Effect, effect_of, named_effects
 from tests.support.commands import run
 from tests.support.importers.reviews import review, saved
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "installers"
+DATA = TEST_DATA / "scripts/installers"
 DESIGN, APART = DATA / "design.yaml", DATA / "design-apart.yaml"
 KEY = r"'SOFTWARE\Fabrikam\Orders'"
 ADD = f"Add-ClusterCheckpoint 'Ledger Service' -RegistryCheckpoint {KEY}"
@@ -48,7 +48,7 @@ def reviewed(folder, *lines, design=DESIGN, name="a.ps1"):
 )
 def test_sample(row, status, unknown_lines, message):
     actual, text, unreadable = review(
-        APART if row in {"01", "15"} else DESIGN, *DATA.glob(f"{row}-*")
+        APART if row in {"01", "15"} else DESIGN, *matching(DATA, f"{row}-*")
     )
 
     assert (actual, [part["line"] for part in unreadable]) == (status, unknown_lines)
@@ -67,12 +67,12 @@ NEEDS_A_COMMENT = {"03", "14", "17", "25"}
 """These install a package, call a table of blocks, schedule updates, or run a variable."""
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("harmless/*")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "harmless/*"), ids=lambda path: path.stem)
 def test_harmless_script(path):
     assert run("review", DESIGN, path).returncode == (3 if path.name[:2] in NEEDS_A_COMMENT else 0)
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("colliding/*")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "colliding/*"), ids=lambda path: path.stem)
 def test_colliding_script_does_not_pass(path):
     assert run("review", APART if "-apart" in path.name else DESIGN, path).returncode in {1, 3}
 

@@ -1,15 +1,15 @@
 """A mention of a checkpoint that no reader understood is reported, and may block the verdict."""
 
 import json
-from pathlib import Path
 
 import pytest
 
 from clusckpt.importers.backstop import MAX_REPORTED
 from clusckpt.importers.detection import read_facts
 from tests.support.importers.reviews import DESIGN, EVIDENCE, HEALTHY, review, saved
+from tests.support.samples import TEST_DATA
 
-COLLECTED = Path(__file__).parents[1] / "data" / "exports" / "powershell" / "script" / "design.json"
+COLLECTED = TEST_DATA / "cluster-output/exports/powershell/script/design.json"
 STAMP = "00000844.00001278::2017/10/23-21:01:11.623"
 HOSTS = {
     "after a transcript": f"{HEALTHY}PS C:\\> hostname\nNODE1\n\n{{}}\n",

@@ -2,7 +2,6 @@
 
 import re
 from collections import Counter
-from pathlib import Path
 from random import Random
 
 import pytest
@@ -10,9 +9,10 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from tests.support.importers.printed_clusters import Console, collisions, draw_cluster
-from tests.support.selection import sizes
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import sizes
 
-DATA = Path(__file__).parents[1] / "data" / "everyday"
+DATA = TEST_DATA / "cluster-output/damaged-tables"
 WIDE = {
     "Fax": "会計",
     "Mail": "メール",

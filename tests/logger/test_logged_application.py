@@ -14,7 +14,7 @@ import pytest
 
 from tests.support.checking.logging_application import PLAIN_PYTHON, export_logger
 from tests.support.commands import run
-from tests.support.selection import sizes
+from tests.support.suite.selection import sizes
 
 PROCESS = r"""
 import json, sys, time

@@ -8,7 +8,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.readings import VCS_REGREP
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 OWN = {"chk????.tmp", "quolog.log", "Clusbackup.dat"}
 KEY = "Software\\Acme"

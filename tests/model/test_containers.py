@@ -16,8 +16,8 @@ from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
-from tests.support.drive import Driver
 from tests.support.messages import assert_facts
+from tests.support.model.drive import Driver
 
 STRONG = "Microsoft Strong Cryptographic Provider"
 types = st.sampled_from([*DEFAULT_PROVIDERS, 2, 75, 2**32 - 1])

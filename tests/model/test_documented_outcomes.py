@@ -5,7 +5,6 @@ The statuses are read from the page. Each clause of a `returned` cell needs a si
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
@@ -15,11 +14,12 @@ from clusckpt.oracle.decision.judgement import replay
 from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from tests.support import documents
-from tests.support.by_the_rules import check_by_the_rules
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.project import documents
+from tests.support.samples import TEST_DATA
 
 PAGE = documents.page("reference/events.md")
-VERDICTS = Path(__file__).parents[1] / "data" / "verdicts"
+VERDICTS = TEST_DATA / "traces/documented-outcomes"
 
 KEY, OTHER, FREE, MISSING = (f"Software\\{name}" for name in ("App", "Other", "Free", "Missing"))
 BOX = "1\\\\Box"

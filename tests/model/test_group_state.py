@@ -9,7 +9,7 @@ from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_model.state import group_state
 from clusckpt_spec.api.states import GroupState, ResourceState
 from clusckpt_spec.formats.cluster import Resource
-from tests.support.drive import Driver
+from tests.support.model.drive import Driver
 
 ON, OFF, FAILED = ResourceState.ONLINE, ResourceState.OFFLINE, ResourceState.FAILED
 COMING, GOING = ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING

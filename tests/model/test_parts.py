@@ -19,7 +19,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.readings import READINGS
-from tests.support.selection import sizes
+from tests.support.suite.selection import sizes
 
 NODES = "N1", "N2", "N3"
 KEYS = [f"Software\\{key}" for key in ("A", "A\\Sub", "B", "V\\C", "V\\D", "E", "F")]

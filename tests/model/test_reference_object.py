@@ -6,7 +6,6 @@ import pickle
 import subprocess
 import sys
 from itertools import permutations
-from pathlib import Path
 from types import MappingProxyType
 
 import pytest
@@ -20,10 +19,11 @@ from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import READINGS
 from tests.support.design.collisions.aliased_designs import aliased_design
 from tests.support.messages import assert_facts
-from tests.support.selection import case
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import case
 
 KEY, BOX = "Software\\Acme", "1\\\\Box"
-LINK_DESIGN = Path(__file__).parents[1] / "data/designs/registry-link.json"
+LINK_DESIGN = TEST_DATA / "designs/spellings-and-mistakes/registry-link.json"
 LINK, TARGET = "Software\\Wow6432Node\\Classes\\X", "Software\\Classes\\Wow6432Node\\X"
 
 

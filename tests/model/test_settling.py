@@ -28,7 +28,7 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.drive import rules_with
+from tests.support.model.drive import rules_with
 
 KEY = "Software\\Acme"
 START = ResetParams(

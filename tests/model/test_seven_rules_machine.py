@@ -37,9 +37,9 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
-from tests.support import seven_rules_bugs as planted
-from tests.support.actual_cluster import Actual, copies_in
-from tests.support.expected_cluster import (
+from tests.support.model import seven_rules_bugs as planted
+from tests.support.model.actual_cluster import Actual, copies_in
+from tests.support.model.expected_cluster import (
     BOX,
     CONTAINER,
     ExpectedCluster,
@@ -47,7 +47,7 @@ from tests.support.expected_cluster import (
     plain_name,
     subtree,
 )
-from tests.support.selection import case, repeated, sampled
+from tests.support.suite.selection import case, repeated, sampled
 
 NODES, OWNERS = ("N1", "N2", "N3"), {"G1": "N1", "G2": "N2"}
 KEYS = ("APP", "APP\\DB", "APP\\DB\\LOG", "WEB")

@@ -15,7 +15,7 @@ from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_model.steps import internal_events, step
 from clusckpt_model.steps.ownership import failback_target, failover_targets, groups_that_may_move
 from clusckpt_spec.formats import events
-from tests.support.strategies import start_states
+from tests.support.model.strategies import start_states
 
 
 @contextmanager

@@ -10,7 +10,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, TraceLine
-from tests.support.drive import ADD, GET, rules_with
+from tests.support.model.drive import ADD, GET, rules_with
 
 KEYS = ("Software\\B", "Software\\A")
 SIZE = len(encode_list(KEYS))

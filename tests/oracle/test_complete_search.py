@@ -1,7 +1,6 @@
 """A merged or incomplete log never violates if some order and some missing events explain it."""
 
 from collections import Counter
-from pathlib import Path
 from random import Random
 
 import pytest
@@ -18,8 +17,9 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ObserveParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource
 from clusckpt_spec.formats.trace import Observation, TraceLine
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "realistic"
+DATA = TEST_DATA / "traces/large-or-incomplete"
 KEY, NODES = "Software\\Acme", ("N1", "N2")
 MISSING_MOVE = load_trace(DATA / "missing-move.jsonl")
 HEADER = replace(MISSING_MOVE.header, missing=())

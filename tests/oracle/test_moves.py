@@ -1,7 +1,5 @@
 """A move that returned 997 can outlast its line. Any other move cannot."""
 
-from pathlib import Path
-
 import pytest
 from msgspec.structs import replace
 
@@ -30,10 +28,11 @@ from clusckpt_spec.formats.trace import (
     Trace,
     TraceLine,
 )
-from tests.support.by_the_rules import check_by_the_rules
-from tests.support.selection import sampled
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import sampled
 
-HISTORIES = Path(__file__).parents[1] / "data" / "histories"
+HISTORIES = TEST_DATA / "traces/pacemaker-moves-and-crashes"
 RULES = WINDOWS_OBSERVED_RULES
 OUTRIGHT, VIOLATES = "outright", "violates"
 

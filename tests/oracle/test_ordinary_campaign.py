@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.oracle.simulated_campaign import check, classify, evaluate
 from tests.support.oracle.simulator import BUGS, STYLES, simulate
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 RUNS_PER_STYLE = 2
 LAST_SEED = 100_000

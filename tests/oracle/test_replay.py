@@ -30,7 +30,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, TraceLine
 from clusckpt_spec.formats.values import WrittenTree
-from tests.support.drive import ADD, GET
+from tests.support.model.drive import ADD, GET
 
 KEY = "Software\\Acme"
 

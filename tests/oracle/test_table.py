@@ -13,9 +13,9 @@ from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt_model.logs.times import CAPTURE_SECONDS
 from tests.support.commands import run
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.samples import TEST_DATA
 
 REPOSITORY = Path(__file__).parents[2]
-DATA = REPOSITORY / "tests" / "data"
 STARTED = "1 Started A N1 1"
 OUTSIDE = {"call": "RegCreateKeyEx", "at": 2, "done": 2, "node": "N1", "key": "Software\\Other"}
 EMPTY_READ = {"call": "Observe", "at": 9, "done": 9, "observed": {"registry": {"N2": {KEY: {}}}}}
@@ -62,7 +62,12 @@ def test_check_and_replay_give_the_code(code):
 
 
 def test_every_format_gives_the_code_of_a_spent_budget():
-    arguments = "check", str(DATA / "hard" / "slow-shared-5.jsonl"), "--budget", "0.0001"
+    arguments = (
+        "check",
+        str(TEST_DATA / "traces/slow-to-decide/slow-shared-5.jsonl"),
+        "--budget",
+        "0.0001",
+    )
 
     assert json.loads(run(*arguments, "--format", "json").stdout)["traces"][0]["reason"] == (
         "work-budget"

@@ -27,9 +27,9 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.register import RuleID
-from tests.support.plain_cluster import cluster_class
-from tests.support.selection import repeated
+from tests.support.classes.plain_cluster import cluster_class
 from tests.support.stateful import full_replicator
+from tests.support.suite.selection import repeated
 from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS
 
 KEY, NODES = "Software\\App", ("N1", "N2")

@@ -9,8 +9,9 @@ from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.register import RuleID
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, trace_file
 from tests.support.commands import run, unwrapped
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "verdicts"
+DATA = TEST_DATA / "traces/documented-outcomes"
 SUB, OUTSIDE, BOX = f"{KEY}\\Sub", "Software\\Other", "1\\\\Box"
 REGISTRY, RESTORE = RuleID.LOCAL_REGISTRY, RuleID.RESTORE_BEFORE_ONLINE
 CAPTURE, OVERWRITTEN = RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN

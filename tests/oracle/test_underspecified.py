@@ -12,7 +12,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import ClusterResourceControl, OnlineClusterResource
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
-from tests.support.drive import ADD
+from tests.support.model.drive import ADD
 
 HEADER = Header(
     TRACE_FORMAT,

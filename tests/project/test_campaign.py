@@ -7,7 +7,7 @@ import pytest
 from clusckpt_model.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt_model.rules.removal import case_sensitive
 from clusckpt_spec.readings import MSCS_PAGE, Reading
-from tests.support import campaign
+from tests.support.model import campaign
 
 SMALL = ["--reading", "mscs-page", "--runs", "20", "--steps", "20", "--jobs", "1", "--seed", "7"]
 

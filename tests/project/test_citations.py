@@ -22,6 +22,7 @@ from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.readings import READING_SOURCES, READINGS
 from clusckpt_spec.register import RULES
 from clusckpt_spec.sources import UnknownSource, cited, sources, sources_with_ids, split_at_names
+from tests.support.samples import matching
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 SIGHTINGS = [
@@ -99,7 +100,10 @@ SCANNED = {".c", ".j2", ".jsonl", ".md", ".mjs", ".pl", ".ps1", ".py", ".toml", 
 def texts() -> dict[str, str]:
     """Return the source files and the documentation, except the table and the generated pages."""
     folders = ("docs", "model", "tools", "proofs", "spec/clusckpt_spec")
-    paths = [*REPOSITORY.glob("*.md"), *(p for f in folders for p in (REPOSITORY / f).rglob("*"))]
+    paths = [
+        *matching(REPOSITORY, "*.md"),
+        *(p for f in folders for p in matching(REPOSITORY / f, "**/*")),
+    ]
     return {
         path.relative_to(REPOSITORY).as_posix(): path.read_text(encoding="utf-8")
         for path in paths

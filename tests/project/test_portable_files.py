@@ -4,8 +4,8 @@ import subprocess
 
 from clusckpt_spec.formats.events import OnlineClusterResource
 from tests.support.commands import run
-from tests.support.programs import older_python
-from tests.support.selection import REPOSITORY
+from tests.support.suite.programs import older_python
+from tests.support.suite.selection import REPOSITORY
 from tests.support.testkit.examples.clusters import LOOK, START, write
 from tests.support.testkit.examples.session import Session
 

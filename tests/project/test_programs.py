@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.programs import program
+from tests.support.suite.programs import program
 
 
 @pytest.mark.parametrize(

@@ -3,6 +3,7 @@
 import re
 import subprocess
 import tomllib
+from collections import defaultdict
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -10,7 +11,8 @@ from typing import Any
 import pytest
 from packaging.requirements import Requirement
 
-from tests.support.programs import program
+from tests.support.samples import TEST_DATA
+from tests.support.suite.programs import program
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 PACKAGES = (
@@ -94,7 +96,17 @@ def test_test_folders_mirror_the_source():
     folders = {path.relative_to(tests).parts[0] for path in python_modules(tests)}
 
     assert folders - tools == {
-        *("spec", "model", "proofs", "project", "routes", "support", "data"),
+        *(
+            "spec",
+            "model",
+            "proofs",
+            "project",
+            "routes",
+            "support",
+            "data",
+            "logger",
+            "benchmarks",
+        ),
         *("__init__.py", "conftest.py"),
     }
 
@@ -105,7 +117,7 @@ def test_helpers_are_in_support_and_no_module_imports_a_test():
     modules = [
         path
         for path in python_modules(tests)
-        if path.parent != tests and not path.is_relative_to(tests / "data")
+        if path.parent != tests and path.relative_to(tests).parts[0] not in {"data", "benchmarks"}
     ]
     other_import = re.compile(r"^ *(?:from|import) tests\b(?!\.support\b)", re.MULTILINE)
 
@@ -115,6 +127,44 @@ def test_helpers_are_in_support_and_no_module_imports_a_test():
         if path.name.startswith("test_") == path.is_relative_to(tests / "support")
         or other_import.search(path.read_text(encoding="utf-8"))
     ] == []
+
+
+def sample_files():
+    samples = (path for path in tracked_files() if path.is_relative_to(TEST_DATA))
+    return [path for path in samples if not path.is_relative_to(TEST_DATA / "stored")]
+
+
+def test_the_index_of_the_samples_names_every_folder():
+    index = (TEST_DATA / "README.md").read_text("utf-8")
+    sections = dict(
+        re.findall(r"^## `([\w-]+)/`\n(.*?)(?=^## |\Z)", index, re.MULTILINE | re.DOTALL)
+    )
+    places = {path.relative_to(TEST_DATA).parts[:-1][:2] for path in sample_files()}
+    folders = {place for place in places if len(place) == 2}
+
+    assert [(kind, name) for kind, name in folders if f"`{name}/" not in sections[kind]] == []
+
+
+def test_no_sample_exists_twice():
+    by_content = defaultdict(list)
+    for path in sample_files():
+        by_content[path.read_bytes()].append(path)
+
+    assert [paths for paths in by_content.values() if len(paths) > 1] == []
+
+
+def test_the_name_of_a_sample_has_its_verdict_in_one_spelling():
+    other = re.compile(r"^(ok|bad|good|lose|valid|slip|mistake)[-_]|-(ok|bad)\b|\.faulty\b")
+    names = {name for path in sample_files() for name in path.relative_to(TEST_DATA).parts}
+
+    assert sorted(filter(other.search, names)) == []
+
+
+def test_tests_find_their_samples_with_a_pattern_that_must_match():
+    unchecked = re.compile(r"\b[A-Z][A-Z_]+\.(r?glob|iterdir)\(")
+    modules = python_modules(REPOSITORY / "tests")
+
+    assert [path for path in modules if unchecked.search(path.read_text("utf-8"))] == []
 
 
 def test_modules_are_short() -> None:

@@ -5,7 +5,7 @@ import pytest
 from clusckpt.testkit import rule_table as links
 from clusckpt_spec.register import RULES, RuleID
 from clusckpt_spec.register.record import PENDING, REQUIRED, LinkKind
-from tests.support.rule_links import (
+from tests.support.suite.rule_links import (
     COMMITTED,
     COMMITTED_MONITORS,
     REPOSITORY,
@@ -16,7 +16,7 @@ from tests.support.rule_links import (
 
 
 def test_the_list_of_marked_tests_is_current() -> None:
-    """The list must match the marks; `python -m tests.support.rule_links` regenerates it."""
+    """The list must match the marks; `python -m tests.support.suite.rule_links` regenerates it."""
     assert COMMITTED.read_text(encoding="utf-8") == written()
     assert COMMITTED_MONITORS.read_text(encoding="utf-8") == written_monitors()
 

@@ -4,6 +4,7 @@ import signal
 
 import pytest
 
+from tests.support.samples import matching
 from tests.support.verdict_mutants.__main__ import COMPARISONS, SOURCES, TESTS, files
 from tests.support.verdict_mutants.probes import probes_of, with_probes
 from tests.support.verdict_mutants.runs import ROOT, Outcome, choose_tests, interpret
@@ -21,7 +22,7 @@ def sign(number):
 
 @pytest.mark.parametrize("pattern", [*SOURCES, *TESTS])
 def test_every_pattern_matches_a_file(pattern):
-    assert any(ROOT.glob(pattern))
+    assert any(matching(ROOT, pattern))
 
 
 def test_every_source_has_comparisons_that_exist():

@@ -11,7 +11,7 @@ from clusckpt_spec.readings import KB174070, MSCS_PAGE
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.terms import Term
-from tests.support.undecided import script_solvers, undecided
+from tests.support.proofs.undecided import script_solvers, undecided
 
 RULES = (RuleID.NOT_PASSED_TO_DLL,)
 

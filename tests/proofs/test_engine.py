@@ -16,8 +16,8 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Transition
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.terms import Term
-from tests.support.selection import case
-from tests.support.undecided import undecided
+from tests.support.proofs.undecided import undecided
+from tests.support.suite.selection import case
 
 COUNTS = {
     "mscs-page": (59, 1227, 647, 28, 60, 0, 167, 109),

@@ -9,8 +9,8 @@ import pytest
 from z3 import And, Not
 
 from clusckpt_proofs import check_invariant
-from tests.support.idle_alternatives import NODES, draw_design
-from tests.support.selection import repeated, sampled
+from tests.support.oracle.idle_alternatives import NODES, draw_design
+from tests.support.suite.selection import repeated, sampled
 
 
 @pytest.fixture(autouse=True)

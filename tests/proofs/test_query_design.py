@@ -31,10 +31,11 @@ from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from tests.support.commands import run
 from tests.support.proofs.design_queries import WRITES, not_overwritten
-from tests.support.selection import case, sizes
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import case, sizes
 
 EXAMPLES = Path(__file__).parents[2] / "docs/examples"
-GROUPED = Path(__file__).parents[1] / "data/queries/group-prevents-collision.yaml"
+GROUPED = TEST_DATA / "queries/group-prevents-collision.yaml"
 COLLIDING = EXAMPLES / "cluster.yaml"
 (OWN_DATA,) = load_queries(EXAMPLES / "own_data.py")
 DESIGNS = GROUPED.parent / "designs"

@@ -14,7 +14,7 @@ from clusckpt_proofs.queries import invariant, load_queries
 from clusckpt_spec.readings import READINGS
 from tests.support.design.runs import observe, random_design
 from tests.support.proofs.design_queries import WRITES, not_overwritten
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 (OWN_DATA,) = load_queries(Path(__file__).parents[2] / "docs/examples/own_data.py")
 

@@ -2,7 +2,6 @@
 
 import re
 import warnings
-from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import Mock
 
@@ -14,12 +13,13 @@ from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import invariant, load_queries, step_property
 from clusckpt_proofs.queries.design_runs import GroupSteps
 from clusckpt_proofs.queries.design_system import ProofFacts
-from tests.support.by_the_rules import check_by_the_rules
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.proofs.design_questions import ask, group_queries
+from tests.support.samples import TEST_DATA
 
 pytestmark = pytest.mark.thorough
 
-DATA = Path(__file__).parents[1] / "data/queries/groups"
+DATA = TEST_DATA / "queries/groups"
 
 
 def answer(name, design):

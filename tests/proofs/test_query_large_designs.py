@@ -12,13 +12,14 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.system.seven_rules import setting_survives
 from clusckpt_spec.system.survival import delayed_guarantee
 from tests.support.proofs.large_designs import SHOP, random_design, verdicts
-from tests.support.selection import sampled
+from tests.support.samples import matching
+from tests.support.suite.selection import sampled
 
 pytestmark = pytest.mark.thorough
 
 
 def ask(prefix, design=None):
-    (query,) = load_queries(next(SHOP.glob(f"{prefix}_*.py")))
+    (query,) = load_queries(matching(SHOP, f"{prefix}_*.py")[0])
     return check_invariant(query, design=design and SHOP / design)
 
 

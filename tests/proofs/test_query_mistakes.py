@@ -4,7 +4,6 @@ import json
 import sys
 from functools import cache, partial
 from importlib.util import module_from_spec, spec_from_file_location
-from pathlib import Path
 
 import pytest
 import z3
@@ -21,8 +20,9 @@ from clusckpt_proofs.queries import (
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.system.symbols import declare, unbounded
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data/queries"
+DATA = TEST_DATA / "queries"
 STATE = declare(State, unbounded(), WINDOWS_OBSERVED)
 IMPORTS = "from z3 import *\nfrom clusckpt_proofs.queries import *\n"
 HELPERS = """

@@ -2,7 +2,6 @@
 
 import itertools
 import json
-from pathlib import Path
 
 import pytest
 from z3 import And, Implies
@@ -21,17 +20,18 @@ from clusckpt_proofs.queries import (
 from clusckpt_proofs.queries.design import Design
 from clusckpt_proofs.queries.design_runs import DesignRun
 from tests.support.proofs.design_questions import ask, queries
-from tests.support.selection import repeated, sampled, sizes
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import repeated, sampled, sizes
 
 pytestmark = pytest.mark.thorough
 
-DATA = Path(__file__).parents[1] / "data/queries"
-QUERIES = {query.name: query for query in load_queries(DATA / "reviewer/queries.py")}
+DATA = TEST_DATA / "queries"
+QUERIES = {query.name: query for query in load_queries(DATA / "design-review/queries.py")}
 
 
 def answer(query, design, **options):
     chosen = QUERIES[query] if isinstance(query, str) else query
-    return check_invariant(chosen, design=DATA / f"reviewer/{design}.json", **options)
+    return check_invariant(chosen, design=DATA / f"design-review/{design}.json", **options)
 
 
 @pytest.mark.gate_cases("some_*", "app0_*", "all_keep_*", "*-five-*", "only_*-eight-*")
@@ -89,7 +89,7 @@ def test_shared_container_is_named(query):
 
 
 def test_other_findings_of_review_are_named(tmp_path):
-    design = json.loads((DATA / "reviewer/four.json").read_text("utf-8"))
+    design = json.loads((DATA / "design-review/four.json").read_text("utf-8"))
     design["resources"][0]["required_keys"] = [{"key": "Software\\Needed"}]
     design["resources"][3]["registry_checkpoints"] = [{"key": "Software\\Apps\\App1"}]
     (path := tmp_path / "design.json").write_text(json.dumps(design), "utf-8")
@@ -122,7 +122,7 @@ def test_question_about_a_group_is_rejected(function, message):
         answer(invariant(function), "eight")
 
 
-@pytest.mark.parametrize("design", [None, DATA / "reviewer/box.json"], ids=["any", "box"])
+@pytest.mark.parametrize("design", [None, DATA / "design-review/box.json"], ids=["any", "box"])
 @pytest.mark.parametrize(
     ("function", "sort"),
     [
@@ -139,7 +139,7 @@ def test_question_about_a_container_points_to_the_theorems(function, sort, desig
 
 
 def test_question_that_needs_a_dependency_says_so(tmp_path):
-    design = json.loads((DATA / "reviewer/eight.json").read_text("utf-8"))
+    design = json.loads((DATA / "design-review/eight.json").read_text("utf-8"))
     design["resources"][-1]["dependencies"] = ["Disk"]
     (path := tmp_path / "design.json").write_text(json.dumps(design), "utf-8")
     query = invariant(lambda s: Implies(s.online("Db"), s.online("Disk")))
@@ -211,7 +211,7 @@ def test_a_run_names_and_observes_a_root_that_the_search_left_out():
     def site_runs_on_n2(s):
         return And(s.online("Site"), s.owner("Site") == "N2")
 
-    result = check_invariant(site_runs_on_n2, design=DATA / "reviewer/one-role.yaml")
+    result = check_invariant(site_runs_on_n2, design=DATA / "design-review/one-role.yaml")
     registries = result.trace.header.registry, result.trace.lines[-1].observed.registry
     keys = [[*tree] for registry in registries for tree in registry.values()]
 

@@ -1,14 +1,13 @@
 # ruff: noqa: RUF001 - the expected text is in mathematical notation
 """Query files that were written without sight of the checks, and the formula in each verdict.
 
-The files in `tests/data/queries/unseen` are model-written and model-labelled.
+The files in `tests/data/queries/python-constructs` are model-written and model-labelled.
 """
 
 import io
 import re
 import sys
 from functools import reduce
-from pathlib import Path
 
 import pytest
 import z3
@@ -24,11 +23,12 @@ from clusckpt_proofs.queries import (
     step_property,
     there_exists,
 )
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data/queries"
-VALID = [*sorted(DATA.glob("ok_*.py")), *sorted(DATA.glob("unseen/valid_*.py"))]
-MISTAKES = [*sorted(DATA.glob("slip_*.py")), *sorted(DATA.glob("unseen/mistake_*.py"))]
-STOPPED = {"ok_plain_constant", "valid_memo_dictionary", "valid_set_of_terms"}
+DATA = TEST_DATA / "queries"
+VALID = matching(DATA, "*.ok.py", "python-constructs/*.ok.py")
+MISTAKES = matching(DATA, "*.bad.py", "python-constructs/*.bad.py")
+STOPPED = {"plain_constant.ok", "memo_dictionary.ok", "set_of_terms.ok"}
 """The valid files that have a part which logic alone decides, or that build a term twice."""
 
 
@@ -38,7 +38,7 @@ def formula(query):
 
 
 @pytest.mark.gate_cases(
-    "ok_cache", "ok_sibling", "valid_guard_decorator", "valid_itertools_pairs", "valid_set_of_terms"
+    "cache.ok", "sibling.ok", "guard_decorator.ok", "itertools_pairs.ok", "set_of_terms.ok"
 )
 @pytest.mark.parametrize("path", VALID, ids=lambda path: path.stem)
 def test_valid_python_is_proved(path):
@@ -108,7 +108,7 @@ def test_quantifier_helpers_do_not_capture():
             "∀ r : Resource. is[offline](status(r))",
         ),
         (
-            *load_queries(DATA / "ok_atmost.py"),
+            *load_queries(DATA / "atmost.ok.py"),
             (
                 "∀ r : Resource, p : Key.\n"
                 "    (1 if status(r) = deleted; 0 otherwise) + (1 if stored(r, p); 0 otherwise) ≤ 1"

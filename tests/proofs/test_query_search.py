@@ -1,14 +1,13 @@
 """The default search for a run."""
 
-from pathlib import Path
-
 import pytest
 import z3
 
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import load_queries, reachable
+from tests.support.samples import TEST_DATA
 
-(SCENARIO,) = load_queries(Path(__file__).parents[1] / "data/queries/published_scenario.py")
+(SCENARIO,) = load_queries(TEST_DATA / "queries/published_scenario.py")
 
 
 @pytest.mark.repeated

@@ -6,9 +6,9 @@ from z3 import And, Implies, Not
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import invariant, step_property
 from clusckpt_proofs.queries.design_parts import PartChooser
-from tests.support.selection import REPOSITORY
+from tests.support.samples import TEST_DATA
 
-OFFICE = REPOSITORY / "tests" / "data" / "queries" / "office.yaml"
+OFFICE = TEST_DATA / "queries/office.yaml"
 
 
 @step_property(r="resource", q="resource", p="key", j="key", k="key", i="key")

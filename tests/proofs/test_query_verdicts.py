@@ -1,7 +1,8 @@
 """A natural true query is proved without a lemma, and a mistaken one is not proved.
 
-The files in `tests/data/queries/natural` are model-written and model-labelled. Those named `blind`
-were written from the manual alone. Each query is checked without the others of its file.
+The files in `tests/data/queries/true-and-false-claims` are model-written and model-labelled.
+Those named `blind` were written from the manual alone.
+Each query is checked without the others of its file.
 """
 
 from pathlib import Path
@@ -18,8 +19,9 @@ from clusckpt_proofs.queries import (
     load_queries,
     reachable,
 )
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data/queries/natural"
+DATA = TEST_DATA / "queries/true-and-false-claims"
 DESIGN = Path(__file__).parents[2] / "docs/examples/cluster-repaired.yaml"
 UNUSED_TERM, DIRTY = load_queries(DATA / "premise.py")
 NEEDS_A_LEMMA = {"foreign_data_in_copy_needs_a_shared_node"}

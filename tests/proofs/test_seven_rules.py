@@ -39,9 +39,10 @@ from clusckpt_spec.system.symbols import bound, declarations, declare, unbounded
 from clusckpt_spec.system.terms import mentioned
 from tests.support.proofs.page_runs import OBSERVABLE, satisfies_the_page
 from tests.support.proofs.unseen_clusters import UNSEEN
+from tests.support.samples import TEST_DATA
 
 ROOT = Path(__file__).parents[2]
-DATA = ROOT / "tests/data/queries"
+DATA = TEST_DATA / "queries"
 
 
 def restores_nothing_if_roots_may_nest(step, s, resource, _root):

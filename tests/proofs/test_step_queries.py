@@ -23,7 +23,7 @@ from clusckpt_proofs.queries.replay import SENTENCES, describe
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import Role
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 SMALL = Bounds(1, 1, 1, 3)
 HOW_TO = Path(__file__).parents[2] / "docs/how-to/query-invariants.md"

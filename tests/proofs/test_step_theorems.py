@@ -16,7 +16,7 @@ from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import OFFLINE, ONLINE, declare, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
-from tests.support.selection import case
+from tests.support.suite.selection import case
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-TREE-REPLACED", "CKPT-OFFLINE-OVERWRITTEN")

@@ -12,7 +12,7 @@ from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
-from tests.support.selection import case
+from tests.support.suite.selection import case
 
 
 @pytest.mark.parametrize(

@@ -10,8 +10,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt.pytest_plugin.recorder import FULLY_READ_WRITES
 from clusckpt_spec.formats.trace import ConformSettings
+from tests.support.classes.plain_cluster import PlainCluster
 from tests.support.messages import assert_facts
-from tests.support.plain_cluster import PlainCluster
 from tests.support.stateful.faulty_copiers import Correct
 
 pytest_plugins = ["pytester"]

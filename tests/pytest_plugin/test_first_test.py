@@ -16,9 +16,15 @@ from clusckpt.pytest_plugin.recorder import FULLY_READ_WRITES
 from clusckpt.stateful import CheckpointMachine
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.values import RawValue
+from tests.support.classes.short_tests import (
+    KEY,
+    KeepsFirstCopy,
+    WithDatabase,
+    outcome,
+    random_calls,
+)
 from tests.support.messages import assert_facts
-from tests.support.selection import sampled
-from tests.support.short_tests import KEY, KeepsFirstCopy, WithDatabase, outcome, random_calls
+from tests.support.suite.selection import sampled
 
 HIVES = ("HKLM\\", "hklm:\\", "HKEY_LOCAL_MACHINE\\")
 FULL_KEY = "HKLM\\" + KEY

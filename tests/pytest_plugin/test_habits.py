@@ -24,7 +24,7 @@ from clusckpt import ReferenceCluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats.events import RegCreateKeyEx
-from tests.support.habit_classes import (
+from tests.support.classes.habit_classes import (
     KEY,
     REQUIRED,
     WRITE,

@@ -5,8 +5,8 @@ from contextlib import closing
 import pytest
 
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
-from tests.support.plain_cluster import PlainCluster
-from tests.support.short_tests import KEY, KeepsFirstCopy
+from tests.support.classes.plain_cluster import PlainCluster
+from tests.support.classes.short_tests import KEY, KeepsFirstCopy
 
 
 class WithHelper(PlainCluster):

@@ -9,9 +9,9 @@ import pytest
 import clusckpt
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt.pytest_plugin.recorder import FULLY_READ_WRITES
+from tests.support.classes.plain_cluster import PlainCluster
 from tests.support.messages import assert_facts
-from tests.support.plain_cluster import PlainCluster
-from tests.support.selection import REPOSITORY
+from tests.support.suite.selection import REPOSITORY
 
 Replicator = runpy.run_path(str(REPOSITORY / "docs/examples/replicator.py"))["Replicator"]
 KEY = "Software\\Acme"

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
-from tests.support.plain_cluster import PlainCluster
+from tests.support.classes.plain_cluster import PlainCluster
 
 pytest_plugins = ["pytester"]
 
@@ -125,7 +125,7 @@ def test_an_operation_after_a_block_is_checked(oracle):
 TEAR_DOWN = r"""
 import unittest
 import pytest
-from tests.support.plain_cluster import PlainCluster
+from tests.support.classes.plain_cluster import PlainCluster
 
 class Closable(PlainCluster):
     def close(self):

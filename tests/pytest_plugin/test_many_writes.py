@@ -9,11 +9,12 @@ import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.common import budget
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster, UndecidedWarning
+from clusckpt.pytest_plugin.read_back import ExpectedTrees
 from clusckpt.testkit.next_steps import ClassUnderTest, regression_test
 from clusckpt.testkit.systems.methods import event_of
 from clusckpt.testkit.systems.system import SystemFault
+from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation
-from tests.support.selection import sampled, sizes
 from tests.support.stateful.many_writes import (
     MOVE,
     ONLINE,
@@ -23,6 +24,7 @@ from tests.support.stateful.many_writes import (
     KeepsFirstCopy,
     run_calls,
 )
+from tests.support.suite.selection import sampled, sizes
 
 OTHER = f"{ROOT}\\Other"
 MANY = [("set_value", "N1", ROOT, "Port", number) for number in range(20)]
@@ -211,3 +213,11 @@ def test_undecided_test_gets_advice_for_pytest_and_fails_a_printed_regression_te
             names["test_regression"](oracle, SmallCluster())
         with pytest.warns(UndecidedWarning, match="split the test"):
             oracle.warn()
+
+
+@pytest.mark.parametrize(("found", "is_expected"), [(None, True), ({}, False)])
+def test_deleting_a_missing_key_must_not_create_it(found, is_expected):
+    seen = Observation(registry={"N1": {"Software": {}}})
+    trees = ExpectedTrees(seen, lambda _, key: found if key.endswith("App") else {})
+
+    assert trees.match_after(events.RegDeleteTree("N1", "Software\\App")) is is_expected

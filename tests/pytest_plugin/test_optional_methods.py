@@ -20,10 +20,10 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from tests.support import contract_tests
+from tests.support.classes import contract_tests
 from tests.support.commands import run
-from tests.support.selection import REPOSITORY
 from tests.support.stateful.full_replicator import FullReplicator
+from tests.support.suite.selection import REPOSITORY
 
 SmallDatabase = runpy.run_path(str(REPOSITORY / "docs/examples/small_database.py"))["SmallDatabase"]
 KEY, BOX = "Software\\Acme", "1\\Provider\\Box"

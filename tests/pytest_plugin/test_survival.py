@@ -9,9 +9,8 @@ import pytest
 from clusckpt import ReferenceCluster
 from clusckpt.pytest_plugin import SmallCluster
 from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED
-from tests.support.messages import assert_facts
-from tests.support.plain_cluster import cluster_class
-from tests.support.short_tests import (
+from tests.support.classes.plain_cluster import cluster_class
+from tests.support.classes.short_tests import (
     CLUSTERS,
     KEY,
     KeepsFirstCopy,
@@ -19,6 +18,7 @@ from tests.support.short_tests import (
     outcome,
     random_calls,
 )
+from tests.support.messages import assert_facts
 
 pytest_plugins = ["pytester"]
 

@@ -10,7 +10,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, UndecidedWarning
-from tests.support.plain_cluster import OPTIONAL, PlainCluster, cluster_class
+from tests.support.classes.plain_cluster import OPTIONAL, PlainCluster, cluster_class
 
 KEY, PATH = "Software\\Acme", ("software", "acme")
 

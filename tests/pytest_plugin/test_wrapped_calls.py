@@ -17,8 +17,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.events import Observe, RegCreateKeyEx
-from tests.support.habit_classes import KEY, WRITE, Correct
-from tests.support.selection import REPOSITORY
+from tests.support.classes.habit_classes import KEY, WRITE, Correct
+from tests.support.suite.selection import REPOSITORY
 
 
 @pytest.fixture
@@ -174,7 +174,7 @@ from functools import wraps
 from unittest import mock
 from clusckpt.files.errors import UnusableInput
 from clusckpt.pytest_plugin import CheckpointOracle
-from tests.support.plain_cluster import PlainCluster
+from tests.support.classes.plain_cluster import PlainCluster
 
 with mock.patch("threading.Thread") as mocked:
     CheckpointOracle().watch(PlainCluster).online("SQL")

@@ -4,7 +4,7 @@ import pytest
 
 from tests.support.pages.arrows import compare, unmatched
 from tests.support.pages.recorded_runs import FAULTS, RecordedRun, Transfer
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 FEW, MANY = 0.1, 0.9
 

@@ -9,12 +9,13 @@ from selenium import webdriver
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from tests.support.browsing import chromium, logged
 from tests.support.commands import run
+from tests.support.pages.browsing import chromium, logged
 from tests.support.pages.traces import judged, render_page, unrestored
+from tests.support.samples import TEST_DATA
 
-LOST_PORT = Path(__file__).parents[1] / "data" / "pictures" / "lost-port-untimed.jsonl"
-MOVES = Path(__file__).parents[1] / "data" / "drawn" / "moves-bad.jsonl"
+LOST_PORT = TEST_DATA / "traces/violation-diagrams/lost-port-untimed.jsonl"
+MOVES = TEST_DATA / "traces/timelines/moves.bad.jsonl"
 MERGE = Path(__file__).parents[2] / "docs" / "examples" / "pacemaker" / "traces" / "merge.jsonl"
 
 

@@ -2,7 +2,6 @@
 
 import lzma
 import re
-from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -22,6 +21,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
 from clusckpt_spec.register import RuleID
+from tests.support.samples import TEST_DATA
 
 KEY, OTHER = "Software\\App", "Software\\Other"
 ONLINE, MOVE = events.OnlineClusterResource("R"), events.MoveClusterGroup("G", "N2")
@@ -198,7 +198,7 @@ def test_large_cluster_and_long_results_fit():
 
 def test_failure_of_the_quick_suite_on_a_real_cluster():
     """The trace has 357 calls, and a value of 33,000 characters."""
-    path = Path(__file__).parents[1] / "data/hard/slow-to-slice.jsonl.xz"
+    path = TEST_DATA / "traces/slow-to-decide/slow-to-slice.jsonl.xz"
     trace = parse_trace(lzma.decompress(path.read_bytes()).decode(), path.name)
     violation = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).violation
     lines = fitting(counterexample_lines(trace, violation))

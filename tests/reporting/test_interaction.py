@@ -7,14 +7,15 @@ from selenium.webdriver import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from tests.support.browsing import chromium, firefox
 from tests.support.commands import run
-from tests.support.installations import REPOSITORY
+from tests.support.pages.browsing import chromium, firefox
+from tests.support.project.installations import REPOSITORY
+from tests.support.samples import TEST_DATA
 
-DRAWN = REPOSITORY / "tests" / "data" / "drawn"
+DRAWN = TEST_DATA / "traces/timelines"
 EXAMPLES = REPOSITORY / "docs" / "examples"
 MERGE = EXAMPLES / "pacemaker" / "traces" / "merge.jsonl"
-SPLIT_BRAIN = REPOSITORY / "tests" / "data" / "concurrent" / "small" / "split-brain.jsonl"
+SPLIT_BRAIN = TEST_DATA / "traces/several-writers/constructed/split-brain.jsonl"
 
 HIDDEN_PARTS = """
 const isHit = (one, x, y) => one.contains(document.elementFromPoint(x, y));
@@ -72,7 +73,7 @@ def press(driver, *keys):
 
 @pytest.mark.parametrize("size", [(1280, 800), (375, 700)], ids=["wide", "narrow"])
 def test_a_diagram_opens_with_the_violating_step_and_its_details(size, opened):
-    driver = opened("check", DRAWN / "moves-bad.jsonl", size=size)
+    driver = opened("check", DRAWN / "moves.bad.jsonl", size=size)
     driver.execute_script("document.querySelector('.explorer').scrollIntoView()")
 
     assert driver.execute_script(HIDDEN_PARTS) == []
@@ -80,7 +81,7 @@ def test_a_diagram_opens_with_the_violating_step_and_its_details(size, opened):
 
 @pytest.mark.parametrize("size", [(1280, 800), (375, 700)], ids=["wide", "narrow"])
 def test_each_selected_step_is_visible(size, opened):
-    driver = opened("check", DRAWN / "moves-ok.jsonl", size=size)
+    driver = opened("check", DRAWN / "moves.ok.jsonl", size=size)
     driver.execute_script("document.querySelector('.step').focus()")
     for key in [Keys.ENTER, *[Keys.DOWN] * 20, *[Keys.UP] * 10]:
         press(driver, key)
@@ -92,7 +93,7 @@ def test_each_selected_step_is_visible(size, opened):
     ("trace", "seen", "allowed"),
     [
         (SPLIT_BRAIN, "while it runs on N1", "one node at a time"),
-        (DRAWN / "long-bad.jsonl", "Port = 268", "Port = 271"),
+        (DRAWN / "long.bad.jsonl", "Port = 268", "Port = 271"),
     ],
     ids=["split brain", "many states"],
 )
@@ -107,7 +108,7 @@ def test_the_violating_row_has_what_was_seen_and_allowed(trace, seen, allowed, o
 
 
 def test_an_unreadable_file_is_listed_first_and_is_not_scrolled_past(opened):
-    driver = opened("check", DRAWN / "three-bad.jsonl", DRAWN / "garbage.jsonl")
+    driver = opened("check", DRAWN / "three.bad.jsonl", DRAWN / "garbage.jsonl")
 
     assert "garbage.jsonl" in find(driver, "nav li").text
     assert driver.execute_script("return scrollY") == 0
@@ -167,7 +168,7 @@ def test_a_swipe_over_the_map_scrolls_the_page(opened):
 
 
 def test_a_search_finds_a_fingerprint_and_a_selection_keeps_the_zoom(opened):
-    driver = opened("review", REPOSITORY / "tests/data/review-defaults/odbc.yaml")
+    driver = opened("review", TEST_DATA / "designs/exit-status/odbc.yaml")
     find(driver, "[aria-label='Zoom in']").click()
     zoom = driver.execute_script(f"return {MAP}.zoom()")
     find(driver, ".drawing").send_keys(Keys.DOWN)
@@ -183,8 +184,8 @@ def test_a_search_finds_a_fingerprint_and_a_selection_keeps_the_zoom(opened):
 def fleet(tmp_path):
     folder = tmp_path / "fleet"
     (folder / "east").mkdir(parents=True)
-    for name in ("scripts/design.yaml", "scripts/lose-01-plain.ps1"):
-        source = REPOSITORY / "tests" / "data" / "edits" / name
+    for name in ("design.yaml", "stop-edit-start/01-plain.bad.ps1"):
+        source = TEST_DATA / "scripts/registry-edits" / name
         (folder / "east" / source.name).write_bytes(source.read_bytes())
     return folder
 
@@ -220,7 +221,7 @@ def test_a_folder_gives_its_name_and_an_unknown_owner_is_no_shared_node(tmp_path
 @pytest.mark.repeated
 def test_each_kind_of_page_works_in_firefox(fleet, tmp_path):
     pages = {
-        ("check", DRAWN / "moves-bad.jsonl"): "return document.querySelector('.panel').textContent",
+        ("check", DRAWN / "moves.bad.jsonl"): "return document.querySelector('.panel').textContent",
         ("check", MERGE): "return document.querySelector('table.log').rows.length",
         ("review", EXAMPLES / "cluster.yaml"): f"return {MAP}.nodes('.resource').length",
         ("review", "--fleet", fleet): (

@@ -6,7 +6,6 @@ import re
 import subprocess
 import sys
 from datetime import UTC, datetime
-from pathlib import Path
 
 import pytest
 
@@ -16,7 +15,8 @@ from clusckpt.checking.log_overview import overview
 from tests.support.checking.long_logs import write_logs
 from tests.support.commands import run
 from tests.support.oracle.histories.tiny_logs import tiny_log
-from tests.support.selection import REPOSITORY, sampled
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import REPOSITORY, sampled
 
 SUPERVISOR = REPOSITORY / "docs/examples/service/supervisor.py"
 COPIERS = [
@@ -140,7 +140,7 @@ def test_a_write_after_a_poll_of_failed_is_outside_the_bar():
 
 
 def test_an_undecided_trace_rules_out_no_reading():
-    data = Path(__file__).parents[1] / "data" / "visible"
+    data = TEST_DATA / "traces/lost-writes"
 
     page = run("check", *sorted(data.glob("poll-failover-a.*")), "--format", "html").stdout
 

@@ -10,10 +10,11 @@ from unittest.mock import patch
 
 import pytest
 
-from tests.support.browsing import HtmlReader
 from tests.support.commands import run, unwrapped
-from tests.support.selection import sampled, sizes
+from tests.support.pages.browsing import HtmlReader
+from tests.support.samples import TEST_DATA, matching
 from tests.support.simulation.runs import LAYOUTS, UNSHARED_LAYOUTS, Run, Settings
+from tests.support.suite.selection import sampled, sizes
 
 REPOSITORY = Path(__file__).parents[2]
 PACEMAKER = "docs/examples/pacemaker/traces"
@@ -93,7 +94,8 @@ def assert_timeline_agrees(path):
     [
         f"{PACEMAKER}/no-save-at-stop.jsonl",  # Its replay blames CKPT-CAPTURE-ONLINE.
         "docs/examples/lost-change.jsonl",
-        "tests/data/concurrent/runs/split-heal.jsonl",  # The violation is after step 200.
+        # The violation is after step 200.
+        "tests/data/traces/several-writers/recorded/split-heal.jsonl",
     ],
 )
 def test_the_timeline_names_the_rule_and_the_line_of_the_verdict(name):
@@ -102,7 +104,7 @@ def test_the_timeline_names_the_rule_and_the_line_of_the_verdict(name):
 
 def sample_traces():
     for folder in SAMPLES:
-        for path in sorted((REPOSITORY / folder).rglob("*.jsonl")):
+        for path in matching(REPOSITORY / folder, "**/*.jsonl"):
             with path.open("rb") as file:
                 if b'"clusckpt-trace/1"' in file.readline():
                     yield path.relative_to(REPOSITORY).as_posix()
@@ -115,7 +117,7 @@ def test_the_timeline_of_every_sample_agrees_with_its_verdict(name):
 
 
 def test_an_undecided_trace_looks_like_neither_a_pass_nor_a_violation():
-    trace = REPOSITORY / "tests/data/pictures/lost-port.jsonl"
+    trace = TEST_DATA / "traces/violation-diagrams/lost-port.jsonl"
     undecided, strict = page_of(trace), page_of(trace, "--strict")
 
     assert marked_steps(undecided) == [("5", "May violate", "CKPT-CAPTURE-ONLINE")]
@@ -127,8 +129,8 @@ def test_an_undecided_trace_looks_like_neither_a_pass_nor_a_violation():
 
 RESULTS = {
     "conforms": REPOSITORY / "docs/examples/seven-rules/correct/3-restore.jsonl",
-    "undecided": REPOSITORY / "tests/data/pictures/lost-port.jsonl",
-    "unreadable": REPOSITORY / "tests/data/polls/set-ups/list-from-powershell-5.jsonl",
+    "undecided": TEST_DATA / "traces/violation-diagrams/lost-port.jsonl",
+    "unreadable": TEST_DATA / "traces/polls/logger-mistakes/list-from-powershell-5.jsonl",
     "violates": REPOSITORY / "docs/examples/lost-change.jsonl",
 }
 
@@ -170,10 +172,10 @@ def test_the_page_mentions_arrows_only_if_it_has_some(name):
 
 CORRECT_RECORDINGS = [
     f"{PACEMAKER}/moves.jsonl",
-    "tests/data/histories/good-moves.application.jsonl",
-    "tests/data/histories/good-moves.operator.jsonl",
-    "tests/data/concurrent/runs/ok-stopped-early.jsonl",
-    "tests/data/instances/small/pending-operator-w3-ok-s1.jsonl",
+    "tests/data/traces/pacemaker-moves-and-crashes/moves.application.ok.jsonl",
+    "tests/data/traces/pacemaker-moves-and-crashes/moves.operator.ok.jsonl",
+    "tests/data/traces/several-writers/recorded/stopped-early.ok.jsonl",
+    "tests/data/traces/shared-keys/constructed/pending-operator-w3-s1.ok.jsonl",
 ]
 """None has a crash, a kill, a shared key or an offline change."""
 
@@ -186,16 +188,16 @@ def test_a_correct_recording_has_no_loss(name):
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("name", ["ok-8-threads", "ok-skew"])
+@pytest.mark.parametrize("name", ["8-threads.ok", "skew.ok"])
 def test_a_correct_recording_with_a_kill_marks_the_losses_of_its_report(name):
-    path = REPOSITORY / f"tests/data/concurrent/runs/{name}.jsonl"
+    path = TEST_DATA / f"traces/several-writers/recorded/{name}.jsonl"
 
     assert assert_marks_agree(path) == ("conforms", True)
     assert "Software\\Lab\\A lost " in unwrapped(run("check", path).stdout)
 
 
 def test_a_log_with_an_unknown_result_and_no_end_times_has_a_page():
-    path = REPOSITORY / "tests/data/polls/cases/vendor-steps-unknown-write.bad.jsonl"
+    path = TEST_DATA / "traces/polls/failovers-and-errors/vendor-steps-unknown-write.bad.jsonl"
 
     assert assert_timeline_agrees(path)
 
@@ -315,11 +317,11 @@ def test_the_example_of_a_shared_key_marks_the_overwritten_values():
 
 @pytest.mark.parametrize("name", ["k2-crash-read-later", "h5-died-noread", "k4-partial"])
 def test_a_write_that_is_read_back_is_not_marked(name):
-    assert losses_in(page_of(REPOSITORY / "tests" / "data" / "drawn" / f"{name}.jsonl")) == []
+    assert losses_in(page_of(TEST_DATA / f"traces/timelines/{name}.jsonl")) == []
 
 
 def test_an_undecided_log_has_its_caution_first_and_claims_no_capture():
-    page = page_of(REPOSITORY / "tests" / "data" / "drawn" / "undecided.jsonl")
+    page = page_of(TEST_DATA / "traces/timelines/undecided.jsonl")
 
     assert page.index("Undecided: ") < page.index('<table class="log">')
     assert "every change is captured" not in page

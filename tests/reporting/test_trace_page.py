@@ -14,8 +14,8 @@ from clusckpt.oracle import JudgementKind
 from clusckpt.testkit.predictions.verdicts import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
-from tests.support.browsing import HtmlReader
 from tests.support.commands import run
+from tests.support.pages.browsing import HtmlReader
 from tests.support.pages.traces import (
     HOSTILE,
     ONLINE,

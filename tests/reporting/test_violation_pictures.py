@@ -3,14 +3,14 @@
 import json
 import re
 from functools import cache
-from pathlib import Path
 
 import pytest
 
-from tests.support.browsing import HtmlReader
 from tests.support.commands import run
+from tests.support.pages.browsing import HtmlReader
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "pictures"
+DATA = TEST_DATA / "traces/violation-diagrams"
 
 
 @cache

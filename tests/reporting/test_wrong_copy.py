@@ -4,7 +4,7 @@ import json
 import re
 
 from tests.support.commands import run
-from tests.support.documents import page
+from tests.support.project.documents import page
 
 KEY = "Software\\Acme"
 

@@ -8,6 +8,7 @@ import pytest
 import clusckpt
 from clusckpt.files.errors import UnusableInput
 from tests.support.commands import run
+from tests.support.samples import matching
 from tests.support.stateful.machine_runs import machine_summary
 
 REPOSITORY = Path(__file__).resolve().parents[2]
@@ -85,7 +86,7 @@ def test_a_typed_query_is_proved(tmp_path):
 def test_only_one_module_reads_signatures():
     direct = re.compile(r"inspect\.signature|from inspect import .*\bsignature|getfullargspec")
     folders = ("spec", "model", "tools", "proofs")
-    sources = (path for folder in folders for path in (REPOSITORY / folder).rglob("*.py"))
+    sources = (path for folder in folders for path in matching(REPOSITORY / folder, "**/*.py"))
 
     assert [path.name for path in sources if direct.search(path.read_text("utf-8"))] == [
         "signatures.py"

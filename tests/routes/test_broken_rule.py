@@ -2,7 +2,6 @@
 
 import json
 from html import unescape
-from pathlib import Path
 
 import pytest
 
@@ -11,9 +10,10 @@ from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.register import RuleID, rule
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 from tests.support.stateful import full_replicator as bugs
 
-DATA = Path(__file__).parents[1] / "data" / "seven-rules"
+DATA = TEST_DATA / "traces/broken-rules"
 KEY = "Software\\Contoso\\Mail"
 
 

@@ -18,10 +18,10 @@ from clusckpt.testkit.next_steps import PASTE_TITLE
 from clusckpt.testkit.systems.methods import FEATURE_OPERATIONS, method_of
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.selection import REPOSITORY
 from tests.support.stateful import full_replicator
 from tests.support.stateful.full_replicator import FullReplicator
 from tests.support.stateful.machine_runs import machine_summary, run_pasted_test, without_catalogue
+from tests.support.suite.selection import REPOSITORY
 
 KEY, BOX = "Software\\Acme", "1\\\\Box"
 

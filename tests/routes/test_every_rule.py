@@ -22,10 +22,10 @@ from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID
-from tests.support.selection import REPOSITORY
 from tests.support.stateful import full_replicator
 from tests.support.stateful.full_replicator import FullReplicator
 from tests.support.stateful.machine_runs import machine_summary, run_pasted_test, without_catalogue
+from tests.support.suite.selection import REPOSITORY
 from tests.support.testkit.conformance.plain_bugs import NeverCaptures
 
 

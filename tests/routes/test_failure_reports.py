@@ -29,7 +29,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.values import RawValue
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.faulty_copiers import (
     Correct,
     ListsNothing,

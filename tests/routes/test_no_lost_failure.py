@@ -26,8 +26,8 @@ from clusckpt.testkit.vectors.bundled import folder
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import MSCS_PAGE
 from tests.support.commands import run
-from tests.support.programs import program
 from tests.support.stateful.machine_runs import machine_summary, without_catalogue
+from tests.support.suite.programs import program
 
 ADAPTER = Path(__file__).parents[1] / "support/testkit/conformance/failing_adapter.py"
 SUITES = "clusckpt.testkit.conformance.suites"

@@ -14,8 +14,8 @@ from clusckpt.stateful.coverage import take_reports
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.machines import bounded
 from tests.support.messages import assert_facts
+from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import Replicator, machine_for
 
 pytest_plugins = ["pytester"]
@@ -125,7 +125,7 @@ def test_the_plugin_settings_that_a_machine_ignores_get_a_note(pytester):
     pytester.makepyfile("""
         import pytest
         from hypothesis.stateful import run_state_machine_as_test
-        from tests.support.machines import bounded
+        from tests.support.model.machines import bounded
         from tests.support.stateful.replicators import Replicator, machine_for
 
         @pytest.mark.checkpoint_cluster(nodes=["A", "B"])

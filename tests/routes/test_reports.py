@@ -12,10 +12,11 @@ import pytest
 
 import clusckpt
 from clusckpt.interrupts import interruptible
+from tests.support.classes.plain_cluster import PlainCluster, cluster_class
 from tests.support.commands import run
-from tests.support.plain_cluster import PlainCluster, cluster_class
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "routes"
+DATA = TEST_DATA / "traces/report-wording"
 ADAPTER = f"""
 import sys
 sys.path.insert(0, {str(Path(__file__).parents[2] / "docs" / "examples")!r})

@@ -9,7 +9,7 @@ from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from tests.support.route_matrix.cases import BUGS, CASES, CHOICES, UNOBSERVABLE, VARIANTS
 from tests.support.route_matrix.cells import directed_cells, generated_cells, verdicts
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 
 def test_the_matrix_has_every_bug_of_the_seven_rules_and_every_valid_variant():

@@ -3,7 +3,6 @@
 import copy
 import pickle
 import re
-from pathlib import Path
 
 import pytest
 
@@ -13,8 +12,9 @@ from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from clusckpt_spec.register.context import CONTEXT_RULES
 from clusckpt_spec.register.control_codes import CONTROL_CODE_RULES
 from clusckpt_spec.register.kb174070 import KB174070_RULES
+from tests.support.samples import TEST_DATA
 
-PAGE = Path(__file__).resolve().parent.parent / "data" / "checkpointing-page.txt"
+PAGE = TEST_DATA / "published/checkpointing-page.txt"
 RECORDS = (*PAGE_RULES, *KB174070_RULES, *CONTROL_CODE_RULES, *CONTEXT_RULES)
 MAX_MEANING = 200
 MAX_TITLE = 60

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 import clusckpt
 from clusckpt_proofs.queries import QueryResult
 from tests.support.commands import run
-from tests.support.documents import DOCS
+from tests.support.project.documents import DOCS
 from tests.support.stateful.replicators import NeverSaves, Replicator
 
 EXAMPLES = DOCS / "examples"

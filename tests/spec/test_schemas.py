@@ -30,7 +30,8 @@ from clusckpt_spec.formats.schemas import (
     write_schemas,
 )
 from clusckpt_spec.formats.trace import Header, Observation
-from tests.support import documents
+from tests.support.project import documents
+from tests.support.samples import matching
 
 EVENTS = tuple(LINE_CALLS.values())
 README = documents.page("reference/formats.md")
@@ -121,7 +122,7 @@ def test_committed_schemas_are_generated(file_name: str) -> None:
 
 
 def test_every_schema_is_committed() -> None:
-    assert {path.name for path in SCHEMA_FOLDER.iterdir()} == set(generated_schemas())
+    assert {path.name for path in matching(SCHEMA_FOLDER, "*")} == set(generated_schemas())
 
 
 def test_writing_gives_the_committed_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,7 +14,7 @@ from clusckpt.testkit.conformance.generators.walk_blocks import Blocker
 from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX
 from clusckpt_model.names import is_under
 from clusckpt_spec.formats import events
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.blocking_replicator import VARIANTS, Replicator
 from tests.support.stateful.generated_programs import UncheckedRun
 

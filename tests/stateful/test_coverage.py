@@ -13,7 +13,7 @@ from clusckpt.stateful import CheckpointMachine, CoverageWarning, clusters
 from clusckpt.stateful.coverage import situations, take_reports
 from clusckpt.testkit.conformance.generators.clusters import walk_cluster
 from clusckpt_spec.formats import events
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.full_replicator import FullReplicator
 from tests.support.stateful.journal_replicator import Replicator
 from tests.support.stateful.machine_runs import machine_summary, without_catalogue

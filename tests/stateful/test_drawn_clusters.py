@@ -15,10 +15,10 @@ from clusckpt.stateful.coverage import UNREPORTED, Coverage
 from clusckpt.stateful.starts import DEFAULT_CLUSTER
 from clusckpt.testkit.conformance.generators.clusters import WALK_LAYOUTS
 from clusckpt_spec.formats.cluster import Group, Resource
-from tests.support.machines import bounded
-from tests.support.selection import sizes
+from tests.support.model.machines import bounded
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing
 from tests.support.stateful.replicators import Replicator, machine_for
+from tests.support.suite.selection import sizes
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 

@@ -19,9 +19,9 @@ from clusckpt.stateful import RuleBroken, clusters, machine, shrinking
 from clusckpt.stateful.coverage import UNREPORTED
 from clusckpt.stateful.failures import Artifacts
 from clusckpt.stateful.starts import simplest
-from tests.support.machines import bounded
-from tests.support.selection import sampled
+from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import NeverSaves, Replicator, machine_for
+from tests.support.suite.selection import sampled
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 

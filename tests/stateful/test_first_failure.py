@@ -10,11 +10,11 @@ from hypothesis.stateful import run_state_machine_as_test
 import clusckpt
 from clusckpt.stateful import RuleBroken, clusters
 from clusckpt.stateful.coverage import UNREPORTED
-from tests.support.machines import bounded
-from tests.support.selection import sampled, sizes
+from tests.support.model.machines import bounded
 from tests.support.stateful import shipping_replicator
 from tests.support.stateful.replicators import machine_for
 from tests.support.stateful.write_behind_manager import Manager
+from tests.support.suite.selection import sampled, sizes
 
 
 @pytest.mark.parametrize("number", sampled(range(3), 0))

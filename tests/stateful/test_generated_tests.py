@@ -21,11 +21,11 @@ from clusckpt.testkit.conformance.suites.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.formats.values import RawValue
-from tests.support.machines import bounded
-from tests.support.selection import sampled, sizes
+from tests.support.model.machines import bounded
 from tests.support.stateful import diff_replicator
 from tests.support.stateful.diff_replicator import SEARCHED_BUGS
 from tests.support.stateful.journal_replicator import BUGS, VARIANTS, Replicator
+from tests.support.suite.selection import sampled, sizes
 
 THREE_NODES = replace(CheckpointMachine.cluster, nodes=("N1", "N2", "N3"))
 SEARCH = settings(bounded(100, 50), phases=[Phase.generate])

@@ -23,7 +23,7 @@ from clusckpt.stateful import RuleBroken, machine
 from clusckpt.stateful.coverage import UNREPORTED
 from clusckpt.testkit import hypothesis_internals as internals
 from clusckpt.testkit.conformance.generators.search import Batch, search
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing
 from tests.support.stateful.replicators import NeverSaves, Replicator
 

@@ -10,7 +10,7 @@ from hypothesis.stateful import run_state_machine_as_test
 from clusckpt.cli.demo_replicator import ReplicatorMachine
 from clusckpt.stateful import CheckpointMachine, RuleBroken, large_trees
 from clusckpt.stateful.coverage import take_reports
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import Replicator, is_under, machine_for
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")

@@ -15,7 +15,7 @@ from hypothesis.stateful import initialize, rule, run_state_machine_as_test
 from clusckpt.stateful import RuleBroken
 from clusckpt.stateful.coverage import UNREPORTED, take_reports
 from clusckpt.testkit import hypothesis_internals as internals
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import Replicator, machine_for
 
 pytestmark = [

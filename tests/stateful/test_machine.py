@@ -19,7 +19,7 @@ from clusckpt.testkit.conformance.execution.checked_run import CheckedRun
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import RegDeleteTree, RegSetValueEx
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import NeverSaves, Replicator, is_under, machine_for
 
 ADAPTER = (

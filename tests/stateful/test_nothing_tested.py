@@ -4,8 +4,8 @@ import pytest
 from hypothesis.stateful import run_state_machine_as_test
 
 from clusckpt.stateful import CheckpointMachine
-from tests.support.machines import bounded
-from tests.support.plain_cluster import cluster_class
+from tests.support.classes.plain_cluster import cluster_class
+from tests.support.model.machines import bounded
 from tests.support.stateful.machine_runs import machine_summary
 
 pytestmark = [

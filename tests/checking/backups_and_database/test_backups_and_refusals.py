@@ -1,18 +1,17 @@
 """Logs with backups, restores of the database, and refused changes to it."""
 
-from pathlib import Path
-
 import pytest
 from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.files.traces.trace_file import parse_trace
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import BACKUP, KEY, tiny_log
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "backups"
+DATA = TEST_DATA / "traces/backups-and-refusals"
 UNFORCED = {"call": "RestoreClusterDatabase", "path": BACKUP, "node": "N1"}
 LIST = {
     "call": "ClusterResourceControl",
@@ -36,7 +35,7 @@ def untimed(log):
 
 
 @pytest.mark.parametrize("strict", [False, True])
-@pytest.mark.parametrize("path", sorted(DATA.glob("*.*.jsonl")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "*.*.jsonl"), ids=lambda path: path.stem)
 def test_a_log_gets_the_verdict_in_its_name(path, strict):
     trace = checked(path, strict=strict)
 

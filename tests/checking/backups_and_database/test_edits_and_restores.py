@@ -1,7 +1,5 @@
 """`check` rejects a lost edit of a checkpointed key, and a late restart after a restore."""
 
-from pathlib import Path
-
 import pytest
 
 from clusckpt.checking.options import CheckOptions, decision_for
@@ -10,11 +8,12 @@ from tests.support.commands import run, unwrapped
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.database_logs import CASES
 from tests.support.oracle.histories.tiny_logs import tiny_log
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "edits-and-restores"
+DATA = TEST_DATA / "traces/edits-and-restores"
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("*.jsonl")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "*.jsonl"), ids=lambda path: path.stem)
 def test_stored_log(path):
     text = path.read_text(encoding="utf-8")
     is_right = path.stem.endswith(".ok")

@@ -1,7 +1,6 @@
 """A restart after a restore of the database is limited in a log with one time for each line."""
 
 from collections import Counter
-from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
@@ -23,9 +22,10 @@ from tests.support.oracle.histories.restart_logs import (
     without_done,
 )
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
-from tests.support.selection import sampled
+from tests.support.samples import TEST_DATA, matching
+from tests.support.suite.selection import sampled
 
-DATA = Path(__file__).parents[1] / "data" / "edits-and-restores"
+DATA = TEST_DATA / "traces/edits-and-restores"
 RESTORED = "1 online A 0", "10 backup", "15 set N1 5", "200 restore N1"
 
 
@@ -121,7 +121,7 @@ def test_a_trace_that_a_test_saved_has_no_limit():
 
 
 @pytest.mark.parametrize("strict", [True, False])
-@pytest.mark.parametrize("path", sorted(DATA.glob("*-only-*")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "*-only-*"), ids=lambda path: path.stem)
 def test_saw_agrees_with_check(path, strict):
     trace = load_trace(path)
     oracle = CheckpointOracle(strict=strict)

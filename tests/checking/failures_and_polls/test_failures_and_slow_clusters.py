@@ -1,7 +1,6 @@
 """A correct cluster passes, however it fails and however slowly it stops."""
 
 import json
-from pathlib import Path
 
 import pytest
 
@@ -9,12 +8,13 @@ import clusckpt
 from clusckpt.files.traces.trace_file import load_trace
 from clusckpt.pytest_plugin.oracle import RuleBroken
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.messages import assert_facts
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "truth"
-LOGS = sorted([*DATA.glob("cases/*"), *DATA.glob("keep/*")])
+DATA = TEST_DATA / "traces/failures-and-slow-clusters"
+LOGS = matching(DATA, "polled/*", "borderline/*")
 SHOWN_FAILURES = ["died-poll-failed", "killed-poll-failed", "start-fails-polled", "stop-times-out"]
 LIMITS = {
     "long-heartbeat": "one minute",
@@ -54,12 +54,15 @@ def test_stored_log(path):
 
 
 def test_a_killed_application_on_pacemaker_conforms():
-    assert checked(sorted(DATA.glob("recorded/*/*"))).verdict == "conforms"
+    assert (
+        checked(matching(TEST_DATA / "traces/pacemaker-with-polls", "header.*", "*.ok/*")).verdict
+        == "conforms"
+    )
 
 
 @pytest.mark.parametrize("name", [*SHOWN_FAILURES, "move-to-paused"])
 def test_only_check_allows_an_outside_cause(name, tmp_path):
-    path = DATA / "cases" / f"{name}.ok.jsonl"
+    path = DATA / f"polled/{name}.ok.jsonl"
     trace, rules = load_trace(path), WINDOWS_OBSERVED_RULES
 
     assert checked(path, assume_failures=False).verdict == "violates"
@@ -69,7 +72,7 @@ def test_only_check_allows_an_outside_cause(name, tmp_path):
 
 @pytest.mark.parametrize(("name", "length"), LIMITS.items())
 def test_a_violation_names_the_length_that_it_rests_on(name, length, tmp_path):
-    path = DATA / "limits" / f"{name}.jsonl"
+    path = DATA / f"needs-pending-timeout/{name}.jsonl"
     trace, short = checked(path), checked(changed(path, tmp_path, pending_timeout=90))
 
     assert (trace.verdict, short.verdict) == ("violates", "violates")
@@ -85,7 +88,7 @@ def test_a_violation_names_the_length_that_it_rests_on(name, length, tmp_path):
 
 @pytest.mark.parametrize("name", ["failed-edit", "1024-day-before", "open-move-offline-edit"])
 def test_a_longer_time_out_is_not_advised_if_it_does_not_help(name, tmp_path):
-    path = DATA / "keep" / f"{name}.bad.jsonl"
+    path = DATA / f"borderline/{name}.bad.jsonl"
 
     assert not time_out_advice(checked(path))
     assert checked(changed(path, tmp_path, pending_timeout=10**6)).verdict == "violates"
@@ -99,7 +102,9 @@ def test_a_longer_time_out_is_advised_although_a_later_line_violates_too():
 
 @pytest.mark.parametrize("seconds", [0, -1, "600"])
 def test_pending_timeout_is_a_positive_number(seconds, tmp_path):
-    path = changed(DATA / "limits" / "long-heartbeat.jsonl", tmp_path, pending_timeout=seconds)
+    path = changed(
+        DATA / "needs-pending-timeout/long-heartbeat.jsonl", tmp_path, pending_timeout=seconds
+    )
 
     report = clusckpt.check(path)
 

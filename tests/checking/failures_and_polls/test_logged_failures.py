@@ -6,9 +6,10 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from tests.support.benchmarks.width import save
+from tests.benchmarks.width import save
+from tests.support.samples import TEST_DATA
 
-SAMPLE = Path(__file__).parents[1] / "data" / "verdicts" / "other-restore-logged.jsonl"
+SAMPLE = TEST_DATA / "traces/documented-outcomes/other-restore-logged.jsonl"
 INCIDENTS = Path(clusckpt.__file__).parent / "data" / "incidents"
 OWN, OTHER = "Software\\Acme", "Software\\Other"
 

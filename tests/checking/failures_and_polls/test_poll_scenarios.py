@@ -3,16 +3,16 @@
 import gzip
 import json
 from collections import Counter
-from pathlib import Path
 
 import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.oracle.histories.agreement import verdict
+from tests.support.samples import TEST_DATA
 from tests.support.simulation.__main__ import verdict as default_verdict
 
-FILE = Path(__file__).parents[1] / "data" / "polls" / "scenarios.json.gz"
+FILE = TEST_DATA / "traces/polls/scenarios.json.gz"
 SCENARIOS = json.loads(gzip.decompress(FILE.read_bytes()))
 CORRECTED = {"both-role.move-fails-comes-back.ok", "op-solo.move-5942-start-fails.bad"}
 RIGHT = [s for s in SCENARIOS if s["released"] == s["wanted"] or s["name"] in CORRECTED]

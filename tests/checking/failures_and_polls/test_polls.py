@@ -1,7 +1,6 @@
 """A true poll hides no fault, and a pass says what it inferred."""
 
 import json
-from pathlib import Path
 
 import msgspec
 import pytest
@@ -9,12 +8,13 @@ from msgspec.structs import replace
 
 import clusckpt
 from clusckpt_spec.formats.trace import Trace
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.messages import assert_facts
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import tiny_log
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "polls"
-LOGS = sorted([*DATA.glob("cases/*"), *DATA.glob("corrected/*"), *DATA.glob("keep/**/*.jsonl")])
+DATA = TEST_DATA / "traces/polls"
+LOGS = matching(DATA, "failovers-and-errors/*", "request-errors/*", "borderline/**/*.jsonl")
 
 
 def checked(trace, **options):
@@ -52,14 +52,14 @@ def inferred(trace):
 @pytest.mark.parametrize(
     ("name", "wanted"),
     [
-        ("cases/failover-between-polls.ok", [("failover", ("A",), 9, 10)]),
-        ("cases/locked-move.ok", [("refused request", ("A",), 4, 4)]),
-        ("cases/rpc-error-after-move.ok", [("uncertain request", ("A",), 4, 4)]),
-        ("cases/edit-after-polled-death.ok", [("failure", ("A",), 2, 3)]),
-        ("cases/stop-returns-5038.ok", [("failure", ("A",), 3, 4)]),
-        ("hints/pending-timeout-blinds-polls", [("failure", ("A",), 4, 18)]),
-        ("keep/move-comes-back.ok", []),
-        ("keep/ignored-move.bad", []),
+        ("failovers-and-errors/failover-between-polls.ok", [("failover", ("A",), 9, 10)]),
+        ("failovers-and-errors/locked-move.ok", [("refused request", ("A",), 4, 4)]),
+        ("failovers-and-errors/rpc-error-after-move.ok", [("uncertain request", ("A",), 4, 4)]),
+        ("failovers-and-errors/edit-after-polled-death.ok", [("failure", ("A",), 2, 3)]),
+        ("failovers-and-errors/stop-returns-5038.ok", [("failure", ("A",), 3, 4)]),
+        ("advice/pending-timeout-blinds-polls", [("failure", ("A",), 4, 18)]),
+        ("borderline/move-comes-back.ok", []),
+        ("borderline/ignored-move.bad", []),
     ],
 )
 def test_a_pass_names_what_it_inferred(name, wanted):
@@ -94,7 +94,7 @@ def test_a_logged_failure_is_not_inferred():
 
 
 def test_a_log_that_begins_online_gets_the_line_to_add(tmp_path):
-    path = DATA / "hints" / "log-begins-online.jsonl"
+    path = DATA / "advice/log-begins-online.jsonl"
     (advice,) = (text for text in checked(path).advice if "every resource offline" in text)
     line = json.loads(advice[advice.index("{") : advice.index("}") + 1])
 
@@ -104,7 +104,7 @@ def test_a_log_that_begins_online_gets_the_line_to_add(tmp_path):
 
 
 def test_a_failed_start_that_is_polled_later_is_an_assumption():
-    path = DATA / "hints" / "failed-start-polled-later.jsonl"
+    path = DATA / "advice/failed-start-polled-later.jsonl"
     default = checked(path, strict=False)
 
     assert default.verdict == "conforms"
@@ -116,7 +116,7 @@ def test_a_dependency_on_either_address_gets_advice_that_works(tmp_path):
     def follow_advice(header, _):
         header["cluster"]["resources"][2]["dependency_sets"] = [["IP1", "IP2"]]
 
-    path = DATA / "hints" / "multi-subnet.jsonl"
+    path = DATA / "advice/multi-subnet.jsonl"
 
     assert checked(path).verdict == "violates"
     assert_facts(" ".join(checked(path).advice), "Name", "IP1", "IP2", "dependency_sets")
@@ -124,7 +124,7 @@ def test_a_dependency_on_either_address_gets_advice_that_works(tmp_path):
 
 
 def test_a_time_out_in_milliseconds_gets_a_warning(tmp_path):
-    path = DATA / "hints" / "timeout-in-milliseconds.jsonl"
+    path = DATA / "advice/timeout-in-milliseconds.jsonl"
     in_seconds = changed(path, tmp_path, lambda header, _: header.update(pending_timeout=300))
     (warning,) = checked(path).warnings
 
@@ -137,7 +137,7 @@ def test_an_undecided_log_with_polls_is_decided_without_them(tmp_path):
     def keep_own_lines(_, lines):
         lines[:] = [x for x in lines if x["call"].startswith(("Reg", "Sta", "Sto")) or "clock" in x]
 
-    path = DATA / "hints" / "slow-capture-polled.jsonl"
+    path = DATA / "advice/slow-capture-polled.jsonl"
     trace = checked(path, budget=0.01)
 
     assert trace.verdict == "undecided"
@@ -150,11 +150,11 @@ def test_a_refusal_with_its_true_status_excuses_nothing(name, tmp_path):
     def log_status(_, lines):
         next(line for line in lines if line.get("returned") == "unknown")["returned"] = 5960
 
-    assert checked(changed(DATA / "set-ups" / f"{name}.jsonl", tmp_path, log_status)).violations
+    assert checked(changed(DATA / f"logger-mistakes/{name}.jsonl", tmp_path, log_status)).violations
 
 
 def test_a_list_that_was_written_as_an_object_is_refused():
-    assert check_by_the_rules(DATA / "set-ups" / "list-from-powershell-5.jsonl").status == 2
+    assert check_by_the_rules(DATA / "logger-mistakes/list-from-powershell-5.jsonl").status == 2
 
 
 def untimed(*lines):
@@ -256,8 +256,8 @@ def test_an_inference_names_the_start_that_shows_it_and_not_a_later_poll():
 @pytest.mark.parametrize(
     ("name", "verdict", "reason"),
     [
-        ("cases/failover-between-polls.ok", "conforms", ""),
-        ("keep/ignored-move.bad", "undecided", "between-polls"),
+        ("failovers-and-errors/failover-between-polls.ok", "conforms", ""),
+        ("borderline/ignored-move.bad", "undecided", "between-polls"),
     ],
 )
 def test_the_default_verdict(name, verdict, reason):

@@ -1,10 +1,9 @@
 """Stopping a resource stops its dependents, and not the resources that it depends on."""
 
-from pathlib import Path
-
 from tests.support.commands import run, unwrapped
+from tests.support.samples import TEST_DATA
 
-LOG = Path(__file__).parents[1] / "data" / "dependents" / "provider-restarts.jsonl"
+LOG = TEST_DATA / "traces/dependent-resources/provider-restarts.jsonl"
 
 
 def test_the_stop_of_a_dependent_does_not_explain_a_restart_of_its_provider():

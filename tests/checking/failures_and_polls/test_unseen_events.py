@@ -1,7 +1,6 @@
 """A report says where its verdict depends on something that no line shows."""
 
 import html
-from pathlib import Path
 
 import pytest
 
@@ -9,8 +8,9 @@ import clusckpt
 from tests.support.commands import run
 from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "polls"
+DATA = TEST_DATA / "traces/polls"
 CONDITIONAL = "allowed only if"
 UNSEEN = "cannot show what happens between them"
 WRITTEN = "1 online A 0, 5 set N1 5"
@@ -33,7 +33,7 @@ def read(at, node, values, key=KEY):
     return {"at": at, "call": "Observe", "observed": seen}
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("ambiguous/*")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "ambiguous/*"), ids=lambda path: path.stem)
 def test_a_wrong_verdict_says_what_it_rests_on(path):
     trace = checked(path)
 
@@ -45,7 +45,7 @@ def test_a_wrong_verdict_says_what_it_rests_on(path):
 @pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
 def test_every_format_has_the_sentences(form, tmp_path):
     names = "restart-between-polls.ok", "move-error-then-restart-loses-write.bad"
-    paths = [str(DATA / "ambiguous" / f"{name}.jsonl") for name in names]
+    paths = [str(DATA / f"ambiguous/{name}.jsonl") for name in names]
     output = tmp_path / "report"
     options = "--reading", "windows-observed", "--format", form, "--output", str(output)
 
@@ -152,7 +152,7 @@ def test_a_trace_that_a_test_saved_has_every_call():
     assert (trace.verdict, advice(trace, UNSEEN)) == ("violates", [])
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("without-done/*")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "without-done/*"), ids=lambda path: path.stem)
 def test_a_failure_in_a_trace_without_done_gets_advice(path):
     trace = checked(path)
 

@@ -21,11 +21,12 @@ from clusckpt.files.traces.logger_fields import without_logger_fields
 from clusckpt.files.traces.logs import Log, read_logs
 from clusckpt.files.traces.trace_line import LINE_CALLS
 from clusckpt_spec.formats.events import Started
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "concurrent"
-HEADER = (DATA / "small" / "cut-last-line.jsonl").read_text("utf-8").partition("\n")[0] + "\n"
+DATA = TEST_DATA / "traces/several-writers"
+HEADER = (DATA / "constructed/cut-last-line.jsonl").read_text("utf-8").partition("\n")[0] + "\n"
 KEY = "Software\\Acme"
 
 
@@ -90,7 +91,7 @@ BOTH_WAYS = pytest.mark.parametrize(("n2", "verdict"), [(KEPT, "conforms"), (LOS
     ],
 )
 def test_small_traces(name, expected):
-    assert result((DATA / "small" / f"{name}.jsonl").read_bytes()) == expected
+    assert result((DATA / f"constructed/{name}.jsonl").read_bytes()) == expected
 
 
 @BOTH_WAYS
@@ -192,7 +193,7 @@ def test_cut_write_explains_one_new_value_but_not_two(step):
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
 def test_recorded_log_is_read_when_cut_at_every_byte(encoding):
-    header, *lines = (DATA / "runs" / "bad-torn.jsonl").read_text("utf-8").splitlines(keepends=True)
+    header, *lines = (DATA / "recorded/torn.bad.jsonl").read_text("utf-8").splitlines(keepends=True)
     log = "".join(lines[:4]).encode(encoding)
     for size in range(2, len(log)):
         trace = read_logs([*map(Log, saved(header, log[:size]))])
@@ -313,7 +314,7 @@ def test_defects_are_named_only_if_they_can_matter():
     )
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("runs/*.jsonl")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "recorded/*.jsonl"), ids=lambda path: path.stem)
 def test_recorded_runs_have_no_defects(path):
     trace = read_logs([Log(path)])
     for start in (line for line in trace.lines if isinstance(line.event, Started)):

@@ -11,9 +11,9 @@ import clusckpt
 from clusckpt.files.traces import beats
 from clusckpt.files.traces.logs import Log, read_logs
 from tests.support.checking.long_logs import write_logs
-from tests.support.selection import sampled
 from tests.support.simulation.cluster import FAULTS
 from tests.support.simulation.runs import APPLICATION_VIEWS, Run
+from tests.support.suite.selection import sampled
 
 
 def log_with_beats(seed):

@@ -1,7 +1,6 @@
 """`check` reads what PowerShell, a log shipper and earlier set-ups put in a log."""
 
 import json
-from pathlib import Path
 
 import jsonschema
 import pytest
@@ -10,10 +9,11 @@ import clusckpt
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_spec.formats.schemas import committed_schema
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.messages import assert_facts
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "truth" / "set-ups"
+DATA = TEST_DATA / "traces/log-shippers"
 HEADER = json.loads((DATA / "signed-dword.jsonl").read_text().partition("\n")[0])
 KEY = "Software\\Acme"
 SCHEMA = jsonschema.Draft202012Validator(committed_schema("trace-1.schema.json"))
@@ -58,7 +58,7 @@ RESULTS = {
 }
 
 
-@pytest.mark.parametrize("path", sorted(DATA.iterdir()), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "*"), ids=lambda path: path.stem)
 def test_verdict_and_warnings(path, check):
     trace = check(path.read_text())
 

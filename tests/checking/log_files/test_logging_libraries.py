@@ -4,15 +4,15 @@ import gzip
 import json
 import logging
 import zlib
-from pathlib import Path
 
 import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.preparation import whole_keys
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "instances" / "loggers"
+DATA = TEST_DATA / "traces/logging-libraries"
 HEADER, KEY = DATA / "header.jsonl", "Software\\Litware"
 START, WRITE, STOP = map(json.loads, (DATA / "N1-logger-name.jsonl").read_text().splitlines())
 

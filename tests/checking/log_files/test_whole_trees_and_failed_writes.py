@@ -12,9 +12,10 @@ from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 from tests.support.stateful.replicators import Replicator
 
-DATA = Path(__file__).parents[1] / "data" / "concurrent"
+DATA = TEST_DATA / "traces/several-writers"
 KEY = "Software\\Acme"
 SUB, DEEP = f"{KEY}\\Sub", f"{KEY}\\Sub\\Deep"
 ONLINE = {"call": "OnlineClusterResource", "resource": "R", "observed": {"states": {"R": "Online"}}}
@@ -136,12 +137,12 @@ def test_slice_and_pseudonyms_keep_the_violation(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("name", "verdict", "key"),
     [
-        ("small/lost-subkey", "undecided", "Software\\A\\Sub"),
-        ("runs/bad-prune", "undecided", "leaves out"),
+        ("constructed/lost-subkey", "undecided", "Software\\A\\Sub"),
+        ("recorded/prune.bad", "undecided", "leaves out"),
     ],
 )
 def test_a_lost_subkey_violates_if_the_reads_are_whole_trees(name, verdict, key):
-    """Otherwise a read that leaves it out is ambiguous. `bad-prune` loses empty subkeys."""
+    """Otherwise a read that leaves it out is ambiguous. `prune.bad` loses empty subkeys."""
     text = (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
     exact, whole = (
         clusckpt.check(

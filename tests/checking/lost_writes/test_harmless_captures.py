@@ -6,8 +6,8 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
-from tests.support.by_the_rules import check_by_the_rules
-from tests.support.idle_alternatives import with_times
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.oracle.idle_alternatives import with_times
 
 KEY, BOX = "App", "1\\\\Box"
 WITH_COPY = {"registry": {"N1": {KEY: {"Port": 1}}}, "containers": {"N1": {BOX: "k"}}}

@@ -7,11 +7,11 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
-from tests.support.by_the_rules import check_by_the_rules
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
-from tests.support.selection import sampled
 from tests.support.simulation.runs import VIEWS, Run
 from tests.support.simulation.stray_writes import PlainLog
+from tests.support.suite.selection import sampled
 
 NOTE = re.compile(
     r"lost the write of <trace 1>:(\d+), as <trace 1>:(\d+) shows; that (?:is|may be) "
@@ -208,3 +208,17 @@ def test_the_default_verdict_has_the_note():
 
     assert report.passed
     assert named_lines(" ".join(str(report).split())) == [(5, 6)]
+
+
+@pytest.mark.parametrize(("deaths", "rest"), [(12, "lost 2 more"), (35, "lost 25 more")])
+def test_the_count_of_further_losses(deaths, rest):
+    lines = ["1 Started A N1 1"]
+    for number in range(1, deaths + 1):
+        lines.append(f"{10 * number} set N1 {number + 100}")
+        lines.append(f"{10 * number + 5} Started A N1 1")
+
+    report = clusckpt.check(tiny_log(*lines), strict=True, other_readings=False)
+
+    assert report.traces[0].verdict == "undecided"  # No write has survived.
+    assert str(report).count("lost 1 write") == 10
+    assert rest in str(report)

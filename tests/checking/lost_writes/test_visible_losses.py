@@ -1,7 +1,6 @@
 """A log that shows a lost write does not pass, and one group does not decide for another."""
 
 import json
-from pathlib import Path
 from random import Random
 
 import pytest
@@ -12,9 +11,10 @@ from clusckpt.oracle.conclusion import table
 from clusckpt_model.logs import lifetimes
 from tests.support.commands import run, unwrapped
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.samples import TEST_DATA, matching
 from tests.support.simulation.runs import LAYOUTS, LOSING_FAULTS, Run
 
-DATA = Path(__file__).parents[1] / "data" / "visible"
+DATA = TEST_DATA / "traces/lost-writes"
 BEST_FIRST = ["conforms", "undecided", "violates"]
 
 
@@ -185,7 +185,7 @@ def test_a_write_that_no_poll_shows_offline_does_not_test_rule_2():
     [("offline-edit", ["poll the state Offline"]), ("kill-at-once", ["Alive", "Died", "survived"])],
 )
 def test_the_first_message_has_all_the_advice(folder, advice):
-    result = run("check", *map(str, sorted((DATA / folder).glob("*.jsonl"))))
+    result = run("check", *map(str, matching(DATA / folder, "*.jsonl")))
 
     assert result.returncode == 3
     assert [words for words in advice if words not in unwrapped(result.stdout)] == []

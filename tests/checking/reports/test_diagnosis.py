@@ -2,17 +2,16 @@
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 
 from clusckpt.checking.api import check
 from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data"
-NOTHING_LOST = DATA / "verdicts" / "nothing-lost.jsonl"
-EDITED_OFFLINE = DATA / "incidents" / "04-lab-offline-write-lost.jsonl"
+NOTHING_LOST = TEST_DATA / "traces/documented-outcomes/nothing-lost.jsonl"
+EDITED_OFFLINE = TEST_DATA / "traces/published-incidents/04-lab-offline-write-lost.jsonl"
 KEY = "Software\\Lab\\App"
 ONLINE = {"call": "OnlineClusterResource", "resource": "R", "returned": 0}
 OFFLINE = {"call": "OfflineClusterResource", "resource": "R", "returned": 0}
@@ -86,7 +85,7 @@ def test_a_value_is_lost_once_no_restore_can_bring_it(lines, where):
 
 def test_the_state_at_a_write_is_inferred_in_the_accepted_order():
     """The calls overlap, and the probes for the state must not be ordered again."""
-    path = DATA / "explain" / "write-in-unknown-state-with-times.jsonl"
+    path = TEST_DATA / "diagnoses/evidence/write-in-unknown-state-with-times.jsonl"
     (report,) = check(path, strict=True, other_readings=False).traces
 
     assert report.errors == ()

@@ -2,16 +2,16 @@
 
 import json
 from html import unescape
-from pathlib import Path
 
 import pytest
 
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, only, trace_file
 from tests.support.commands import run, unwrapped
-from tests.support.documents import DOCS
 from tests.support.messages import assert_facts
+from tests.support.project.documents import DOCS
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "seven-rules"
+DATA = TEST_DATA / "traces/broken-rules"
 CORRECT = DOCS / "examples" / "seven-rules" / "correct"
 FORMATS = pytest.mark.parametrize("form", ["text", "junit", "html"])
 

@@ -18,8 +18,8 @@ from tests.support.checking import rule_programs as programs
 from tests.support.checking.rule_programs import BACK, KEY, MOVE, OFFLINE, ONLINE, SUBKEY, WAIT
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
-from tests.support.selection import repeated, sizes
 from tests.support.stateful.full_replicator import FullReplicator
+from tests.support.suite.selection import repeated, sizes
 from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS
 
 RESTORE = RuleID.RESTORE_BEFORE_ONLINE

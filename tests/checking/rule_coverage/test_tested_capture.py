@@ -12,9 +12,9 @@ import pytest
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_spec.register import RuleID
-from tests.support.by_the_rules import check_by_the_rules
-from tests.support.selection import repeated
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.stateful.full_replicator import FullReplicator
+from tests.support.suite.selection import repeated
 from tests.support.testkit.conformance.plain_bugs import NeverCaptures
 
 NODES = ("N1", "N2")

@@ -2,7 +2,6 @@
 
 import json
 from collections import defaultdict
-from pathlib import Path
 
 import pytest
 
@@ -10,9 +9,10 @@ import clusckpt
 from clusckpt_spec.register import RuleID
 from tests.support.checking.bug_scenarios import BUGS, Scenario, outcome, outcomes
 from tests.support.messages import assert_facts
-from tests.support.selection import repeated
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import repeated
 
-DATA = Path(__file__).parents[1] / "data" / "tested-values"
+DATA = TEST_DATA / "traces/rule-coverage"
 KEY = "Software\\Acme"
 
 
@@ -36,9 +36,9 @@ def test_only_a_correct_cluster_gets_credit_for_a_rule(seeds, tmp_path):
         ("rule5-nothing-to-undo", RuleID.IN_BACKUP, 3),
         ("rule5-unchanged-value", RuleID.IN_BACKUP, 3),
         ("rule7-poll-on-next-line", RuleID.NOT_PASSED_TO_DLL, 0),
-        ("rule7-poll-on-next-line.faulty", RuleID.NOT_PASSED_TO_DLL, 1),
+        ("rule7-poll-on-next-line.bad", RuleID.NOT_PASSED_TO_DLL, 1),
         ("write-before-read", RuleID.RESTORE_BEFORE_ONLINE, 0),
-        ("write-before-read.faulty", RuleID.RESTORE_BEFORE_ONLINE, 1),
+        ("write-before-read.bad", RuleID.RESTORE_BEFORE_ONLINE, 1),
         ("unknown-write", RuleID.RESTORE_BEFORE_ONLINE, 3),
         ("limit-started-overlap", RuleID.RESTORE_BEFORE_ONLINE, 3),
         ("limit-started-unknown", RuleID.RESTORE_BEFORE_ONLINE, 3),

@@ -1,7 +1,6 @@
-"""Runs of a real cluster are checked as they were logged. See `tests/data/histories/README.md`."""
+"""Runs of a real cluster are checked as they were logged."""
 
 import json
-from pathlib import Path
 from random import Random
 
 import pytest
@@ -12,18 +11,19 @@ from clusckpt.files.traces.trace_file import dump_trace, parse_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats import events
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 from tests.support.messages import assert_facts
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.samples import TEST_DATA
 
-HISTORIES = Path(__file__).parents[1] / "data" / "histories"
+HISTORIES = TEST_DATA / "traces/pacemaker-moves-and-crashes"
 
 EXPECTED = {
-    "good-moves.application": "conforms",
-    "good-moves.operator": "conforms",
-    "good-crash.application": "conforms",
-    "good-crash.operator": "conforms",
-    "good-self.application": "conforms",
+    "moves.application.ok": "conforms",
+    "moves.operator.ok": "conforms",
+    "crash.application.ok": "conforms",
+    "crash.operator.ok": "conforms",
+    "self.application.ok": "conforms",
     "merge.application": "violates",
     "merge.operator": "undecided",  # It has only requests and polls.
     "no-save-at-stop.application": "violates",
@@ -177,7 +177,7 @@ def test_violation_names_the_logged_line_and_its_slice_violates(tmp_path):
 
 
 def test_orderly_moves_lose_no_setting():
-    assert not report_on(HISTORIES / "good-moves.application.jsonl").lost_setting
+    assert not report_on(HISTORIES / "moves.application.ok.jsonl").lost_setting
 
 
 def test_timeline_gives_the_duration_of_each_call(tmp_path):

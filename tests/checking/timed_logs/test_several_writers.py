@@ -1,8 +1,7 @@
-"""Logs of applications with threads get their verdict. See `tests/data/concurrent/README.md`."""
+"""Logs of applications with threads get their verdict."""
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 
@@ -10,61 +9,62 @@ import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.commands import run
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "concurrent"
+DATA = TEST_DATA / "traces/several-writers"
 
 FIRST_VIOLATION = {
-    "runs/bad-8-threads": 140,
-    "runs/bad-cached": 29,
-    "runs/bad-deaf-10s": 27,
-    "runs/bad-merge": 28,
-    "runs/bad-no-save-skew": 410,
-    "runs/bad-prune": None,
-    "runs/bad-torn": 90,
-    "runs/ok-8-threads": None,
-    "runs/ok-crash-after-stopped": 28,
-    "runs/ok-crashes": None,
-    "runs/ok-skew": None,
-    "runs/ok-stopped-early": None,
-    "runs/split-heal": 419,
-    "small/access-denied": None,
-    "small/crash-after-stopped": 5,
-    "small/crash-after-stopped-logged": None,
-    "small/cut-last-line": None,
-    "small/death-group-online": None,
-    "small/death-late-capture": None,
-    "small/duplicate-stopped": 6,
-    "small/few-values": None,
-    "small/ignored-move": 5,
-    "small/lost-subkey": None,
-    "small/mid-run": 4,
-    "small/milliseconds": None,
-    "small/mixed-time-origins": 6,
-    "small/node-case": 5,
-    "small/pairs-16": 37,
-    "small/split-brain": 3,
-    "small/stringify-AB-cut": 288,
-    "small/threads-as-clocks": None,
-    "small/write-after-stopped": None,
+    "recorded/8-threads.bad": 140,
+    "recorded/cached.bad": 29,
+    "recorded/deaf-10s.bad": 27,
+    "recorded/merge.bad": 28,
+    "recorded/no-save-skew.bad": 410,
+    "recorded/prune.bad": None,
+    "recorded/torn.bad": 90,
+    "recorded/8-threads.ok": None,
+    "recorded/crash-after-stopped.ok": 28,
+    "recorded/crashes.ok": None,
+    "recorded/skew.ok": None,
+    "recorded/stopped-early.ok": None,
+    "recorded/split-heal": 419,
+    "constructed/access-denied": None,
+    "constructed/crash-after-stopped": 5,
+    "constructed/crash-after-stopped-logged": None,
+    "constructed/cut-last-line": None,
+    "constructed/death-group-online": None,
+    "constructed/death-late-capture": None,
+    "constructed/duplicate-stopped": 6,
+    "constructed/few-values": None,
+    "constructed/ignored-move": 5,
+    "constructed/lost-subkey": None,
+    "constructed/mid-run": 4,
+    "constructed/milliseconds": None,
+    "constructed/mixed-time-origins": 6,
+    "constructed/node-case": 5,
+    "constructed/pairs-16": 37,
+    "constructed/split-brain": 3,
+    "constructed/stringify-AB-cut": 288,
+    "constructed/threads-as-clocks": None,
+    "constructed/write-after-stopped": None,
 }
 """`test_whole_trees_and_failed_writes.py` has the lost subkeys, once the log shows whole trees."""
 
 UNDECIDED = {
-    "small/crash-after-stopped-logged": "no read shows a write that survived",
-    "small/lost-subkey": "leaves out",
-    "small/threads-as-clocks": "then stopped its resource",
-    "runs/bad-prune": "leaves out",
+    "constructed/crash-after-stopped-logged": "no read shows a write that survived",
+    "constructed/lost-subkey": "leaves out",
+    "constructed/threads-as-clocks": "then stopped its resource",
+    "recorded/prune.bad": "leaves out",
 }
 
-UNEXPECTED = {"small/duplicate-stopped", "small/ignored-move"}
+UNEXPECTED = {"constructed/duplicate-stopped", "constructed/ignored-move"}
 """These violate only in strict mode, because the line is not about a checkpoint."""
 
 DEFECTS = {
-    "small/cut-last-line": "cut line",
-    "small/duplicate-stopped": "duplicate",
-    "small/mid-run": "no start",
-    "small/mixed-time-origins": "times",
-    "small/threads-as-clocks": "clocks",
+    "constructed/cut-last-line": "cut line",
+    "constructed/duplicate-stopped": "duplicate",
+    "constructed/mid-run": "no start",
+    "constructed/mixed-time-origins": "times",
+    "constructed/threads-as-clocks": "clocks",
 }
 
 
@@ -77,7 +77,9 @@ def text_of(name):
     return (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
 
 
-@pytest.mark.gate_cases("small/*", "runs/*-??-True", "runs/bad-cached*", "runs/ok-crashes*")
+@pytest.mark.gate_cases(
+    "constructed/*", "recorded/*-??-True", "recorded/cached.bad*", "recorded/crashes.ok*"
+)
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize(("name", "line"), FIRST_VIOLATION.items())
 def test_verdict(name, line, strict):
@@ -96,20 +98,20 @@ def test_verdict(name, line, strict):
 
 
 def test_a_read_is_a_sign_of_life():
-    name = "small/old-capture-after-read"
+    name = "constructed/old-capture-after-read"
 
     assert report_on(name, strict=True).verdict == "violates"
     assert [assumption.kind for assumption in report_on(name).assumptions] == ["late capture"]
 
 
 def test_two_runs_at_once_are_named():
-    (violation,) = report_on("small/split-brain").violations
+    (violation,) = report_on("constructed/split-brain").violations
 
     assert_facts(violation.cause, "line 4", "App", "N1", "N2", "line 3", "two nodes")
 
 
 def test_report_says_how_to_log_a_crash_after_stopped():
-    name = "runs/ok-crash-after-stopped"
+    name = "recorded/crash-after-stopped.ok"
     crash = {"call": "NodeCrash", "node": "N1", "at": 1798422789.1}
     logged = parse_trace(text_of(name) + json.dumps(crash), name)
 
@@ -128,16 +130,20 @@ def test_report_says_how_to_log_a_crash_after_stopped():
 
 @pytest.mark.parametrize(
     ("name", "is_advised"),
-    [("small/crash-after-stopped", True), ("runs/bad-merge", False), ("runs/bad-torn", False)],
+    [
+        ("constructed/crash-after-stopped", True),
+        ("recorded/merge.bad", False),
+        ("recorded/torn.bad", False),
+    ],
 )
 def test_a_crash_is_suggested_only_if_it_explains_the_line(name, is_advised):
     assert any("NodeCrash" in text for text in report_on(name).advice) == is_advised
 
 
-@pytest.mark.gate_cases("bad-deaf-10s")
-@pytest.mark.parametrize("name", ["bad-merge", "bad-deaf-10s"])
+@pytest.mark.gate_cases("deaf-10s.bad")
+@pytest.mark.parametrize("name", ["merge.bad", "deaf-10s.bad"])
 def test_slice_has_only_the_wrong_value_and_violates(name, tmp_path):
-    done = run("check", str(DATA / "runs" / f"{name}.jsonl"), "--slice", str(tmp_path))
+    done = run("check", str(DATA / f"recorded/{name}.jsonl"), "--slice", str(tmp_path))
     path = tmp_path / f"{name}.slice.jsonl"
     writes = [line.event for line in clusckpt.load_trace(path).lines if line.event.traits.is_write]
 
@@ -149,11 +155,11 @@ def test_slice_has_only_the_wrong_value_and_violates(name, tmp_path):
 def test_violation_is_reported_if_slicing_runs_out_of_work(monkeypatch):
     monkeypatch.setattr("clusckpt.checking.trace_check.ADDITION_SHARE", 0)
 
-    assert [violation.line for violation in report_on("runs/bad-torn").violations] == [90]
+    assert [violation.line for violation in report_on("recorded/torn.bad").violations] == [90]
 
 
 def test_replay_applies_the_stated_delay_to_overlapping_calls():
-    trace = clusckpt.load_trace(DATA / "runs" / "bad-deaf-10s.jsonl")
+    trace = clusckpt.load_trace(DATA / "recorded/deaf-10s.bad.jsonl")
     report = clusckpt.replay(trace.header, trace.lines, clusckpt.WINDOWS_OBSERVED_RULES)
 
     assert report.violation.line == 27
@@ -161,7 +167,9 @@ def test_replay_applies_the_stated_delay_to_overlapping_calls():
 
 def many_writes(count, seen, **fields):
     """Return a run in which all writes overlap, and a start that sees one value."""
-    header, start, write, stop, last = map(json.loads, text_of("small/node-case").splitlines())
+    header, start, write, stop, last = map(
+        json.loads, text_of("constructed/node-case").splitlines()
+    )
     writes = [write | {"at": 2 + n / count, "value": n + 2} | fields for n in range(count)]
     last["observed"]["registry"]["N2"]["Software\\Acme"]["Port"] = seen
     return parse_trace("\n".join(map(json.dumps, [header, start, *writes, stop, last])), "many")
@@ -179,7 +187,7 @@ def test_thousands_of_overlapping_writes_need_little_work(count, fields, seen, v
 @pytest.mark.parametrize("strict", [False, True])
 def test_undecided_report_shows_the_line_where_it_stopped(strict):
     report = clusckpt.check(
-        DATA / "runs" / "bad-8-threads.jsonl", strict=strict, other_readings=False, budget=0.001
+        DATA / "recorded/8-threads.bad.jsonl", strict=strict, other_readings=False, budget=0.001
     )
     text, reason = str(report).splitlines()
 

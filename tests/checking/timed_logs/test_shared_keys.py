@@ -7,27 +7,32 @@ import pytest
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.commands import run
 from tests.support.messages import assert_facts
+from tests.support.oracle.by_the_rules import check_by_the_rules
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "instances"
+DATA = TEST_DATA / "traces/shared-keys"
 KEY = "Software\\Acme"
 VIOLATIONS = {
-    "bad-rule6-skip-3": "N1-B.jsonl:1",
-    "bad-rule6-crash-skip-2": "N1-B.jsonl:1",
-    "bad-stop-order-2": "N1-Api.jsonl:40",
+    "rule6-skip-3.bad": "N1-B.jsonl:1",
+    "rule6-crash-skip-2.bad": "N1-B.jsonl:1",
+    "stop-order-2.bad": "N1-Api.jsonl:40",
     "offline-edit-kept": ":5",
     "ignored-move": ":4",
-    "shared-w3-bad-s1": ":288",
-    "backup-w3-bad-s1": ":187",
-    "stored-w3-bad-s2": ":156",
+    "shared-w3-s1.bad": ":288",
+    "backup-w3-s1.bad": ":187",
+    "stored-w3-s2.bad": ":156",
 }
 
 
-@pytest.mark.gate_cases("*-True", "rule6-*", "offline-edit-*")
+def name_of(path):
+    return path.name.removesuffix(".jsonl")
+
+
+@pytest.mark.gate_cases("*-True", "rule6-[lw]*", "offline-edit-*")
 @pytest.mark.parametrize("strict", [True, False])
-@pytest.mark.parametrize("path", sorted(DATA.glob("[rs]*/*")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "constructed/*", "recorded/*"), ids=name_of)
 def test_verdict(path, strict):
     files = sorted(path.glob("*.jsonl")) or [path]
     report = clusckpt.check(files, strict=strict, other_readings=False)
@@ -35,14 +40,14 @@ def test_verdict(path, strict):
 
     assert (trace.warnings, trace.assumptions) == ((), ())
     assert len(lines) < 60
-    if path.stem in {"bad-stop-order-2", "ignored-move"} and not strict:
+    if name_of(path) in {"stop-order-2.bad", "ignored-move"} and not strict:
         assert (report.status, trace.reason) == (3, "unexpected-line")
-    elif place := VIOLATIONS.get(path.stem):
+    elif place := VIOLATIONS.get(name_of(path)):
         assert report.status == 1
         assert lines[0].endswith(f"{place} (windows-observed)")
     else:
         assert report.status == 0
-        is_shared = "rule6" in path.stem or "shared" in path.stem
+        is_shared = "rule6" in name_of(path) or "shared" in name_of(path)
         assert any("clusckpt review" in advice for advice in trace.advice) == is_shared
 
 
@@ -69,7 +74,7 @@ def poll(at, state, owner="N1"):
 
 def checked(*lines, strict=True, check=clusckpt.check):
     """A starts with Port 1 on N1, and B with Port 2 on N2."""
-    header = (DATA / "small" / "rule6-logged-crash.jsonl").read_text().splitlines()[0]
+    header = (DATA / "constructed/rule6-logged-crash.jsonl").read_text().splitlines()[0]
     trace = parse_trace("\n".join([header, *map(json.dumps, lines)]), "log")
     return check(trace, strict=strict, other_readings=False, allow_untested=True).traces[0]
 
@@ -116,7 +121,7 @@ def test_a_pass_names_the_overwrite():
 
 def test_an_overwrite_names_only_what_was_lost_and_advice_that_works(tmp_path, monkeypatch):
     """A0 has written both of its jobs again by the time that A1 logs its start."""
-    monkeypatch.chdir(DATA / "guide" / "overwrite")
+    monkeypatch.chdir(DATA / "python-processes/overwrite")
     report = clusckpt.check("header.jsonl", "N0.jsonl", "N1.jsonl", strict=True)
     design = tmp_path / "cluster.json"
     cluster = json.loads(Path("header.jsonl").read_text())["cluster"]
@@ -171,7 +176,7 @@ def test_an_overwrite_names_three_values_and_counts_the_rest():
 
 def test_a_value_that_no_line_wrote_is_named(monkeypatch):
     """N1 was killed after a write, and before the only line for it."""
-    monkeypatch.chdir(DATA / "guide" / "killed")
+    monkeypatch.chdir(DATA / "python-processes/killed")
     report = clusckpt.check("header.jsonl", "N0.jsonl", "N1.jsonl", strict=True)
 
     assert report.status == 1

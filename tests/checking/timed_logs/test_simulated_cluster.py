@@ -11,11 +11,11 @@ from clusckpt.files.traces.trace_file import dump_trace
 from tests.support import simulation
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
-from tests.support.selection import sampled
 from tests.support.simulation.__main__ import EXPECTED, drawn, views_of
 from tests.support.simulation.cluster import EVENTFUL_FAULTS, FAULTS
 from tests.support.simulation.runs import COMMON, EVENTFUL, FAILURES, LAYOUTS, RARE, VIEWS, Run
 from tests.support.simulation.truth import hidden_accidents
+from tests.support.suite.selection import sampled
 
 CORRECT = [*range(48), 59, 2266, 2412]
 """In runs 10 and 59, the quorum is full. In the last two, only the skew allows a lost write."""

@@ -1,21 +1,20 @@
-"""The logs in `tests/data/logs` get their verdict, and a report that names the cause."""
-
-from pathlib import Path
+"""Logs of starts and deaths get their verdict, and a report that names the cause."""
 
 import pytest
 
 import clusckpt
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.messages import assert_facts
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, guard_examples, tiny_log
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "logs"
+DATA = TEST_DATA / "traces/starts-and-deaths"
 BOX = "1\\Provider\\Box"
 
 
 @pytest.mark.gate_cases("*-True", "pass-*", "error-*", "0*")
 @pytest.mark.parametrize("strict", [True, False])
-@pytest.mark.parametrize("path", sorted(DATA.glob("*/*.jsonl")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "*/*.jsonl"), ids=lambda path: path.stem)
 def test_verdict(path, strict):
     (report,) = check_by_the_rules(path, strict=strict, other_readings=False).traces
 
@@ -27,7 +26,7 @@ def test_verdict(path, strict):
 
 
 def text_of(trace):
-    source = next(DATA.glob(f"*/{trace}-*.bad.jsonl")) if isinstance(trace, str) else trace
+    source = matching(DATA, f"*/{trace}-*.bad.jsonl")[0] if isinstance(trace, str) else trace
     return " ".join(str(check_by_the_rules(source, strict=True)).split())
 
 

@@ -1,15 +1,14 @@
 """A log that declares `missing` events, and that strict mode rejects, is undecided."""
 
-from pathlib import Path
-
 import pytest
 from msgspec.structs import replace
 
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.oracle.histories.recreations import generated
+from tests.support.samples import TEST_DATA
 
-LOGS = Path(__file__).parents[1] / "data/edits-and-restores"
+LOGS = TEST_DATA / "traces/edits-and-restores"
 
 
 def checked(log, missing, *, strict=False):

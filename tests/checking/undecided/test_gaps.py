@@ -2,7 +2,6 @@
 
 import json
 from itertools import combinations
-from pathlib import Path
 
 import pytest
 
@@ -16,10 +15,11 @@ from clusckpt_model.logs.times import Gap
 from tests.support.commands import run, unwrapped
 from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.samples import TEST_DATA, matching
 from tests.support.simulation.__main__ import drawn, verdict, views_of
 from tests.support.simulation.timestamps import with_one_time
 
-DATA = Path(__file__).parents[1] / "data" / "gaps"
+DATA = TEST_DATA / "traces/gaps"
 
 HIDDEN_FAULTS = {
     "offline-edit.bad": "slow-stop",
@@ -44,7 +44,7 @@ def report_on(source, **options):
     if isinstance(source, str) and ", " in source:
         source = tiny_log(*source.split(", "))
     elif isinstance(source, str):
-        source = sorted((DATA / source).glob("*.jsonl")) or DATA / f"{source}.jsonl"
+        source = matching(DATA / source, "*.jsonl") or DATA / f"{source}.jsonl"
     (report,) = clusckpt.check(source, other_readings=False, **options).traces
     assert not report.errors
     return report
@@ -58,12 +58,12 @@ def test_a_fault_that_a_gap_can_hide_is_undecided(name, reason, strict):
     assert (report.verdict, report.reason) == ("undecided", reason)
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("p*.ok.jsonl")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "p*.ok.jsonl"), ids=lambda path: path.stem)
 def test_its_correct_twin_passes(path):
     assert report_on(path).verdict == "conforms"
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("v*.ok.jsonl")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "v*.ok.jsonl"), ids=lambda path: path.stem)
 def test_an_unexpected_line_is_no_violation_and_hides_none(path):
     expected = "" if path.name.startswith(("v01", "v15")) else "unexpected-line"
     correct, faulty = report_on(path), report_on(path.stem.replace(".ok", ".bad"))

@@ -10,7 +10,7 @@ import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
-from tests.support.idle_alternatives import draw_logs, with_times
+from tests.support.oracle.idle_alternatives import draw_logs, with_times
 
 
 def by_check(lines):

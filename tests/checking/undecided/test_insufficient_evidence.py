@@ -1,11 +1,7 @@
-"""With default settings, a log passes only if it shows that the rules were kept.
-
-In `data/defaults`, a `.bad` log is from a faulty system, and an `.ok` log from a correct one.
-"""
+"""With default settings, a log passes only if it shows that the rules were kept."""
 
 import io
 import json
-from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
@@ -18,11 +14,12 @@ from clusckpt.files.traces.logs import Log
 from clusckpt.files.traces.trace_file import dump_trace, parse_trace
 from clusckpt_spec.formats.trace import Trace
 from tests.support.commands import run, unwrapped
-from tests.support.documents import DOCS
 from tests.support.messages import assert_facts
 from tests.support.oracle.histories.tiny_logs import tiny_log
+from tests.support.project.documents import DOCS
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[1] / "data" / "defaults"
+DATA = TEST_DATA / "traces/insufficient-evidence"
 EXAMPLES = DOCS / "examples" / "seven-rules"
 KEY = "Software\\Acme"
 VERDICTS = {0: "conforms", 1: "violates", 3: "undecided"}
@@ -57,8 +54,10 @@ UNDECIDED = {
 """The logs that are undecided by default, each with words from its reason."""
 
 PASSING = [
-    *sorted({path.stem for path in DATA.glob("*.ok.jsonl")} - {*UNDECIDED, "a13.ok", "a26.ok"}),
-    *sorted(f"correct/{path.stem}" for path in EXAMPLES.glob("correct/*.jsonl")),
+    *sorted(
+        {path.stem for path in matching(DATA, "*.ok.jsonl")} - {*UNDECIDED, "a13.ok", "a26.ok"}
+    ),
+    *sorted(f"correct/{path.stem}" for path in matching(EXAMPLES, "correct/*.jsonl")),
 ]
 
 WITH_FAILURE = {"assume-failed-start.ok": "violates", "inferred-a.ok": "undecided"}
@@ -406,7 +405,7 @@ def test_explain_says_that_a_loss_may_need_a_missing_event(description):
 
 
 def test_export_says_that_a_log_omits_events():
-    done = run("export", DATA.parent / "exports" / "logs" / "events.xml", "--to", "trace")
+    done = run("export", TEST_DATA / "cluster-output/exports/logs/events.xml", "--to", "trace")
 
     assert done.returncode == 0
     assert_facts(unwrapped(done.stderr), "omit", "undecided", '"missing"')

@@ -10,7 +10,7 @@ import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.conclusion import Writes
 from tests.support.checking.plain_doubts import HEADER, draw_lines, plain_verdicts
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 REASONS = {
     "every write is outside": "outside",

@@ -1,6 +1,5 @@
 """A trace passes only if the ordinary run explains it. The results are model-labelled."""
 
-from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
@@ -15,13 +14,14 @@ from clusckpt.secondary_output import RAISE_VARIABLE
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Trace, TraceLine
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, only, trace_file
 from tests.support.commands import run
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.simulator import simulate
-from tests.support.trace_files import trace_file as read_trace
+from tests.support.oracle.trace_files import trace_file as read_trace
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[1] / "data" / "ordinary"
+DATA = TEST_DATA / "traces/needs-assumption"
 
 CONDITIONAL = {
     "crash-lost-write": ("pending", "R0 had not started again after line 3", 7),

@@ -8,7 +8,7 @@ from clusckpt import check, rulebook
 from clusckpt.oracle.following.follower import Follower
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS
-from tests.support.by_the_rules import check_by_the_rules
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.factored.traces import random_trace
 
 

@@ -1,14 +1,13 @@
 """One container name under two RSA providers of Windows is a warning where the resources meet."""
 
-from pathlib import Path
-
 import pytest
 
 from clusckpt.design.advice import places_of_advice
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from tests.support.importers.reviews import review
+from tests.support.samples import TEST_DATA
 
-SAMPLE = Path(__file__).parents[2] / "data/literals/two-rsa-providers.yaml"
+SAMPLE = TEST_DATA / "scripts/autostart-and-foreach/two-rsa-providers.yaml"
 BOTH = ("N1", "N2")
 STRONG = r"1\Microsoft Strong Cryptographic Provider\Seal"
 ENHANCED = r"1\Microsoft Enhanced Cryptographic Provider v1.0\Seal"

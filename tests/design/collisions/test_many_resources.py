@@ -7,7 +7,7 @@ from clusckpt.design.collisions import Analysis, find_conflicts, overlaps
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
-from tests.support.designs import clusters
+from tests.support.design.designs import clusters
 
 
 def as_a_crowd(cluster: Cluster) -> Analysis:

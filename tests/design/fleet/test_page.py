@@ -17,12 +17,13 @@ from clusckpt.design.fleet.summary import summarize
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, FleetSummary
-from tests.support.browsing import HtmlReader, chromium, logged
 from tests.support.commands import run
 from tests.support.design.fleet.cases import KEY, cluster, colliding, sound, written
 from tests.support.messages import assert_facts
+from tests.support.pages.browsing import HtmlReader, chromium, logged
+from tests.support.samples import TEST_DATA
 
-ODBC = (Path(__file__).parents[2] / "data" / "review-defaults" / "odbc.yaml").read_bytes()
+ODBC = (TEST_DATA / "designs/exit-status/odbc.yaml").read_bytes()
 HOSTILE = "<script>alert(1)</script>\u202e"
 TITLES = [
     "Fleet all",

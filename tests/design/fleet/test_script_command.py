@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.browsing import HtmlReader
 from tests.support.commands import run
 from tests.support.design.fleet.cases import written
+from tests.support.pages.browsing import HtmlReader
 
 DESIGN = rb"""
 format: clusckpt-cluster/1

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.selection import sizes
+from tests.support.suite.selection import sizes
 
 ROOT = Path(__file__).parents[3]
 
@@ -18,7 +18,7 @@ from clusckpt.design.repairs import RepairStrategy, repair, verification
 from clusckpt.files.designs.cluster_file import load_cluster
 from tests.support.commands import run
 
-DESIGN = "tests/data/repairs/two-rooms.yaml"
+DESIGN = "tests/data/designs/repairs/two-rooms.yaml"
 for form in ("text", "json", "markdown", "html", "sarif", "powershell"):
     for options in ((), ("--repair", "owners")):
         result = run("review", DESIGN, "--format", form, *options)
@@ -31,7 +31,7 @@ def printing(*arguments):
     return failure
 
 verification.verify = printing
-cluster = load_cluster("tests/data/repairs/disk-limits-group.yaml")
+cluster = load_cluster("tests/data/designs/repairs/disk-limits-group.yaml")
 for name, strategy in zip(("renaming_plan", "narrowing_plan"), RepairStrategy):
     plan = getattr(repair, name)
     for left_out in range(6):

@@ -8,6 +8,7 @@ import pytest
 from clusckpt.design.review import document_of, read_design, review_design
 from clusckpt_spec.formats.review import ReviewDocument, Witness
 from tests.support.messages import assert_facts
+from tests.support.samples import matching
 
 CLUSTERS = Path(str(resources.files("clusckpt").joinpath("data", "clusters")))
 SHARED = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
@@ -73,7 +74,7 @@ def test_shared_key_management_key_loses_data() -> None:
 
 
 def test_every_design_is_tested() -> None:
-    assert {path.name for path in CLUSTERS.iterdir()} == {
+    assert {path.name for path in matching(CLUSTERS, "*")} == {
         "page-example.yaml",
         "sql-key-management.yaml",
     }

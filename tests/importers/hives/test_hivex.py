@@ -13,8 +13,9 @@ from tests.support.hives.hive_writer import hive_file
 from tests.support.hives.key_management import FOLDER
 from tests.support.hives.peer import read_by_hivex, written_by_hivex
 from tests.support.hives.trees import trees
+from tests.support.samples import matching
 
-HIVES = (FOLDER / "CLUSDB", next(FOLDER.rglob("*.CPT")))
+HIVES = (FOLDER / "CLUSDB", matching(FOLDER, "**/*.CPT")[0])
 
 
 @settings(max_examples=10)

@@ -19,6 +19,7 @@ from clusckpt.importers.reader import FileContents
 from clusckpt_model.registry import EMPTY_KEY, put_key, value_of
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from tests.support.hives.key_management import FOLDER, key_management_files
+from tests.support.samples import matching
 
 SAVED = put_key(EMPTY_KEY, ("New",), EMPTY_KEY.with_value(value_of("Port", 80)))
 LIVE = put_key(EMPTY_KEY, ("Old", "Older"), EMPTY_KEY.with_value(value_of("Port", 81)))
@@ -44,7 +45,9 @@ def read(path: Path) -> Facts:
 
 
 def test_committed_files_match_their_generator() -> None:
-    found = {path.relative_to(FOLDER).as_posix() for path in FOLDER.rglob("*") if path.is_file()}
+    found = {
+        path.relative_to(FOLDER).as_posix() for path in matching(FOLDER, "**/*") if path.is_file()
+    }
 
     assert found == set(key_management_files())
     for name, content in key_management_files().items():
@@ -58,7 +61,7 @@ def test_hive_and_export_agree() -> None:
 
 def test_restore_overwrites_other_instance_in_shared_key() -> None:
     """When B comes online on N1, it replaces A's data in the key that both checkpoint."""
-    found = predict_restores(read(path) for path in sorted(FOLDER.rglob("*")) if path.is_file())
+    found = predict_restores(read(path) for path in matching(FOLDER, "**/*") if path.is_file())
     [restore] = found.compared
     shared = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
     vaults = [f'REG_SZ "https://vault-{instance}.example/"' for instance in "ab"]

@@ -10,7 +10,7 @@ from clusckpt.importers.hives.reg_text import read_reg
 from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt_model.registry import RegistryKey, find
 from tests.support.hives.trees import names, trees, usual_values
-from tests.support.programs import program
+from tests.support.suite.programs import program
 
 ROOT = ("HKEY_LOCAL_MACHINE", "Software", "Acme")
 

@@ -2,7 +2,6 @@
 
 from datetime import UTC, datetime
 from io import BytesIO
-from pathlib import Path
 
 import pytest
 
@@ -18,8 +17,9 @@ from clusckpt.importers.facts import (
 from clusckpt.importers.logs.cluster_log import CLUSTER_LOG, read_log
 from clusckpt.importers.reader import FileContents
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
+DATA = TEST_DATA / "cluster-output/exports/logs"
 KEY = r"System\CurrentControlSet\Services\MSExchangeDSAccess\Instance0"
 STAMP = "000006a8.00000fa0::2005/04/27-09:54:13.085"
 BEGUN = (

@@ -2,7 +2,6 @@
 
 from datetime import UTC, datetime
 from io import BytesIO
-from pathlib import Path
 
 import pytest
 
@@ -13,8 +12,9 @@ from clusckpt.importers.logs.event_csv import read_event_csv
 from clusckpt.importers.logs.event_xml import read_event_xml
 from clusckpt.importers.reader import FileContents
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
+DATA = TEST_DATA / "cluster-output/exports/logs"
 KEY_EVENT = (
     "<Event xmlns='http://schemas.microsoft.com/win/2004/08/events/event'><System>"
     "<Provider Name='Microsoft-Windows-FailoverClustering'/><EventID>1024</EventID>"

@@ -2,15 +2,15 @@
 
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 
 import pytest
 
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.cluster_log import read_log
 from clusckpt.importers.logs.findings import log_findings
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
+DATA = TEST_DATA / "cluster-output/exports/logs"
 NOON = datetime(2005, 4, 27, 12, tzinfo=UTC)
 NOT_RESTORED = Sighting(SightingKind.NOT_RESTORED, 5, NOON, NOON, event=1024)
 

@@ -1,7 +1,6 @@
 """Test that the log readers either read or reject arbitrary input, and never crash."""
 
 from io import BytesIO
-from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -19,10 +18,11 @@ from clusckpt.oracle import replay
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
+DATA = TEST_DATA / "cluster-output/exports/logs"
 SUFFIXES = {".txt", ".xml", ".csv"}
-REAL = [path.read_bytes() for path in sorted(DATA.glob("*.*")) if path.suffix in SUFFIXES]
+REAL = [path.read_bytes() for path in matching(DATA, "*.*") if path.suffix in SUFFIXES]
 PIECES = [
     b"\0",
     b"\xff",

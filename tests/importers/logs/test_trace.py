@@ -23,8 +23,9 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
+DATA = TEST_DATA / "cluster-output/exports/logs"
 KEY = r"System\CurrentControlSet\Services\MSExchangeDSAccess\Instance0"
 BOX = r"1\Microsoft Enhanced Cryptographic Provider v1.0\Box"
 EXCHANGE = Resource(

@@ -1,7 +1,6 @@
 """Test that console output is either read completely or reported line by line."""
 
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from hypothesis import given
@@ -24,10 +23,11 @@ from clusckpt.importers.reader import FileContents
 from clusckpt_model.state import CheckpointKind
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
 WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"
 
-PUBLISHED = Path(__file__).parents[2] / "data" / "powershell-outputs.txt"
+PUBLISHED = TEST_DATA / "published/powershell-outputs.txt"
 HEAD = "Resource  Name                Type  Key\n--------  ----                ----  ---\n"
 REGISTRY = r"R         software\x"
 CRYPTO = "R         Provider            1     Crypto"

@@ -4,13 +4,14 @@ import json
 import re
 from collections.abc import Iterator
 from importlib.resources import files
-from pathlib import Path
 
 import tree_sitter_powershell
 from tree_sitter import Language, Node, Parser
 
+from tests.support.samples import TEST_DATA
+
 SCRIPT = files("clusckpt").joinpath("data", "powershell", "Export-ClusterDesign.ps1")
-WRITTEN = Path(__file__).parents[2] / "data" / "exports" / "powershell" / "script" / "design.json"
+WRITTEN = TEST_DATA / "cluster-output/exports/powershell/script/design.json"
 PARSER = Parser(Language(tree_sitter_powershell.language()))
 HARMLESS = {
     "ConvertTo-Json",

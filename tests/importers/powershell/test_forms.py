@@ -10,8 +10,9 @@ from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, Res
 from clusckpt.importers.powershell import READERS
 from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from tests.support.samples import TEST_DATA, matching
 
-EXPORTS = Path(__file__).parents[2] / "data" / "exports" / "powershell"
+EXPORTS = TEST_DATA / "cluster-output/exports/powershell"
 FORMS = {
     "tables": "PowerShell output formatted as tables or lists",
     "lists": "PowerShell output formatted as tables or lists",
@@ -103,7 +104,7 @@ def facts_by_name(
 
 @pytest.mark.parametrize("form", FORMS)
 def test_every_export_format_gives_the_same_facts(form: str) -> None:
-    every = [read(path) for path in sorted((EXPORTS / form).iterdir())]
+    every = [read(path) for path in matching(EXPORTS / form, "*")]
     resources = facts_by_name(one for facts in every for one in facts.resources)
 
     assert [facts.unread for facts in every] == [()] * len(every)

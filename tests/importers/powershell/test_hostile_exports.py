@@ -1,7 +1,5 @@
 """Test that the PowerShell readers either read or reject arbitrary input, and never crash."""
 
-from pathlib import Path
-
 import msgspec
 import pytest
 from hypothesis import example, given, settings
@@ -12,13 +10,13 @@ from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.powershell import READERS
 from clusckpt.importers.reader import FileContents, Reader
+from tests.support.samples import TEST_DATA, matching
 
-DATA = Path(__file__).parents[2] / "data"
 GOOD = [
     path.read_bytes()
     for path in [
-        DATA / "powershell-outputs.txt",
-        *sorted((DATA / "exports" / "powershell").glob("*/*")),
+        TEST_DATA / "published/powershell-outputs.txt",
+        *matching(TEST_DATA / "cluster-output/exports/powershell", "*/*"),
     ]
 ]
 EVERY = (*READERS, CLUSTER_EXE)

@@ -1,7 +1,5 @@
 """The plain search of the definition decides the stored logs, and some that use its rarer parts."""
 
-from pathlib import Path
-
 import pytest
 
 from clusckpt.files.traces.trace_file import load_trace
@@ -10,8 +8,9 @@ from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.logs.moments import moments_of
 from clusckpt_model.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.samples import TEST_DATA, matching
 
-LOGS = sorted((Path(__file__).parents[2] / "data" / "logs").glob("*/*.jsonl"))
+LOGS = matching(TEST_DATA / "traces/starts-and-deaths", "*/*.jsonl")
 CHANGES_THE_CLUSTER = ("25-", "26-", "43-")
 
 

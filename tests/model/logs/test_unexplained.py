@@ -1,7 +1,5 @@
 """A poll shows a failure or a failover only if the logged lines do not explain it."""
 
-from pathlib import Path
-
 import pytest
 
 from clusckpt.files.traces.trace_file import load_trace
@@ -13,13 +11,14 @@ from clusckpt_model.logs.requests import is_polled_as_failed, shows_recovery
 from clusckpt_model.logs.unexplained import Unexplained
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
+from tests.support.samples import TEST_DATA, matching
 
-POLLS = Path(__file__).parents[2] / "data" / "polls"
+POLLS = TEST_DATA / "traces/polls"
 NEEDS_CHECK = ("vendor-", "untimed-", "stop-of-failed", "error", "refused", "locked", "paused")
 """Only `check` gives a meaning to internal steps, to refusals and to lines without times."""
 LOGS = [
     path
-    for path in sorted([*POLLS.glob("cases/*"), *POLLS.glob("keep/*.jsonl")])
+    for path in matching(POLLS, "failovers-and-errors/*", "borderline/*.jsonl")
     if not any(word in path.name for word in NEEDS_CHECK)
 ]
 

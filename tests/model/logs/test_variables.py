@@ -2,17 +2,17 @@
 
 import re
 from collections import defaultdict
-from pathlib import Path
 
 from clusckpt.files.traces.trace_file import load_trace
 from clusckpt_model.logs import variables
 from clusckpt_model.logs.actions import Guard
 from clusckpt_model.logs.definition import Definition
 from clusckpt_model.logs.group_history import GroupHistory
+from tests.support.samples import TEST_DATA, matching
 
 OWNERS = ("group", "resource", "checkpoint")
-POLLS = Path(__file__).parents[2] / "data" / "polls" / "cases"
-LOGS = sorted(path for path in POLLS.glob("*") if not path.name.startswith("vendor-"))
+POLLS = TEST_DATA / "traces/polls/failovers-and-errors"
+LOGS = sorted(path for path in matching(POLLS, "*") if not path.name.startswith("vendor-"))
 
 
 def documented():

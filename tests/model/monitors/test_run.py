@@ -18,7 +18,7 @@ from clusckpt_spec.formats.events import (
     RegCreateKeyEx,
 )
 from clusckpt_spec.register import RuleID
-from tests.support.machines import RuleBroken
+from tests.support.model.machines import RuleBroken
 from tests.support.monitors.run import RecordedEvent, Run, first_violation, shrink_run, start_run
 from tests.support.monitors.scenes import KEY, cluster, code
 

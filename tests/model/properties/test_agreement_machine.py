@@ -6,8 +6,8 @@ from hypothesis import Phase, settings
 from clusckpt.testkit.planted import GALLERY
 from clusckpt_proofs.agreement import FiniteScope
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
-from tests.support.machines import bounded, check_agreement
-from tests.support.selection import sampled
+from tests.support.model.machines import bounded, check_agreement
+from tests.support.suite.selection import sampled
 
 KEYS = ("A", "A\\B", "A\\B\\C", "D")
 

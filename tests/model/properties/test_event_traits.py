@@ -24,7 +24,7 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.oracle.factored.comparison import random_rules
 from tests.support.oracle.factored.traces import random_events, random_header
-from tests.support.selection import sizes
+from tests.support.suite.selection import sizes
 
 pytestmark = pytest.mark.thorough
 

@@ -11,10 +11,10 @@ from clusckpt_proofs.agreement.scope import COPIES, CREATION, DATABASE, ENDS, HA
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.record import PREMISES
-from tests.support.machines import RuleBroken, bounded, check_model
+from tests.support.model.machines import RuleBroken, bounded, check_model
+from tests.support.model.seven_rules_bugs import BUGS
 from tests.support.monitors.run import shrink_run, start_run
-from tests.support.selection import repeated
-from tests.support.seven_rules_bugs import BUGS
+from tests.support.suite.selection import repeated
 
 pytestmark = pytest.mark.thorough
 

@@ -10,10 +10,10 @@ from clusckpt_model.steps import Outcome, step
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
-from tests.support.drive import rules_with
-from tests.support.machines import bounded, check_model
+from tests.support.model.drive import rules_with
+from tests.support.model.machines import bounded, check_model
 from tests.support.monitors.run import Run, start_run
-from tests.support.selection import case
+from tests.support.suite.selection import case
 
 
 @pytest.mark.gate_cases("mscs-page", "windows-observed", "live-pair")

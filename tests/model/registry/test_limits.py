@@ -15,7 +15,7 @@ from clusckpt_model.registry import (
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import RegCreateKeyEx, RegistryWrite, RegSetValueEx
 from clusckpt_spec.formats.values import RawValue
-from tests.support.drive import Driver
+from tests.support.model.drive import Driver
 
 MEGABYTE = 1 << 20
 

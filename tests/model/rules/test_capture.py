@@ -25,7 +25,7 @@ from clusckpt_spec.formats.events import (
     RegOpenKeyEx,
     TakeSnapshot,
 )
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 KEY = "Software\\Acme"
 BOX = "1\\\\Box"

@@ -36,7 +36,7 @@ from clusckpt_spec.formats.events import (
     RestoreCheckpoint,
 )
 from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, READINGS, Product
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 KEY = "Software\\Acme"
 BOX = "1\\\\Box"

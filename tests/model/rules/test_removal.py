@@ -32,7 +32,7 @@ from clusckpt_spec.formats.events import (
     RestoreCheckpoint,
     RestoreClusterDatabase,
 )
-from tests.support.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, Driver, rules_with
 
 KEY, OTHER = "Software\\Acme", "Software\\Other"
 BOX = "1\\\\Box"

@@ -32,7 +32,7 @@ from clusckpt_spec.formats.events import (
     RegSetKeySecurity,
     RestoreCheckpoint,
 )
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 KEY = "Software\\Acme"
 BOX = "1\\\\Box"

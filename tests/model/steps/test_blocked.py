@@ -22,7 +22,7 @@ from clusckpt_spec.formats.events import (
     RegOpenKeyEx,
     RegSetKeySecurity,
 )
-from tests.support.drive import Driver
+from tests.support.model.drive import Driver
 
 KEY = r"Software\Acme"
 NODE = fold("N1")

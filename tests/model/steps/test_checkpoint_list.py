@@ -20,7 +20,7 @@ from clusckpt_spec.formats.events import (
     RestoreCheckpoint,
 )
 from clusckpt_spec.readings import VCS_REGREP, Product
-from tests.support.drive import ADD, ADD_CRYPTO, DELETE, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, DELETE, Driver, rules_with
 
 KEY, INNER, OTHER = "Software\\Acme", "Software\\Acme\\Inner", "Software\\Other"
 BOX = "1\\\\Box"

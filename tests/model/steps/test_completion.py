@@ -16,7 +16,7 @@ from clusckpt_spec.formats.events import (
     RestoreCheckpoint,
 )
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.support.drive import ADD, DELETE, Driver, rules_with
+from tests.support.model.drive import ADD, DELETE, Driver, rules_with
 
 RULES = rulebook(MSCS_PAGE)
 

@@ -17,7 +17,7 @@ from clusckpt_spec.formats.events import (
     OnlineClusterResource,
     RestoreClusterDatabase,
 )
-from tests.support.drive import ADD, ADD_CRYPTO, DELETE, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, DELETE, Driver, rules_with
 
 KEY = "Software\\Acme"
 BOX = "1\\\\Box"

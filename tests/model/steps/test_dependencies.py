@@ -23,7 +23,7 @@ from clusckpt_spec.formats.events import (
     OnlineClusterResource,
     RegOpenKeyEx,
 )
-from tests.support.drive import ADD, Driver
+from tests.support.model.drive import ADD, Driver
 
 DISK, NAME, APP, LONER = fold("Disk"), fold("Name"), fold("App"), fold("Loner")
 ONLINE, OFFLINE = ResourceState.ONLINE, ResourceState.OFFLINE

@@ -25,7 +25,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 A, B, GA, N1, N2 = fold("A"), fold("B"), fold("GA"), fold("N1"), fold("N2")
 KEY = "Software\\Acme"

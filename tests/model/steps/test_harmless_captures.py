@@ -9,7 +9,7 @@ from clusckpt_model.names import fold
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_model.steps.internal import capturable
 from clusckpt_spec.formats import events
-from tests.support.drive import ADD_CRYPTO, with_root
+from tests.support.model.drive import ADD_CRYPTO, with_root
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
 BOX = "1\\\\Box"

@@ -23,7 +23,7 @@ from clusckpt_spec.formats.events import (
     RestoreCheckpoint,
     TakeSnapshot,
 )
-from tests.support.drive import ADD, Driver, rules_with
+from tests.support.model.drive import ADD, Driver, rules_with
 
 KEY, OTHER = "Software\\Acme", "Software\\Other"
 A = fold("A")

@@ -24,7 +24,7 @@ from clusckpt_spec.formats.events import (
     OnlineClusterResource,
 )
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.drive import ADD, Driver, rules_with, with_root
+from tests.support.model.drive import ADD, Driver, rules_with, with_root
 
 KEY = "Software\\Acme"
 

@@ -26,7 +26,7 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
     RestoreCheckpoint,
 )
-from tests.support.drive import ADD, Driver, rules_with, with_root
+from tests.support.model.drive import ADD, Driver, rules_with, with_root
 
 KEY = "Software\\Acme"
 

@@ -10,7 +10,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import OnlineClusterResource
-from tests.support.drive import ADD, Driver, rules_with
+from tests.support.model.drive import ADD, Driver, rules_with
 
 A, B = fold("A"), fold("B")
 KEY, INNER = "Software\\Acme", "Software\\Acme\\Inner"

@@ -27,7 +27,7 @@ from clusckpt_spec.formats.events import (
     RegSetKeySecurity,
     RestoreClusterDatabase,
 )
-from tests.support.drive import ADD, DELETE, Driver, with_root
+from tests.support.model.drive import ADD, DELETE, Driver, with_root
 
 KEY = "Software\\Acme"
 

@@ -11,7 +11,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with, with_root
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with, with_root
 
 KEY, BOX = "Software\\Acme", "1\\\\Box"
 

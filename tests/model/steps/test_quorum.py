@@ -28,7 +28,7 @@ from clusckpt_spec.formats.events import (
     RegOpenKeyEx,
     RestoreClusterDatabase,
 )
-from tests.support.drive import ADD, ADD_CRYPTO, GET, Driver
+from tests.support.model.drive import ADD, ADD_CRYPTO, GET, Driver
 
 KEY, OTHER = "Software\\Acme", "Software\\Other"
 BOX = "1\\\\Box"

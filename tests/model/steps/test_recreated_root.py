@@ -16,7 +16,7 @@ from clusckpt_spec.formats.events import (
     RegDeleteTree,
 )
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.drive import ADD, DELETE, Driver, rules_with, with_root
+from tests.support.model.drive import ADD, DELETE, Driver, rules_with, with_root
 
 ROOT = "Software\\Acme"
 FOLLOWED = rules_with({AmbiguityID.A45: "followed"}, WINDOWS_OBSERVED)

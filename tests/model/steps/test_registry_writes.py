@@ -19,7 +19,7 @@ from clusckpt_spec.formats.events import (
     RestoreCheckpoint,
 )
 from clusckpt_spec.register import RuleID
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 KEY, SUB = "Software\\Acme", "Software\\Acme\\Sub"
 BOX = "1\\\\Box"

@@ -32,7 +32,7 @@ from clusckpt_spec.formats.events import (
     RestoreCheckpoint,
 )
 from clusckpt_spec.readings import Product
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 A, N1 = fold("A"), fold("N1")
 KEY, OTHER = "Software\\Acme", "Software\\Other"

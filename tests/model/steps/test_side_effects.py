@@ -23,7 +23,7 @@ from clusckpt_spec.formats.events import (
     RegOpenKeyEx,
 )
 from clusckpt_spec.readings import LIVE_PAIR, MSCS, MSCS_PAGE, VCS_REGREP, Product, Reading
-from tests.support.drive import ADD, ADD_CRYPTO, Driver, rules_with
+from tests.support.model.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
 A = fold("A")
 KEY, CACHE, INDEX = "Software\\Acme", "Software\\Acme\\Cache", "Software\\Acme\\Cache\\Index"

@@ -25,7 +25,7 @@ from clusckpt_spec.formats.events import (
     TakeOffline,
 )
 from clusckpt_spec.register import RuleID
-from tests.support.drive import Driver, with_root
+from tests.support.model.drive import Driver, with_root
 
 KEY = "Software\\Acme"
 TRANSFER = FailoverClusterGroup("GA", "N2")

@@ -3,7 +3,6 @@
 import json
 import re
 from html import unescape
-from pathlib import Path
 from statistics import mean
 from xml.etree import ElementTree as ET
 
@@ -20,22 +19,25 @@ from clusckpt.reporting.causes import CauseText, describe_cause
 from clusckpt.stateful import CheckpointMachine, RuleBroken
 from clusckpt_spec.formats.check import LogFile
 from clusckpt_spec.register import RuleID, rule
-from tests.support.causes import planted_report, report_with_copies, simulated_report
 from tests.support.checking.ordinary_traces import DELAY, KEY, OFFLINE, online, trace_file
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
-from tests.support.planted_causes import CAUSES
-from tests.support.selection import repeated, sampled
+from tests.support.oracle.causes import planted_report, report_with_copies, simulated_report
+from tests.support.oracle.planted_causes import CAUSES
+from tests.support.samples import TEST_DATA, matching
 from tests.support.stateful.faulty_copiers import Merges, RestoresNothing
+from tests.support.suite.selection import repeated, sampled
 
-DATA = Path(__file__).parents[2] / "data" / "causes"
+DATA = TEST_DATA / "traces/fault-causes"
+RECORDED = TEST_DATA / "traces/pacemaker-with-polls"
 RESTORE, CAPTURE = RuleID.RESTORE_BEFORE_ONLINE, RuleID.CAPTURE_ONLINE
 SAVE, OVERWRITTEN = RuleID.KB_SAVE_AT_OFFLINE, RuleID.OFFLINE_OVERWRITTEN
 
 
 def files(name):
-    path = DATA / name
-    return sorted(path.iterdir()) if path.is_dir() else [path]
+    if name.startswith("recorded/"):
+        return matching(RECORDED, "header.*", f"{name.removeprefix('recorded/')}/*")
+    return [DATA / name]
 
 
 def report_on(name, *options):
@@ -49,8 +51,8 @@ def rules_of(violation):
 @pytest.mark.parametrize(
     ("name", "rules", "words"),
     [
-        ("recorded/bad-no-restore", (RESTORE, CAPTURE), "N2 lacks the expected tree"),
-        ("recorded/bad-no-save", (SAVE, RESTORE), "so one write was lost"),
+        ("recorded/no-restore.bad", (RESTORE, CAPTURE), "N2 lacks the expected tree"),
+        ("recorded/no-save.bad", (SAVE, RESTORE), "so one write was lost"),
         ("merge-report.jsonl", (RESTORE, CAPTURE), "the restore merged the copy into"),
         ("leak.jsonl", (RuleID.LOCAL_REGISTRY, None), "a key outside every checkpoint"),
         ("unfinished-write.jsonl", (RESTORE, CAPTURE), "one value arrived changed"),
@@ -64,7 +66,7 @@ def test_recorded_fault(name, rules, words):
 
 
 def test_a_timed_report_gives_times_and_keeps_the_lines_of_the_cause():
-    trace = clusckpt.check(files("recorded/bad-no-save")).traces[0]
+    trace = clusckpt.check(files("recorded/no-save.bad")).traces[0]
     lines = [line.line for line in trace.slice.lines if not line.is_implied]
 
     assert "the stop at N1-A.jsonl.gz:28 (10:28:21.631 UTC)" in trace.violations[0].cause
@@ -363,7 +365,7 @@ def test_one_trace_gives_one_report_in_every_notation(tmp_path):
 
 @pytest.mark.parametrize("form", ["text", "html", "junit"])
 def test_a_line_of_several_files_has_only_its_file_and_its_number_there(form):
-    text = report_on("recorded/bad-no-save", "--format", form)
+    text = report_on("recorded/no-save.bad", "--format", form)
 
     assert "N2-A.jsonl.gz:1 is allowed if N1 crashed after Stopped (N1-A.jsonl.gz:28)" in text
     assert not re.findall(r"\blines? \d+", text)

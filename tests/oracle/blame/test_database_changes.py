@@ -2,7 +2,6 @@
 # ruff: noqa: D101, D102 - the name of each class says what its bug is
 
 from itertools import islice
-from pathlib import Path
 
 import pytest
 
@@ -11,6 +10,7 @@ from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
 from clusckpt.reporting.causes import describe_cause
 from clusckpt_spec.register import RuleID
 from tests.support.oracle.database_faults import BOXES, differing_runs, record, violation_in
+from tests.support.samples import TEST_DATA
 from tests.support.stateful import full_replicator as bugs
 
 BOX = BOXES[0]
@@ -111,7 +111,7 @@ def test_the_faulty_call_is_a_cause(kind, calls, words, parts):
 
 
 def test_a_deletion_is_a_cause_although_another_resource_has_the_key():
-    path = Path(__file__).parents[2] / "data/logs/cases/43-deleted-resource-returns.bad.jsonl"
+    path = TEST_DATA / "traces/starts-and-deaths/documented/43-deleted-resource-returns.bad.jsonl"
     (violation,) = clusckpt.check([path]).traces[0].violations
 
     assert "the deletion of B at line 6" in violation.cause

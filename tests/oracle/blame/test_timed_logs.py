@@ -1,12 +1,11 @@
 """A wrong start is blamed on the rule that it breaks, even if the application wrote in between."""
 
-from pathlib import Path
-
 import pytest
 
 import clusckpt
+from tests.support.samples import TEST_DATA, matching
 
-CASES = Path(__file__).parents[2] / "data" / "logs"
+CASES = TEST_DATA / "traces/starts-and-deaths"
 
 
 @pytest.mark.parametrize(
@@ -21,7 +20,7 @@ CASES = Path(__file__).parents[2] / "data" / "logs"
     ],
 )
 def test_rule(case, rule):
-    report = clusckpt.check(next(CASES.glob(f"*/{case}-*.bad.jsonl")), strict=True)
+    report = clusckpt.check(matching(CASES, f"*/{case}-*.bad.jsonl")[0], strict=True)
 
     assert str(report).startswith(f"violates {rule} ")
 

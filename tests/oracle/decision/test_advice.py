@@ -3,7 +3,6 @@
 import json
 import re
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -24,9 +23,10 @@ from tests.support.oracle.simulator import (
     Simulator,
     simulate,
 )
-from tests.support.selection import repeated
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import repeated
 
-DATA = Path(__file__).parents[2] / "data" / "verdicts"
+DATA = TEST_DATA / "traces/documented-outcomes"
 
 
 class Witness(Simulator):

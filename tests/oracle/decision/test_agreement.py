@@ -12,7 +12,7 @@ from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES as RULES
 from tests.support.oracle.histories.agreement import agree, verdict, verdicts
 from tests.support.oracle.histories.small_logs import sharing_log, small_log
-from tests.support.selection import sampled, sizes
+from tests.support.suite.selection import sampled, sizes
 
 
 @pytest.mark.parametrize("first", sampled(range(0, 200, 50), 150))

@@ -5,7 +5,6 @@ import subprocess
 import sys
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 
 import pytest
 
@@ -35,12 +34,12 @@ from clusckpt.pytest_plugin import SmallCluster
 from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
-from tests.support.benchmarks.hard_traces import SHAPES, Shape, hard_trace
-from tests.support.benchmarks.oracle import NEW, write_trace
-from tests.support.benchmarks.width import save
+from tests.benchmarks.hard_traces import SHAPES, Shape, hard_trace
+from tests.benchmarks.oracle import NEW, write_trace
+from tests.benchmarks.width import save
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[2] / "data"
-SHARED = DATA / "hard" / "slow-shared-5.jsonl"
+SHARED = TEST_DATA / "traces/slow-to-decide/slow-shared-5.jsonl"
 SMALL = Shape(1, 1, 8, states=True)
 
 
@@ -156,7 +155,7 @@ def test_a_hard_legal_trace_ends_without_a_violation(generated, name):
     ("path", "kind", "explained", "share"),
     [
         (SHARED, VerdictKind.VIOLATES, 16, 0.2),
-        (DATA / "realistic" / "nested-3.jsonl", VerdictKind.VIOLATES, 63, 0.25),
+        (TEST_DATA / "traces/large-or-incomplete/nested-3.jsonl", VerdictKind.VIOLATES, 63, 0.25),
     ],
 )
 def test_slow_traces_are_decided_within_the_default(path, kind, explained, share):
@@ -185,7 +184,9 @@ def test_the_count_depends_neither_on_caches_nor_on_the_hash_seed():
         "print(within(BASE_UNITS, partial(check, load_trace(SHARED)))[1])"
     )
     printed = subprocess.check_output(  # noqa: S603 - our own code
-        [sys.executable, "-c", code], cwd=DATA.parents[1], env=os.environ | {"PYTHONHASHSEED": "7"}
+        [sys.executable, "-c", code],
+        cwd=TEST_DATA.parents[1],
+        env=os.environ | {"PYTHONHASHSEED": "7"},
     )
 
     assert counts == {int(printed)}

@@ -1,13 +1,12 @@
 """Which pass gives the verdict, and what a pass may assume."""
 
-from pathlib import Path
-
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace
 from clusckpt.oracle.common.policy import Policy
 from clusckpt.oracle.decision.whole_trace import BudgetedLines, decide
 from tests.support.checking.ordinary_traces import KEY, online, only, trace_file
+from tests.support.samples import TEST_DATA
 
-ORDINARY = Path(__file__).parents[2] / "data" / "ordinary"
+ORDINARY = TEST_DATA / "traces/needs-assumption"
 
 
 def test_strict_mode_never_passes_a_slow_cluster_with_any_budget():

@@ -7,7 +7,7 @@ import pytest
 from clusckpt.files.traces.trace_file import load_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.readings import MSCS_PAGE, Reading
-from tests.support.benchmarks import oracle
+from tests.benchmarks import oracle
 
 
 def test_generated_trace_has_the_requested_size(tmp_path: Path) -> None:

@@ -1,6 +1,5 @@
 """Beyond the state limit, a sample shows conformance and views show violations."""
 
-from pathlib import Path
 from random import Random
 
 import pytest
@@ -25,11 +24,12 @@ from tests.support.oracle.factored import clusters
 from tests.support.oracle.factored.comparison import random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
-from tests.support.selection import sampled
-from tests.support.trace_files import trace_file
+from tests.support.oracle.trace_files import trace_file
+from tests.support.samples import TEST_DATA, matching
+from tests.support.suite.selection import sampled
 
 RULES = WINDOWS_OBSERVED_RULES
-TRACES = Path(__file__).parents[2] / "data" / "realistic"
+TRACES = TEST_DATA / "traces/large-or-incomplete"
 seeds = st.integers(0, 2**32)
 
 
@@ -196,7 +196,7 @@ def test_views_accept_legal_traces_of_a_group(seed):
 
 def test_only_the_progress_record_changes_as_a_follower_reads():
     """Another attribute that changed would mix two passes, or two forks, over one trace."""
-    trace = trace_file(TRACES / min(path.name for path in TRACES.glob("*.jsonl")))
+    trace = trace_file(TRACES / min(path.name for path in matching(TRACES, "*.jsonl")))
     follower = FactoredFollower(trace.header, RULES)
     before = dict(vars(follower))
     report = report_of(follower.follow_all(trace.lines))

@@ -1,7 +1,6 @@
 """The factored follower agrees with the reference follower, which lists every state."""
 
 from functools import partial
-from pathlib import Path
 from random import Random
 from typing import get_args
 from unittest.mock import patch
@@ -26,7 +25,8 @@ from tests.support.oracle.factored import clusters
 from tests.support.oracle.factored.comparison import compare, random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
-from tests.support.selection import sampled, sizes
+from tests.support.samples import TEST_DATA
+from tests.support.suite.selection import sampled, sizes
 
 randoms = st.randoms(use_true_random=True)
 
@@ -97,7 +97,7 @@ def test_every_event_type_is_drawn_and_compared():
 
 def test_a_burst_that_repeats_a_value_under_live_replication():
     """`Random(829695890)` drew this trace; storing the first 1 must end the capture of the last."""
-    trace = load_trace(Path(__file__).parents[2] / "data" / "followers" / "repeated-value.jsonl")
+    trace = load_trace(TEST_DATA / "traces/slow-to-decide/repeated-value.jsonl")
 
     for length in (6, len(trace.lines)):
         compare(trace.header, trace.lines[:length], rulebook(READINGS["live-pair"]))

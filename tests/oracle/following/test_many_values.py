@@ -21,7 +21,7 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation, ObservedKey, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
-from tests.support.benchmarks.oracle import write_trace
+from tests.benchmarks.oracle import write_trace
 from tests.support.oracle.factored.clusters import header, line
 
 NODES = ("N1", "N2")

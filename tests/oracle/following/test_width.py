@@ -1,7 +1,5 @@
 """Clusters with many roots, bursts of writes and asynchronous capture are decided."""
 
-from pathlib import Path
-
 import pytest
 from typer.testing import CliRunner
 
@@ -10,10 +8,11 @@ from clusckpt.cli.app import app
 from clusckpt.oracle.common.budget import work_budget
 from clusckpt.oracle.following.factored.transitions import transitions_for
 from clusckpt_spec.formats import events
-from tests.support.benchmarks.width import WORKLOADS, save, through_plugin, wide_trace
+from tests.benchmarks.width import WORKLOADS, save, through_plugin, wide_trace
 from tests.support.oracle.factored.clusters import header, line
+from tests.support.samples import TEST_DATA
 
-KIT = Path(__file__).parents[2] / "data" / "kit"
+KIT = TEST_DATA / "traces/wide-clusters"
 KEY = "S\\A"
 
 
@@ -63,7 +62,7 @@ def test_other_implementations_get_the_expected_verdicts(name, expected):
 
 def test_the_explanation_comes_from_an_accepted_run():
     """The write landed while the online was pending; no restore failed."""
-    output = check(KIT / "43-old-value-conforms.jsonl", "--diagnose")
+    output = check(TEST_DATA / "diagnoses/evidence/write-while-pending.jsonl", "--diagnose")
 
     assert output.startswith("undecided")
     assert "changed while the resource was pending" in output

@@ -1,7 +1,6 @@
 """A slice keeps the origin of a wrong value, and its lines reproduce the violation on their own."""
 
 import dataclasses
-from pathlib import Path
 from random import Random
 
 import pytest
@@ -16,11 +15,12 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Observation, Trace
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.support.drive import ADD, DELETE
+from tests.support.model.drive import ADD, DELETE
 from tests.support.oracle.minimization.traces import NODES, header, key_of, trace, violation
+from tests.support.samples import TEST_DATA
 
 RULES = rulebook(WINDOWS_OBSERVED)
-REFUSED = Path(__file__).parents[2] / "data" / "refused"
+REFUSED = TEST_DATA / "traces/replicator-bugs"
 KEY = key_of(0)
 ONLINE, OFFLINE = events.OnlineClusterResource("R0"), events.OfflineClusterResource("R0")
 ADDED, REMOVED = (events.ClusterResourceControl("R0", code, KEY) for code in (ADD, DELETE))

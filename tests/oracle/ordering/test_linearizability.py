@@ -11,7 +11,7 @@ from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.logs.moments import precedes
 from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 
 def definition_of(seed):

@@ -2,8 +2,8 @@
 
 import pytest
 
-from tests.support.by_the_rules import check_by_the_rules
 from tests.support.checking.ordinary_traces import only
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
 

@@ -10,7 +10,7 @@ from clusckpt_model.logs.definition import Definition
 from tests.support.oracle.histories.model_logs import Setup, Simulation
 from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.threads import random_workload, simulate
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 
 @pytest.mark.gate_cases("300")

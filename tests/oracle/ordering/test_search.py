@@ -16,7 +16,7 @@ from clusckpt.oracle.following.factory import follower_for
 from clusckpt.oracle.preparation import prepare
 from clusckpt_model.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.trace import Trace
-from tests.support.benchmarks.survives import survives
+from tests.benchmarks.survives import survives
 from tests.support.oracle.histories.agreement import verdict
 from tests.support.oracle.histories.threads import Recording, one_thread, simulate
 from tests.support.simulation.runs import Run, faulty_run

@@ -5,7 +5,7 @@ import sys
 import pytest
 
 import clusckpt
-from tests.support.documents import DOCS, page
+from tests.support.project.documents import DOCS, page
 
 ADAPTER = page("examples/adapter.py")
 

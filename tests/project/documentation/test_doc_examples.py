@@ -20,12 +20,13 @@ from clusckpt_spec.formats.check import CheckReport
 from clusckpt_spec.formats.conformance import ConformanceReport
 from clusckpt_spec.formats.stand_ins import StandInFile
 from clusckpt_spec.formats.vectors import VectorFile
-from tests.support.documents import DOCS
+from tests.support.project.documents import DOCS
+from tests.support.samples import matching
 
 REPOSITORY = DOCS.parent
 PAGES = [
-    *sorted(REPOSITORY.glob("*.md")),
-    *sorted(DOCS.rglob("*.md")),
+    *matching(REPOSITORY, "*.md"),
+    *matching(DOCS, "**/*.md"),
     REPOSITORY / "spec/README.md",
     REPOSITORY / "model/README.md",
     REPOSITORY / "proofs/README.md",

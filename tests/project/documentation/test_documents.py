@@ -23,7 +23,8 @@ from clusckpt_proofs.queries import check_invariant
 from clusckpt_spec.prose.markdown import anchor
 from clusckpt_spec.prose.pages import headings
 from clusckpt_spec.readings import reading
-from tests.support.documents import page
+from tests.support.project.documents import page
+from tests.support.samples import matching
 
 pytest_plugins = ["pytester"]
 
@@ -33,7 +34,7 @@ FOLDERS = ("docs", "spec/clusckpt_spec", "model", "tools", "proofs", "tests")
 DOCUMENTS = sorted(
     path.relative_to(REPOSITORY).as_posix()
     for path in (
-        *REPOSITORY.glob("*.md"),
+        *matching(REPOSITORY, "*.md"),
         *(found for folder in FOLDERS for found in (REPOSITORY / folder).rglob("*.md")),
     )
 )

@@ -15,17 +15,18 @@ from hypothesis import Phase, settings
 from clusckpt import MemoryCopier
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from tests.support.commands import run
-from tests.support.documents import DOCS, page
+from tests.support.project.documents import DOCS, page
+from tests.support.samples import matching
 
 EXAMPLES = DOCS / "examples"
 BUGS = ["nothing", "old tree"]
-PAGES = [DOCS.parent / "README.md", DOCS / "tutorial.md", *sorted(DOCS.glob("how-to/*.md"))]
+PAGES = [DOCS.parent / "README.md", DOCS / "tutorial.md", *matching(DOCS, "how-to/*.md")]
 NOT_ABOUT_SURVIVAL = {"test_a_start_removes_an_offline_change"}
 
 
 def regression_tests():
     """Yield the name and the module of every test that uses the oracle, with its bug fixed."""
-    modules = [(path, path.read_text("utf-8")) for path in sorted(EXAMPLES.rglob("*.py"))]
+    modules = [(path, path.read_text("utf-8")) for path in matching(EXAMPLES, "**/*.py")]
     for path in PAGES:
         blocks = re.findall(r"(?s)```python[ \w]*\n(.*?)```", path.read_text("utf-8"))
         modules += [(path, block) for block in blocks]

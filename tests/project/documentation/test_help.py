@@ -10,8 +10,8 @@ from importlib import import_module
 
 import pytest
 
-from tests.support.public_names import MODULES, public_names
-from tests.support.selection import sampled
+from tests.support.project.public_names import MODULES, public_names
+from tests.support.suite.selection import sampled
 
 NEVER_CONSTRUCTED = {
     "CheckpointSystem": ("set_value", "read_key", "online", "offline", "move"),

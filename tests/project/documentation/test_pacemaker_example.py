@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from tests.support.documents import DOCS
+from tests.support.project.documents import DOCS
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the example needs Linux")
 

@@ -8,7 +8,7 @@ from pkgutil import iter_modules
 import pytest
 
 import clusckpt_spec.formats
-from tests.support.public_names import MODULES, public_names
+from tests.support.project.public_names import MODULES, public_names
 
 pytest_plugins = ["pytester"]
 

@@ -13,7 +13,7 @@ import clusckpt
 from clusckpt.cli.demo_replicator import MergingReplicator
 from clusckpt.stateful.coverage import UNREPORTED
 from tests.support.commands import run
-from tests.support.documents import DOCS, page
+from tests.support.project.documents import DOCS, page
 
 pytest_plugins = ["pytester"]
 

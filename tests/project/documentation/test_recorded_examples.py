@@ -6,7 +6,8 @@ import re
 import pytest
 
 from tests.support.commands import run
-from tests.support.documents import DOCS, page
+from tests.support.project.documents import DOCS, page
+from tests.support.samples import matching
 
 EXAMPLES = DOCS / "examples"
 CORRECT = ["pacemaker/traces/moves.jsonl", "pacemaker/traces/failures.jsonl"]
@@ -43,7 +44,7 @@ MODES = pytest.mark.parametrize("options", [(), ("--strict",)], ids=["default", 
 
 
 def test_every_trace_has_an_expected_verdict():
-    found = [path.relative_to(EXAMPLES).as_posix() for path in EXAMPLES.glob("*/traces/*")]
+    found = [path.relative_to(EXAMPLES).as_posix() for path in matching(EXAMPLES, "*/traces/*")]
 
     assert sorted(found) == sorted([*CORRECT, *FAULTY])
 

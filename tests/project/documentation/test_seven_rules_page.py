@@ -7,7 +7,8 @@ import pytest
 
 from clusckpt.reporting.seven_rules import SUBJECTS
 from tests.support.commands import run
-from tests.support.documents import DOCS
+from tests.support.project.documents import DOCS
+from tests.support.samples import matching
 
 FOLDER = DOCS / "examples" / "seven-rules"
 INTRODUCTION, *SECTIONS = (FOLDER / "README.md").read_text("utf-8").split("\n## ")
@@ -35,7 +36,11 @@ def test_a_section_has_the_rule_the_trace_and_the_one_wrong_line(name):
 
 def test_one_command_passes_each_correct_trace_and_names_each_broken_rule():
     (command,), _ = blocks(INTRODUCTION)
-    arguments = [found for word in command.split()[1:] for found in [*FOLDER.glob(word)] or [word]]
+    arguments = [
+        found
+        for word in command.split()[1:]
+        for found in (matching(FOLDER, word) if "*" in word or (FOLDER / word).exists() else [word])
+    ]
 
     report = json.loads(run(*arguments, "--format", "json").stdout)
 

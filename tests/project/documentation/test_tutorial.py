@@ -10,10 +10,11 @@ from pathlib import Path
 import pytest
 
 from tests.support.commands import run
-from tests.support.selection import repeated
+from tests.support.samples import matching
+from tests.support.suite.selection import repeated
 
 REPOSITORY = Path(__file__).resolve().parents[3]
-PAGES = [REPOSITORY / "docs/tutorial.md", *sorted(REPOSITORY.glob("docs/how-to/*.md"))]
+PAGES = [REPOSITORY / "docs/tutorial.md", *matching(REPOSITORY, "docs/how-to/*.md")]
 TUTORIAL = PAGES[0].read_text(encoding="utf-8")
 BLOCK = re.compile(
     r"(?:(?:as|in|of) `(?P<file>\w+\.\w+)`[^`\n]*:\n\n)?^```(?P<language>\w+)\n"

@@ -6,7 +6,7 @@ import re
 import pytest
 
 import clusckpt
-from tests.support.documents import page
+from tests.support.project.documents import page
 
 KEY = "Software\\Acme"
 CLUSTER = {

@@ -21,10 +21,11 @@ from clusckpt_spec.formats.cluster import (
     View,
 )
 from tests.support.powershell.check import faults
+from tests.support.samples import matching
 
 REPOSITORY = Path(__file__).parents[3]
 DATA = Path(str(files("clusckpt").joinpath("data")))
-SCRIPTS = sorted(DATA.rglob("*.ps1"))
+SCRIPTS = matching(DATA, "**/*.ps1")
 TYPED = re.compile(r"(?:\$\w+ = |\breg (?:add|delete) |[A-Z][a-z]+-Cluster\w+).*", re.DOTALL)
 """Where the command begins in what a person is told to do."""
 
@@ -109,8 +110,8 @@ def test_repair_scripts_are_valid(tmp_path: Path, design: str) -> None:
 
 def test_mentioned_cmdlets_and_parameters_exist() -> None:
     folders = ("model", "tools", "proofs", "spec")
-    paths = [path for folder in folders for path in (REPOSITORY / folder).rglob("*")]
-    paths += REPOSITORY.glob("*.md")
+    paths = [path for folder in folders for path in matching(REPOSITORY / folder, "**/*")]
+    paths += matching(REPOSITORY, "*.md")
     told = {
         found[0]
         for path in paths

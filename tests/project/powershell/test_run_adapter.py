@@ -31,7 +31,7 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.formats.values import RawValue
-from tests.support.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
+from tests.support.model.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
 from tests.support.powershell.adapter import ADAPTER, FOREIGN, HERE, KEY, REGISTRY, START, SUB
 from tests.support.powershell.harness import RunResult, run
 

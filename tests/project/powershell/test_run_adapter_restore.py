@@ -13,7 +13,7 @@ from clusckpt_spec.formats.events import (
     OnlineClusterResource,
     RegOpenKeyEx,
 )
-from tests.support.drive import ADD
+from tests.support.model.drive import ADD
 from tests.support.powershell.adapter import (
     CLUSTER,
     FOREIGN,
@@ -24,7 +24,7 @@ from tests.support.powershell.adapter import (
     START,
 )
 from tests.support.powershell.harness import ENVIRONMENT, LONG_RUN, final_state, prepare, run
-from tests.support.selection import sizes
+from tests.support.suite.selection import sizes
 
 WINDOWS = {SERVICE: {"Start": 3}, r"Software\WOW6432Node\Microsoft": {"Kept": "yes"}}
 BEFORE = {node: {**tree, **WINDOWS} for node, tree in REGISTRY.items()}

@@ -26,7 +26,7 @@ from clusckpt_spec.formats.events import (
     RegOpenKeyEx,
     RegSetValueEx,
 )
-from tests.support.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
+from tests.support.model.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
 from tests.support.powershell.harness import RunResult
 from tests.support.powershell.runspaces import run_in_runspace
 

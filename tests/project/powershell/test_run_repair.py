@@ -1,7 +1,7 @@
 """Test that the repair script loses no data, even if the cluster differs or it is interrupted.
 
-The cluster is `tests/data/repairs/production.yaml`. The script runs on NODE4, where both billing
-services are online and share a key. The repair gives the second service its own key.
+The cluster is `tests/data/designs/repairs/production.yaml`. The script runs on NODE4, where
+both billing services are online and share a key. The repair gives the second service its own key.
 """
 
 from collections.abc import Sequence

@@ -16,7 +16,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from tests.support.powershell.harness import HERE, RunResult, run
 from tests.support.powershell.repairs import BOX, NODES, OWN, REGISTRY, SHARED, design, script_for
-from tests.support.selection import sizes
+from tests.support.suite.selection import sizes
 
 ONLY_IN_THE_STORED_COPY = r"""
 $global:StandIn.Registry.N1['Software\X'].Account = @{ Kind = 'String'; Content = 'data-of-A' }

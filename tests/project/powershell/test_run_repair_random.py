@@ -25,7 +25,7 @@ from tests.support.powershell.stale_clusters import (
     overlap,
     written_files,
 )
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 STALE = "the cluster differs from the reviewed design"
 RULE_3 = "would overwrite the data of"

@@ -4,7 +4,13 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt.design.review import read_design
-from tests.support.design.review.design_and_output import LEFT_OUT, left_out, sample, script_of
+from tests.support.design.review.design_and_output import (
+    COMPLETED,
+    completed_by_design,
+    files_of,
+    sample,
+    script_of,
+)
 from tests.support.messages import assert_facts
 from tests.support.powershell.repairs import PRELUDE, applied_on, for_mock
 from tests.support.powershell.runspaces import run_in_runspace
@@ -90,7 +96,7 @@ def test_wrong_facts_from_the_design_stop_the_script_before_any_change(files):
 
 
 def whole_cluster(name):
-    return read_design([LEFT_OUT / name / "whole-cluster.txt"]).cluster
+    return read_design([files_of(COMPLETED / name)["whole-cluster.txt"]]).cluster
 
 
 @pytest.mark.parametrize(
@@ -103,7 +109,7 @@ def whole_cluster(name):
     ids=["unseen-disks", "design-alone", "last-node"],
 )
 def test_members_that_no_file_shows_stop_the_script(name, count, strategy, facts):
-    script = script_of(*left_out(name)[:count], "--repair", strategy)
+    script = script_of(*completed_by_design(name)[:count], "--repair", strategy)
     result = applied_on(["HV1"], script, whole_cluster(name))
 
     assert (result.status, result.done, result.asked) == (1, [], [])
@@ -121,7 +127,9 @@ def test_members_that_no_file_shows_stop_the_script(name, count, strategy, facts
 )
 def test_a_difference_that_does_not_matter_allows_the_repair(design, output, strategy):
     """The second run, on another node, finds the repair complete."""
-    script = script_of(left_out(design)[0], left_out(output)[1], "--repair", strategy)
+    script = script_of(
+        completed_by_design(design)[0], completed_by_design(output)[1], "--repair", strategy
+    )
     result = applied_on(["HV1", "HV3"], script, whole_cluster(design))
     scan, post = result.resources["Scan"], result.resources["Post"]
 
@@ -130,7 +138,7 @@ def test_a_difference_that_does_not_matter_allows_the_repair(design, output, str
 
 
 def test_a_repair_that_needs_a_proposed_disk_is_refused(tmp_path):
-    original, output = left_out("unseen-disks")
+    original, output = completed_by_design("unseen-disks")
     disk = "  - {name: Disk P, group: Posting, possible_owners: [HV3, HV4]}\n"
     design = tmp_path / "design.yaml"
     design.write_text(original.read_text(encoding="utf-8") + disk, encoding="utf-8")
@@ -142,9 +150,9 @@ def test_a_repair_that_needs_a_proposed_disk_is_refused(tmp_path):
 
 
 def test_a_collision_that_is_only_proposed_is_a_note():
-    files = left_out("diff-advice")
+    files = completed_by_design("diff-advice")
     result = applied_on(
-        ["HV1"], script_of(*files), read_design(left_out("unseen-role")[:1]).cluster
+        ["HV1"], script_of(*files), read_design(completed_by_design("unseen-role")[:1]).cluster
     )
 
     assert (result.status, result.done) == (0, [])

@@ -15,8 +15,8 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 from packaging.version import Version
 
-from tests.support.programs import python_package
-from tests.support.selection import repeated
+from tests.support.suite.programs import python_package
+from tests.support.suite.selection import repeated
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 PINNED = re.compile(r"^(?P<name>[a-z0-9-]+)==(?P<version>[^ \n]+)", re.MULTILINE)

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support import installations
-from tests.support.installations import Installation
+from tests.support.project import installations
+from tests.support.project.installations import Installation
 
 
 def test_failed_installation_is_reported(

@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.programs import python_package
+from tests.support.samples import TEST_DATA
+from tests.support.suite.programs import python_package
 
-PROJECT = Path(__file__).parents[2] / "data" / "other_project"
+PROJECT = TEST_DATA / "classes/downstream-project"
 RESTORES = "self.settings[self.owner] = others | self.saved"
 
 

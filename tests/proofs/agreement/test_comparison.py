@@ -11,7 +11,7 @@ from clusckpt_model.state import ClusterState
 from clusckpt_proofs.agreement import FINITE_SCOPES, Comparison, FiniteScope, compare
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.readings import READINGS
-from tests.support.selection import case, repeated
+from tests.support.suite.selection import case, repeated
 
 PINNED = {
     "one node, backup": (2526, 282, 42978, 1780),

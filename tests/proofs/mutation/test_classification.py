@@ -7,7 +7,7 @@ from clusckpt_proofs.mutation.findings import describe_difference
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
 from tests.support.proofs.mutation.toy import SYSTEM, fates, harness
-from tests.support.undecided import script_solvers
+from tests.support.proofs.undecided import script_solvers
 
 
 def _of(fate: Fate, name: str) -> set[str]:

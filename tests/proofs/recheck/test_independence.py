@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import clusckpt_proofs
+from tests.support.samples import matching
 
 PACKAGE = Path(clusckpt_proofs.__file__).resolve().parent
 LISTED = """
@@ -43,7 +44,7 @@ def _foreign(names: set[str]) -> set[str]:
 
 def test_no_module_imports_the_engine() -> None:
     """The re-check may import only itself and the specification."""
-    modules = sorted((PACKAGE / "recheck").glob("*.py"))
+    modules = matching(PACKAGE / "recheck", "*.py")
     imported = {name for path in modules for name in _imported(path)}
 
     assert len(modules) > 5

@@ -29,7 +29,7 @@ from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, MSCS_READINGS, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.compiler import Concrete, Program
 from clusckpt_spec.system.symbols import STATUS, Scope
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 STATUSES: tuple[str, ...] = tuple(
     STATUS.constructor(at).name().replace("_", " ") for at in range(STATUS.num_constructors())

@@ -31,11 +31,12 @@ from clusckpt_spec.register.record import PREMISES
 from clusckpt_spec.system.rule_theorems import PUBLISHED
 from clusckpt_spec.system.symbols import declarations
 from tests.support.messages import assert_facts
+from tests.support.samples import matching
 
 SPECIFICATION = Path(__file__).resolve().parents[3] / "spec"
 PAGES = (
     OVERVIEW,
-    *sorted(f"reference/{path.name}" for path in (SPECIFICATION / "reference").iterdir()),
+    *sorted(f"reference/{path.name}" for path in matching(SPECIFICATION / "reference", "*")),
 )
 LINK = re.compile(r"\]\(([^)#]*)(?:#([^)]*))?\)")
 CODE = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)

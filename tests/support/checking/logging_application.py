@@ -12,8 +12,8 @@ from textwrap import indent
 
 import clusckpt
 from tests.support.commands import run
-from tests.support.documents import page
-from tests.support.programs import program
+from tests.support.project.documents import page
+from tests.support.suite.programs import program
 
 KEY = "Software\\Litware"
 PLAIN_PYTHON = sys.executable, "-E", "-S"

@@ -3,7 +3,7 @@
 Only the concrete `ContractCluster` decides which calls are valid, and which data they can leave.
 For a longer run, give the first seed and the number of tests of each kind:
 
-    python -m tests.support.contract_tests 1000 2000
+    python -m tests.support.classes.contract_tests 1000 2000
 """
 # ruff: noqa: S301, S311, T201 - pickle only copies objects
 
@@ -27,7 +27,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.readings import WINDOWS_OBSERVED
-from tests.support.contract_cluster import BUGS, ContractCluster
+from tests.support.classes.contract_cluster import BUGS, ContractCluster
 
 LENGTH = 8
 WEIGHTS = {"online": 6, "restore_backup": 5, "move": 3, "back_up": 3, "set_value": 3, "fail": 3}

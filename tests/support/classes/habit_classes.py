@@ -7,7 +7,7 @@ from functools import partial
 from clusckpt import ReferenceCluster
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import RegCreateKeyEx, RegSetValueEx
-from tests.support.plain_cluster import PlainCluster
+from tests.support.classes.plain_cluster import PlainCluster
 
 KEY = "Software\\Acme"
 WRITE = RegSetValueEx("N1", KEY, "Port", 2)

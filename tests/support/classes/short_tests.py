@@ -6,7 +6,7 @@ from copy import deepcopy
 
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken, SmallCluster
 from clusckpt_spec.formats.cluster import Resource
-from tests.support.plain_cluster import PlainCluster
+from tests.support.classes.plain_cluster import PlainCluster
 
 KEY = "Software\\Acme"
 ALL_OUTSIDE = "every write is outside the checkpoints"

@@ -36,7 +36,7 @@ from clusckpt_proofs import obligations
 from clusckpt_proofs.queries import ONLINE, check_invariant, invariant, reachable
 from clusckpt_spec.readings import MSCS_PAGE, READINGS
 from tests.support.commands import run
-from tests.support.documents import DOCS
+from tests.support.project.documents import DOCS
 
 _DESIGN: Final = r"""
 format: clusckpt-cluster/1

@@ -1,23 +1,27 @@
 """Commands that write more than their report, and fixtures that run them as a user would."""
 
 from importlib.resources import files
-from pathlib import Path
 
 import pytest
 
 from clusckpt.secondary_output import RAISE_VARIABLE
 from clusckpt.testkit.conformance.suites import quick
 from clusckpt.testkit.conformance.suites.quick_cases import CASES
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[2] / "data"
-TRACE = str(DATA / "refused" / "slice-crash.jsonl")
+TRACE = str(TEST_DATA / "traces/replicator-bugs/slice-crash.jsonl")
 DESIGN = str(files("clusckpt").joinpath("data", "clusters", "sql-key-management.yaml"))
 CHECK, REVIEW = ("check", TRACE), ("review", DESIGN)
 CONFORM = ("conform", "--model", "vcs-regrep", "--reading", "mscs-page", "--budget", "30")
 ARTIFACTS = (*CONFORM, "--artifacts", "out")
 QUICK = ("conform", "--model", "mscs-page", "--suite", "quick", "--artifacts", "out")
 EXPLAIN = ("explain", "--setting", "Port", "--online", "no", "--then", "start")
-STORED = ("--file", str(DATA / "exports" / "sql-key-management"), "--reg", "copy.reg")
+STORED = (
+    "--file",
+    str(TEST_DATA / "cluster-output/exports/sql-key-management"),
+    "--reg",
+    "copy.reg",
+)
 
 
 @pytest.fixture(autouse=True)

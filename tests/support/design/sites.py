@@ -1,7 +1,7 @@
 """Random clusters with one to three sites, and a plain evaluation of where each resource can run.
 
-Nothing here imports the product. `python -m tests.design.review.test_sites_random FIRST COUNT` runs
-further seeds.
+Nothing here imports the product.
+`python -m tests.design.review.placement.test_sites_random FIRST COUNT` runs further seeds.
 """
 
 import json

@@ -1,10 +1,13 @@
 """Incidents for the tests of the keys that a printed command may name."""
 
 import re
-from pathlib import Path
 
-DATA = Path(__file__).parents[2] / "data"
-BIRCH, EXPORTS = DATA / "designs" / "birch.yaml", DATA / "exports" / "sql-key-management"
+from tests.support.samples import TEST_DATA
+
+BIRCH, EXPORTS = (
+    TEST_DATA / "designs/spellings-and-mistakes/birch.yaml",
+    TEST_DATA / "cluster-output/exports/sql-key-management",
+)
 LEDGER, SERVICE = r"SOFTWARE\Birch\Ledger", r"SYSTEM\CurrentControlSet\Services\Acme"
 READ_ONLY = re.compile("Get-(?!.*Where-Object)|Test-Path |reg export |gpresult |clusckpt |#")
 BOUND = "--online yes --on-owner yes --then failover --alternates yes"

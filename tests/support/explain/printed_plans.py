@@ -2,13 +2,13 @@
 
 import json
 import re
-from pathlib import Path
 
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[2] / "data" / "explain"
+DATA = TEST_DATA / "diagnoses/evidence"
 VIEW, PROVIDER = DATA / "32-bit-view.yaml", DATA / "checkpoint-on-provider.yaml"
 KEY, WOW = "Software\\Acme", "Software\\Wow6432Node\\Acme"
 CASES = [

@@ -1,4 +1,4 @@
-"""Write the hives and `.reg` files in `tests/data/exports`: `python -m tests.support.hives`."""
+"""Write the hives and `.reg` files of the samples: `python -m tests.support.hives`."""
 
 from tests.support.hives.key_management import FOLDER, key_management_files
 

@@ -7,7 +7,6 @@ fails over to N1, its copy overwrites A's data. The values in the key are invent
 
 from collections.abc import Mapping
 from importlib import resources
-from pathlib import Path
 
 from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.importers.hives.reg_writer import format_reg_file
@@ -17,8 +16,9 @@ from clusckpt_model.registry.serialization import key_from_written
 from clusckpt_spec.formats.cluster import Resource
 from tests.support.hives.cluster_database import cluster_database, identifier
 from tests.support.hives.hive_writer import hive_file
+from tests.support.samples import TEST_DATA
 
-FOLDER = Path(__file__).parents[2] / "data" / "exports" / "sql-key-management"
+FOLDER = TEST_DATA / "cluster-output/exports/sql-key-management"
 SHARED_KEY = parse_path(r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider")
 MACHINE = "HKEY_LOCAL_MACHINE"
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from tests.support.hives.hive_writer import hive_file
-from tests.support.programs import hivex_python
+from tests.support.suite.programs import hivex_python
 
 PROGRAM = Path(__file__).with_name("hivex_program.py")
 

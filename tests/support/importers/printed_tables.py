@@ -7,7 +7,7 @@ import subprocess
 from functools import cache
 
 from tests.support.powershell.harness import ENVIRONMENT
-from tests.support.programs import program
+from tests.support.suite.programs import program
 
 ELLIPSIS = "\N{HORIZONTAL ELLIPSIS}"
 

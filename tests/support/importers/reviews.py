@@ -1,11 +1,11 @@
 """Helpers that run `clusckpt review` on input texts, for end-to-end tests of the readers."""
 
 import json
-from pathlib import Path
 
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
-EVIDENCE = Path(__file__).parents[2] / "data" / "evidence"
+EVIDENCE = TEST_DATA / "cluster-output/events-and-logs"
 DESIGN = EVIDENCE / "design.yaml"
 FAILED_RESTORE = 'The key "SOFTWARE\\Acme" of "App Service" could not be restored'
 MESSAGE = (

@@ -1,7 +1,7 @@
 """A state of the reference model in the plain dictionaries that `ExpectedCluster` uses."""
 
 from clusckpt_model.state import Container
-from tests.support.expected_cluster import plain_name, subtree
+from tests.support.model.expected_cluster import plain_name, subtree
 
 
 def plain(key, path=""):

@@ -1,7 +1,7 @@
 """Run a campaign: many long random runs of the reference model under each reading.
 
 Every monitor checks each run, and additional runs are compared with the transition system. The exit
-status is 1 if any run fails. Run it with `python -m tests.support.campaign`.
+status is 1 if any run fails. Run it with `python -m tests.support.model.campaign`.
 """
 
 import argparse
@@ -25,7 +25,7 @@ from clusckpt_model.steps import Outcome, step
 from clusckpt_proofs.agreement import FiniteScope
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS
-from tests.support.machines import RuleBroken, check_agreement, check_model
+from tests.support.model.machines import RuleBroken, check_agreement, check_model
 from tests.support.monitors.run import Run, shrink_run, start_run
 
 _BATCH_SIZE = 200
@@ -184,7 +184,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def _parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
-    parser = argparse.ArgumentParser("python -m tests.support.campaign", description=__doc__)
+    parser = argparse.ArgumentParser("python -m tests.support.model.campaign", description=__doc__)
     parser.add_argument("--reading", nargs="+", choices=list(READINGS), metavar="NAME")
     parser.add_argument("--runs", type=int, default=10_000, help="number of runs per reading")
     parser.add_argument("--steps", type=int, default=50, help="number of steps per run")

@@ -28,9 +28,9 @@ from clusckpt_proofs.agreement import FiniteScope, explained
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
-from tests.support.model_machine import ADDS, ModelMachine, RuleBroken, either, pick
+from tests.support.model.model_machine import ADDS, ModelMachine, RuleBroken, either, pick
+from tests.support.model.strategies import choices, picks
 from tests.support.monitors.run import Run
-from tests.support.strategies import choices, picks
 
 __all__ = ["AgreementMachine", "RuleBroken", "bounded", "check_agreement", "check_model"]
 

@@ -21,10 +21,10 @@ from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenValue
-from tests.support import strategies
+from tests.support.model import strategies
+from tests.support.model.strategies import NODES, choices, picks
 from tests.support.monitors.monitor import Violation
 from tests.support.monitors.run import Run
-from tests.support.strategies import NODES, choices, picks
 
 ADDS = (
     ControlCode.ADD_REGISTRY_CHECKPOINT,

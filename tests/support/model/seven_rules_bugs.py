@@ -17,6 +17,7 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
+from tests.support.samples import TEST_DATA
 
 FAULTS = {
     "capture on a full quorum",
@@ -42,7 +43,7 @@ BUGS = {
 QUICK_SEEDS = {"watch a tree once": 1, "hold on to a deleted root": 1}
 """For the rare bugs, a seed whose first examples show them. Seed 0 only takes longer."""
 
-EDITS = tomllib.loads((Path(__file__).parents[1] / "data/model_bugs.toml").read_text("utf-8"))
+EDITS = tomllib.loads((TEST_DATA / "classes/model-bugs.toml").read_text("utf-8"))
 
 
 @contextmanager

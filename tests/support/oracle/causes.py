@@ -1,8 +1,8 @@
 """Count the failure reports that list the planted cause.
 
-python -m tests.support.causes planted FIRST_SEED COUNT
-python -m tests.support.causes simulator FIRST_SEED COUNT
-python -m tests.support.causes journal_replicator SEED
+python -m tests.support.oracle.causes planted FIRST_SEED COUNT
+python -m tests.support.oracle.causes simulator FIRST_SEED COUNT
+python -m tests.support.oracle.causes journal_replicator SEED
 
 What counts as the cause of each fault is model-labelled. Only `planted` has a record with
 which the first sentence of a report is compared. `report_with_copies` also compares the causes.
@@ -21,8 +21,8 @@ from clusckpt.checking.options import CheckOptions, decision_for
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.decision import BudgetedLines
 from clusckpt.reporting.causes import CanRecord, CauseText, describe_cause
-from tests.support.planted_causes import CAUSES, PlantedRun
-from tests.support.shown_copies import FAULTS, RunWithCopies
+from tests.support.oracle.planted_causes import CAUSES, PlantedRun
+from tests.support.oracle.shown_copies import FAULTS, RunWithCopies
 from tests.support.simulation.__main__ import views_of
 from tests.support.simulation.runs import faulty_run
 

@@ -8,7 +8,7 @@ import json
 import re
 from random import Random
 
-from tests.support.planted_causes import CAUSES, PlantedRun
+from tests.support.oracle.planted_causes import CAUSES, PlantedRun
 
 LOSES, ROLLS_BACK = "copy loses a value", "copy goes back"
 FAULTS = (*CAUSES, *[LOSES, ROLLS_BACK] * 3)

@@ -11,7 +11,7 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
-from tests.support.by_the_rules import check_by_the_rules
+from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.simulator import FAILED, OFFLINE, ONLINE, STYLES, Run, simulate
 from tests.support.simulation.__main__ import verdict as default_verdict
 

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from contextlib import contextmanager
 from html.parser import HTMLParser
 
-from tests.support.programs import program
+from tests.support.suite.programs import program
 
 VOID = {"meta", "br", "rect", "path", "circle", "input"}
 

@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.samples import matching
+
 TESTS = Path(__file__).parents[2] / "project" / "powershell"
 
 
@@ -14,7 +16,7 @@ def main(*arguments: str) -> int:
     if shutil.which("pwsh") is None:
         print("no script ran: pwsh is not on the path", file=sys.stderr)  # noqa: T201
         return 2
-    return pytest.main([*map(str, sorted(TESTS.glob("test_run_*.py"))), *arguments])
+    return pytest.main([*map(str, matching(TESTS, "test_run_*.py")), *arguments])
 
 
 if __name__ == "__main__":

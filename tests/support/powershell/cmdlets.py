@@ -1,12 +1,13 @@
 """The published parameters of every cmdlet in the FailoverClusters module."""
 
 from functools import cache
-from pathlib import Path
 from typing import Final, Literal
 
 import msgspec
 
-TABLE: Final = Path(__file__).parents[2] / "data" / "failoverclusters" / "cmdlets.json"
+from tests.support.samples import TEST_DATA
+
+TABLE: Final = TEST_DATA / "published/failoverclusters/cmdlets.json"
 RELEASES: Final = frozenset({"2016", "2019", "2022", "2025"})
 """The Windows Server releases that every script must support."""
 

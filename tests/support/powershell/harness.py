@@ -36,7 +36,7 @@ import msgspec
 
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from tests.support.powershell.cmdlets import Cmdlet, Parameter, cmdlets
-from tests.support.programs import program
+from tests.support.suite.programs import program
 
 HERE: Final = Path(__file__).parent / "mock"
 TYPES: Final = {

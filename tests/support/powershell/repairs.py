@@ -18,6 +18,7 @@ from clusckpt_spec.formats.cluster import (
 )
 from tests.support.powershell.harness import Registry
 from tests.support.powershell.runspaces import run_in_runspace
+from tests.support.samples import TEST_DATA
 
 
 def script_for(design: Cluster, strategy: RepairStrategy = RepairStrategy.NAMES, **options) -> str:
@@ -115,7 +116,7 @@ def with_keys(cluster, **keys):
     return replace(cluster, resources=resources)
 
 
-PRODUCTION = Path(__file__).parents[2] / "data" / "repairs" / "production.yaml"
+PRODUCTION = TEST_DATA / "designs/repairs/production.yaml"
 PRODUCTION_KEY = r"Software\Contoso\Bob's $Billing"
 PRODUCTION_REGISTRY: Registry = {
     "NODE4": {PRODUCTION_KEY: {"Account": "two"}, rf"{PRODUCTION_KEY}\Rates": {"Tax": 19}},

@@ -15,7 +15,6 @@ from threading import Timer
 
 import msgspec
 
-from tests.support.costs import SHARED_PROCESSES
 from tests.support.powershell.harness import (
     ENVIRONMENT,
     HERE,
@@ -25,6 +24,7 @@ from tests.support.powershell.harness import (
     final_state,
     prepare,
 )
+from tests.support.suite.costs import SHARED_PROCESSES
 
 TIMEOUT_S = 300
 

@@ -17,7 +17,7 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-REPOSITORY = Path(__file__).resolve().parents[2]
+REPOSITORY = Path(__file__).resolve().parents[3]
 DATA = REPOSITORY / "tools" / "clusckpt" / "data"
 WAYS = ("wheel", "sdist", "git URL")
 EXTRAS = "[fleet,proofs,pytest]"

@@ -1,4 +1,4 @@
-"""`python -m tests.support.screenshot [FILE]` regenerates the README's picture of a lost write.
+"""`python -m tests.support.project.screenshot [FILE]` regenerates the picture in the README.
 
 It needs Chromium, chromedriver and pngquant. A palette makes the file less than half as large.
 """
@@ -9,11 +9,11 @@ import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from tests.support.browsing import chromium
 from tests.support.commands import run
-from tests.support.programs import program
+from tests.support.pages.browsing import chromium
+from tests.support.suite.programs import program
 
-REPOSITORY = Path(__file__).parents[2]
+REPOSITORY = Path(__file__).parents[3]
 TRACE = REPOSITORY / "docs/examples/skipped-restore.jsonl"
 PICTURE = REPOSITORY / "docs/images/lost-write.png"
 WIDTH = 916

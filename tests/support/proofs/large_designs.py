@@ -16,8 +16,9 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
+from tests.support.samples import TEST_DATA
 
-SHOP = Path(__file__).parents[2] / "data/queries/shop"
+SHOP = TEST_DATA / "queries/shop"
 (NO_SHARED_KEY,) = load_queries(SHOP / "t5_no_shared_key_on_a_node.py")
 
 

@@ -8,7 +8,9 @@ from pathlib import Path
 
 import yaml
 
-STORED = Path(__file__).parents[2] / "data" / "stored"
+from tests.support.samples import TEST_DATA
+
+STORED = TEST_DATA / "stored"
 
 ADAPTER = Path(__file__).with_name("adapter.pl")
 """The adapter with which the stored progress files were written. They record its capabilities."""

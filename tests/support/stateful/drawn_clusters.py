@@ -4,7 +4,7 @@ from hypothesis.stateful import initialize, rule, run_state_machine_as_test
 
 from clusckpt.stateful import clusters
 from clusckpt.stateful.coverage import UNREPORTED
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import Replicator, machine_for
 
 

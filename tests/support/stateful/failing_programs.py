@@ -2,13 +2,12 @@
 
     python -m tests.support.stateful.failing_programs journal_replicator [BUG ...]
 
-finds them again, and rewrites that file in tests/data/failing-programs.
+finds them again, and rewrites that file in tests/data/classes/failing-programs.
 """
 
 import sys
 from functools import cache, partial
 from importlib import import_module
-from pathlib import Path
 
 import msgspec
 
@@ -19,8 +18,9 @@ from clusckpt.testkit.conformance import Plan, Program
 from clusckpt.testkit.conformance.suites.result import session_for
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.formats.adapter import ResetParams
+from tests.support.samples import TEST_DATA
 
-FOLDER = Path(__file__).parents[2] / "data" / "failing-programs"
+FOLDER = TEST_DATA / "classes/failing-programs"
 
 
 def faulty(replicator, bug):

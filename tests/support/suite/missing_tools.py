@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from tests.support.programs import are_required
+from tests.support.suite.programs import are_required
 
 DEVELOPMENT_TOOLS = {
     "cvc5",

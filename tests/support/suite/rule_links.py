@@ -1,4 +1,4 @@
-"""Regenerate the lists of tests and monitors per rule: `python -m tests.support.rule_links`.
+"""Regenerate the lists of tests and monitors per rule: `python -m tests.support.suite.rule_links`.
 
 Tests are marked with `@pytest.mark.rule(...)`. The wheel has no tests, so `clusckpt rules ID` reads
 the committed lists, and a test checks that they are current.
@@ -14,8 +14,9 @@ from pathlib import Path
 from clusckpt_spec.register import RuleID
 from tests.support.monitors import run  # noqa: F401 - registers the monitors
 from tests.support.monitors.monitor import monitors
+from tests.support.samples import matching
 
-REPOSITORY = Path(__file__).resolve().parents[2]
+REPOSITORY = Path(__file__).resolve().parents[3]
 COMMITTED = REPOSITORY / "tools" / "clusckpt" / "data" / "rule-tests.json"
 COMMITTED_MONITORS = COMMITTED.with_name("rule-monitors.json")
 
@@ -24,7 +25,7 @@ COMMITTED_MONITORS = COMMITTED.with_name("rule-monitors.json")
 def collected() -> dict[str, list[str]]:
     """Return the marked tests by rule ID, in order."""
     found: defaultdict[str, set[str]] = defaultdict(set)
-    for path in sorted((REPOSITORY / "tests").rglob("test_*.py")):
+    for path in matching(REPOSITORY / "tests", "**/test_*.py"):
         for test, rule in _marks(ast.parse(path.read_text(encoding="utf-8"))):
             found[rule].add(f"{path.relative_to(REPOSITORY).as_posix()}::{test}")
     return {rule: sorted(tests) for rule, tests in sorted(found.items())}

@@ -15,6 +15,8 @@ from typing import Final
 
 import pytest
 
+from tests.support.samples import matching
+
 ROOT: Final = Path(__file__).resolve().parents[3]
 SOURCE_ROOTS: Final = ("spec", "model", "tools", "proofs")
 
@@ -37,7 +39,7 @@ def temporary_copy(changed: Mapping[str, str]) -> Iterator[Path]:
         copy = Path(directory)
         for name in (*SOURCE_ROOTS, "tests", "docs"):
             shutil.copytree(ROOT / name, copy / name)
-        for path in (ROOT / "pyproject.toml", *ROOT.glob("*.md")):
+        for path in (ROOT / "pyproject.toml", *matching(ROOT, "*.md")):
             shutil.copy(path, copy)
         for file, text in changed.items():
             (copy / file).write_text(text, encoding="utf-8")

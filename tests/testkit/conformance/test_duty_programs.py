@@ -20,7 +20,7 @@ from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.support.duty_faults import PAIRS, Correct
+from tests.support.classes.duty_faults import PAIRS, Correct
 from tests.support.shapes import bugs, database_bugs
 from tests.support.shapes.cluster import Cluster, under
 

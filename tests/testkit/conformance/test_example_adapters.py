@@ -28,7 +28,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.support.programs import c_compiler, perl, program
+from tests.support.suite.programs import c_compiler, perl, program
 
 FOLDER = Path(str(files("clusckpt") / "data" / "examples"))
 CAPTURES = {

@@ -9,7 +9,7 @@ from hypothesis.stateful import run_state_machine_as_test
 
 import clusckpt
 from clusckpt.testkit import progress
-from tests.support.machines import bounded
+from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import Replicator, machine_for
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")

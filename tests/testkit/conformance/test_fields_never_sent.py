@@ -10,7 +10,7 @@ from clusckpt.testkit.conformance.generators.strategies import callable_events
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.support.selection import REPOSITORY, sizes
+from tests.support.suite.selection import REPOSITORY, sizes
 
 METHODS = {"ObserveParams": "observe", "ResetParams": "reset"}
 

@@ -19,7 +19,7 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import OnlineClusterResource
 from clusckpt_spec.formats.trace import Observation
 from tests.support.commands import run, unwrapped
-from tests.support.programs import program
+from tests.support.suite.programs import program
 from tests.support.testkit.conformance import habits
 
 ROOT = "Software\\App"

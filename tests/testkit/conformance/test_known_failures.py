@@ -11,11 +11,11 @@ from clusckpt import conform
 from clusckpt.testkit.conformance.reports.report import difference_status, reasons_to_doubt
 from clusckpt_spec.formats.conformance import ConformanceReport
 from tests.support.commands import run
-from tests.support.installations import REPOSITORY
-from tests.support.programs import program
+from tests.support.samples import TEST_DATA
+from tests.support.suite.programs import program
 
-DRAWN = REPOSITORY / "tests" / "data" / "drawn"
-COPIERS = runpy.run_path(str(DRAWN / "copiers.py"))
+DRAWN = TEST_DATA / "traces/timelines"
+COPIERS = runpy.run_path(str(TEST_DATA / "classes/faulty-copiers/copiers.py"))
 
 
 class _SplitsAtThreeZeros(COPIERS["Good"]):
@@ -81,7 +81,15 @@ def test_a_list_with_three_zero_bytes_in_a_row_is_sent():
 @pytest.mark.repeated
 @pytest.mark.parametrize(("name", "status"), [("First500", 1), ("Good", 0)])
 def test_a_served_class_gets_the_wide_key_and_the_check_of_extra_values(name, status):
-    done = run("conform", "--budget", "10", "--", sys.executable, DRAWN / "copiers.py", name)
+    done = run(
+        "conform",
+        "--budget",
+        "10",
+        "--",
+        sys.executable,
+        TEST_DATA / "classes/faulty-copiers/copiers.py",
+        name,
+    )
 
     assert done.returncode == status
     assert "extra values were not checked" not in done.stdout
@@ -89,7 +97,7 @@ def test_a_served_class_gets_the_wide_key_and_the_check_of_extra_values(name, st
 
 @pytest.mark.repeated
 def test_two_merged_names_are_named():
-    done = run("conform", "--", program("node"), DRAWN / "uppercase.js")
+    done = run("conform", "--", program("node"), TEST_DATA / "classes/faulty-copiers/uppercase.js")
 
     assert '"Straße" and "Strasse" are different names' in done.stdout
     assert "UTF-8" not in done.stdout

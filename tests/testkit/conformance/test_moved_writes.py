@@ -21,10 +21,10 @@ from clusckpt_model.names import fold
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.support.classes.plain_cluster import cluster_class
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
-from tests.support.plain_cluster import cluster_class
-from tests.support.selection import sizes
+from tests.support.suite.selection import sizes
 from tests.support.testkit.conformance.adapters import adapter_command
 from tests.support.testkit.conformance.error_paths import session_on
 from tests.support.testkit.conformance.limited_systems import NoRestore

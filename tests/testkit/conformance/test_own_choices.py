@@ -5,7 +5,6 @@ The reference model is the system under test. `PROGRAMS` has the situation of ea
 
 from dataclasses import replace
 from itertools import combinations
-from pathlib import Path
 from random import Random
 from typing import get_args
 from unittest.mock import patch
@@ -39,10 +38,11 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.trace import OwnChoice
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.support.selection import sampled
+from tests.support.samples import TEST_DATA, matching
+from tests.support.suite.selection import sampled
 from tests.support.testkit.conformance.databases import save_program
 
-DATA = Path(__file__).parents[2] / "data" / "choices"
+DATA = TEST_DATA / "traces/open-choices"
 APP, SUB, OTHER = "Software\\App", "Software\\App\\Sub", "Software\\Other"
 VIEWED, MISSING = "Software\\Viewed", "Software\\Nowhere"
 KEYS = (APP, SUB, OTHER, VIEWED, "Software\\Wow6432Node\\Viewed")
@@ -170,7 +170,7 @@ def test_many_choices_at_once_pass_generated_programs(seed):
     assert len(report.own_choices) > 2
 
 
-@pytest.mark.parametrize("path", sorted(DATA.glob("*.jsonl")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", matching(DATA, "*.jsonl"), ids=lambda path: path.stem)
 def test_traces_of_another_implementation_conform(path):
     system = ModelSystem(WINDOWS_OBSERVED)
     session = session_for(system, system.initialize(), Plan())

@@ -38,7 +38,7 @@ from clusckpt_spec.formats.conformance import FaultRecord, RuleResult
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID
-from tests.support.schemas import validator_for
+from tests.support.project.schemas import validator_for
 from tests.support.testkit.conformance.faulty_system import DeafParty, with_bug
 
 STORY = """\

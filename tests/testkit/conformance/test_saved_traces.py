@@ -33,8 +33,9 @@ from clusckpt_spec.formats.trace import Observation, OwnChoice, Trace, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
-RECREATED_ROOT = Path(__file__).parents[2] / "data" / "recreated-root.jsonl"
+RECREATED_ROOT = TEST_DATA / "traces/recreated-root/saved-by-conform.jsonl"
 ADD = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 
 

@@ -7,7 +7,7 @@ from importlib.resources import files
 import pytest
 
 import clusckpt
-from tests.support.programs import program
+from tests.support.suite.programs import program
 
 # `thorough` keeps it out of the runs on other versions of the dependencies, which lack .NET.
 pytestmark = [pytest.mark.repeated, pytest.mark.thorough]

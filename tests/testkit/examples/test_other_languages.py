@@ -26,7 +26,8 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
-from tests.support.programs import c_compiler, perl, program
+from tests.support.samples import matching
+from tests.support.suite.programs import c_compiler, perl, program
 from tests.support.testkit.examples.clusters import (
     ADD,
     DELETE,
@@ -88,7 +89,7 @@ def do(session: Session, *events: AnyEvent) -> list[int | str | None]:
 
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
 def test_each_example_has_fewer_than_160_lines(language: str) -> None:
-    sources = list((FOLDER / language).iterdir())
+    sources = list(matching(FOLDER / language, "*"))
     lines = [line for one in sources for line in one.read_text(encoding="utf-8").splitlines()]
 
     assert sources

@@ -32,6 +32,7 @@ from clusckpt_spec.formats.events import (
     RestoreClusterDatabase,
 )
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
+from tests.support.samples import matching
 from tests.support.testkit.examples.clusters import (
     ADD,
     DELETE,
@@ -97,7 +98,7 @@ def stored(session: Session) -> object:
 
 
 def test_example_imports_only_the_standard_library() -> None:
-    modules = sorted(FOLDER.glob("*.py"))
+    modules = matching(FOLDER, "*.py")
     nodes = [node for one in modules for node in ast.walk(ast.parse(one.read_text("utf-8")))]
     plain = {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}
     origins = {(node.level, node.module) for node in nodes if isinstance(node, ast.ImportFrom)}

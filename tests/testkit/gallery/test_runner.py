@@ -23,7 +23,7 @@ from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats.schemas import committed_schema
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID
-from tests.support.schemas import validator_for
+from tests.support.project.schemas import validator_for
 
 CAUGHT = {
     "skip capture": 4,

@@ -19,7 +19,7 @@ from clusckpt_spec.formats.schemas import (
     committed_schema,
 )
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.support import documents
+from tests.support.project import documents
 
 FILE = "adapter-1.schema.json"
 VALIDATOR = Draft202012Validator(committed_schema(FILE))

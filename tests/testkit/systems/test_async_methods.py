@@ -15,9 +15,9 @@ from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine
 from clusckpt.testkit.systems.blocking import WRAPPER
-from tests.support.documents import page
-from tests.support.machines import bounded
-from tests.support.plain_cluster import PlainCluster, cluster_class
+from tests.support.classes.plain_cluster import PlainCluster, cluster_class
+from tests.support.model.machines import bounded
+from tests.support.project.documents import page
 
 REQUIRED_METHODS = "set_value", "read_key", "online", "offline", "move"
 conform = partial(clusckpt.conform, budget=3, shrink=False)

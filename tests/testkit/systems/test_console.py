@@ -35,8 +35,8 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.formats.values import RawValue
-from tests.support.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
 from tests.support.messages import assert_facts
+from tests.support.model.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
 
 KEY = "Software\\Acme"
 START = ResetParams(

@@ -14,9 +14,9 @@ from clusckpt.stateful import RuleBroken, clusters
 from clusckpt.testkit.exclusions import kinds_of
 from clusckpt_spec.formats.adapter import InputKind
 from clusckpt_spec.formats.values import RawValue
-from tests.support.machines import bounded
-from tests.support.selection import sizes
+from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import machine_for
+from tests.support.suite.selection import sizes
 
 EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
 Replicator = runpy.run_path(str(EXAMPLES / "replicator.py"))["Replicator"]

@@ -41,7 +41,7 @@ from clusckpt_spec.formats.events import (
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, TraceLine
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
-from tests.support.drive import ADD, ADD_CRYPTO, GET
+from tests.support.model.drive import ADD, ADD_CRYPTO, GET
 
 KEY, INNER, CONTAINER = "Software\\Acme", "Software\\Acme\\Inner", "1\\\\Box"
 CLUSTER = Cluster(

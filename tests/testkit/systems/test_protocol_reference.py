@@ -20,7 +20,7 @@ from clusckpt_spec.formats import events as e
 from clusckpt_spec.formats.adapter import Observable, ObserveParams, ResetParams
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent, TraceOnly
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED, Reading
-from tests.support import documents
+from tests.support.project import documents
 
 PAGE = documents.page("reference/events.md")
 ROWS = [

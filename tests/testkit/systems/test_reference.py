@@ -8,8 +8,8 @@ from hypothesis.stateful import run_state_machine_as_test
 from clusckpt import ReferenceCluster, conform
 from clusckpt.files.errors import UnusableInput
 from clusckpt.stateful import CheckpointMachine, clusters
-from tests.support.machines import bounded
-from tests.support.selection import sizes
+from tests.support.model.machines import bounded
+from tests.support.suite.selection import sizes
 
 
 @pytest.mark.parametrize("budget", sizes(12, 30))

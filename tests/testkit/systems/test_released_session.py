@@ -1,6 +1,6 @@
 """A console session that version 0.2.0 saved still resumes, although the questions were reworded.
 
-tests/data/console/session-0.2.0.jsonl is the file that version 0.2.0 writes for `_run`.
+`SESSION` is the file that version 0.2.0 writes for `_run`.
 """
 
 import shutil
@@ -14,8 +14,9 @@ from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.prompts import Dialogue
 from clusckpt_spec.formats import events as e
 from clusckpt_spec.formats.adapter import ObserveParams
+from tests.support.samples import TEST_DATA
 
-SESSION = Path(__file__).parents[2] / "data" / "console" / "session-0.2.0.jsonl"
+SESSION = TEST_DATA / "classes/console-session/session-0.2.0.jsonl"
 KEY, CONTAINER = "Software\\App", "1\\Provider\\Box"
 CALLS = (
     e.OnlineClusterResource("A"),

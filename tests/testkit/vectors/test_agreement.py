@@ -7,7 +7,7 @@ import pytest
 
 import clusckpt
 from clusckpt.testkit.vectors.bundled import folder
-from tests.support.programs import program
+from tests.support.suite.programs import program
 from tests.support.testkit.conformance.adapters import adapter_command
 
 VECTORS = Path(str(folder()))

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.testkit.vectors.bundled import folder
-from tests.support import programs
+from tests.support.suite import programs
 
 DATA = Path(str(files("clusckpt") / "data"))
 RESTORE = "copy.forEach(([key, values]) => keys.set(key, new Map(values)));"

@@ -25,7 +25,7 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.events import AnyEvent, OnlineClusterResource, TraceOnly
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
 from clusckpt_spec.formats.vectors import Start
-from tests.support.drive import ADD, DELETE
+from tests.support.model.drive import ADD, DELETE
 from tests.support.testkit.vectors.samples import header, lines
 
 ROOT, SUBKEY, CONTAINER, NODES = "Software\\A", "Software\\A\\B", "1\\\\K", ("N1", "N2")

@@ -14,7 +14,8 @@ from pathlib import Path
 import pytest
 
 from clusckpt.testkit.vectors.bundled import committed, folder
-from tests.support import programs
+from tests.support.samples import TEST_DATA
+from tests.support.suite import programs
 
 RUNNERS = Path(str(folder())).parent / "runners"
 SUPPORT = Path(__file__).resolve().parents[2] / "support" / "testkit" / "vectors"
@@ -87,7 +88,7 @@ def parse_results(ended: subprocess.CompletedProcess[str]) -> Told:
 @pytest.mark.parametrize(("mode", "status"), [("BLIND", 0), ("EMPTY", 3)])
 def test_the_c_runner_compares_only_what_is_shown(mode, status, tmp_path: Path) -> None:
     """The implementation replays the chosen results, but hides its copies or shows none."""
-    player = Path(__file__).parents[2] / "data" / "drawn" / "play.c"
+    player = TEST_DATA / "classes/vector-runner/play.c"
     vectors = str(Path(str(folder())) / "capture.json")
     build = [programs.c_compiler(), RUNNERS / "runner.c", player, "-o", tmp_path / "run", "-lcjson"]
     subprocess.run(build, check=True)  # noqa: S603 - our sources

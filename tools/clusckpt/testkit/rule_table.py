@@ -171,7 +171,7 @@ Links = Mapping[RuleID, Mapping[LinkKind, tuple[str, ...]]]
 """The targets of each kind, by rule."""
 
 TESTS_FILE = "rule-tests.json"
-"""The marked tests by rule, as `python -m tests.support.rule_links` writes them."""
+"""The marked tests by rule, as `python -m tests.support.suite.rule_links` writes them."""
 
 MONITORS_FILE = "rule-monitors.json"
 """The rules of each monitor in tests/support/monitors, written by the same command."""

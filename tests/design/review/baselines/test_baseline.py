@@ -11,7 +11,9 @@ from clusckpt.files.designs.baseline_file import load_baseline
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Accepted, Baseline
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
+from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
 LAST = date(2027, 6, 30)
 ENTRY = Accepted("c2e76f07c10f", "the key is never written", "2027-06-30")
@@ -106,3 +108,40 @@ def refusal(folder: Path, entries: str) -> str:
     with pytest.raises(UnusableInput) as refused:
         load_baseline(path)
     return str(refused.value).removeprefix(str(path))
+
+
+DATA = TEST_DATA / "designs/exit-status"
+COLLISION = DATA / "base-now.yaml"
+FINGERPRINT = "d80319ca169e"
+ENTRY_START = "{fingerprint: "
+
+
+@pytest.mark.parametrize("form", ["text", "markdown"])
+def test_only_a_failed_review_with_real_names_offers_an_entry(form, tmp_path):
+    """A pseudonym changes the fingerprint."""
+    arguments = "review", COLLISION, "--format", form
+
+    assert f'{ENTRY_START}"{FINGERPRINT}"' in run(*arguments).stdout
+    assert ENTRY_START not in run(*arguments, "--fail-on", "never").stdout
+    assert ENTRY_START not in run(*arguments, "--stand-ins", tmp_path / "names.json").stdout
+
+
+def test_markdown_has_the_entries_after_the_findings():
+    text = run("review", COLLISION, "--format", "markdown").stdout
+
+    assert text.index("## If nodes fail") < text.index(ENTRY_START)
+
+
+@pytest.mark.parametrize(("until", "has_expired"), [("2001-01-01", True), ("2999-01-01", False)])
+def test_only_a_current_entry_gets_the_advice_to_raise_its_severity(until, has_expired, tmp_path):
+    entry = (
+        f'{ENTRY_START}{FINGERPRINT}, reason: harmless, until: "{until}", severity: one-failure}}'
+    )
+    baseline = tmp_path / "baseline.yaml"
+    baseline.write_text(f"format: clusckpt-baseline/1\naccepted: [{entry}]\n", "utf-8")
+
+    done = run("review", COLLISION, "--baseline", baseline)
+    text = unwrapped(done.stdout)
+
+    assert done.returncode == 1
+    assert (until in text, "only up to one-failure" in text) == (has_expired, not has_expired)

@@ -1,13 +1,13 @@
 """Expected review results for each kind of export, as users save them."""
 
-from pathlib import Path
 from typing import NamedTuple
 
 import pytest
 
 from clusckpt.design.review import read_design, review_design
+from tests.support.samples import TEST_DATA, matching
 
-FOLDER = Path(__file__).resolve().parents[2] / "data" / "exports" / "as-found"
+FOLDER = TEST_DATA / "cluster-output/exports/as-found"
 
 
 class Right(NamedTuple):
@@ -55,4 +55,4 @@ def test_each_export_kind_gives_the_expected_review(name: str) -> None:
 
 
 def test_every_sample_has_an_expected_result() -> None:
-    assert {path.name for path in FOLDER.iterdir()} == ANSWERS.keys() | {"README.md"}
+    assert {path.name for path in matching(FOLDER, "*")} == ANSWERS.keys()

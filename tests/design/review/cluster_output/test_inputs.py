@@ -10,10 +10,11 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt_model.names import MAX_LEVELS
 from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
 WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"
 
-PUBLISHED = Path(__file__).resolve().parents[2] / "data" / "powershell-outputs.txt"
+PUBLISHED = TEST_DATA / "published/powershell-outputs.txt"
 
 CLUSTER = r"""format: clusckpt-cluster/1
 name: Example

@@ -24,8 +24,9 @@ from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.review import NotKnown
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA, matching
 
-EXPORTS = Path(__file__).resolve().parents[2] / "data" / "exports"
+EXPORTS = TEST_DATA / "cluster-output/exports"
 OWNERS = ("N1", "N2")
 
 
@@ -205,7 +206,7 @@ def test_one_unambiguous_name_disambiguates_an_owner_table() -> None:
 
 @pytest.mark.parametrize(
     "files",
-    [[path] for path in sorted(EXPORTS.rglob("*")) if path.suffix in {".yaml", ".csv", ".txt"}],
+    [[path] for path in matching(EXPORTS, "**/*") if path.suffix in {".yaml", ".csv", ".txt"}],
     ids=lambda files: "-".join(path.name for path in files),
 )
 def test_export_proves_no_more_than_its_source(files: list[Path], tmp_path: Path) -> None:

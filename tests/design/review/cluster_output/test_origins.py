@@ -11,8 +11,9 @@ from clusckpt.files.designs.cluster_file import dump_cluster
 from clusckpt.files.syntax.source_text import decode
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
+from tests.support.samples import TEST_DATA
 
-EXPORTS = Path(__file__).parents[2] / "data" / "exports"
+EXPORTS = TEST_DATA / "cluster-output/exports"
 SHARED = fold(r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider")
 YAML = r"""format: clusckpt-cluster/1
 nodes: [N1]

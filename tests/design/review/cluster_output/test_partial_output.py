@@ -1,14 +1,13 @@
 """A review claims only what its input shows, and harmless output changes nothing."""
 
-from pathlib import Path
-
 import networkx as nx
 import pytest
 
 import clusckpt
 from clusckpt.files.errors import UnusableInput
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[2] / "data" / "partial-output"
+DATA = TEST_DATA / "cluster-output/partial"
 
 
 def review(names):
@@ -30,9 +29,9 @@ def review(names):
         ("apart.json dependency-cut.txt", 0),
         ("coll.json name-only-resources.txt", 1),
         ("ok.json network-only.txt", 0),
-        ("keep/full-console.txt keep/cp.txt", 0),
-        ("keep/five-nodes.txt keep/cp.txt keep/owners-cut.txt", 0),
-        ("keep/full-console.txt keep/key3-ok.txt", 0),
+        ("must-pass/full-console.txt must-pass/cp.txt", 0),
+        ("must-pass/five-nodes.txt must-pass/cp.txt must-pass/owners-cut.txt", 0),
+        ("must-pass/full-console.txt must-pass/key3-ok.txt", 0),
     ],
 )
 def test_status(names, status):

@@ -9,6 +9,7 @@ import pytest
 
 import clusckpt
 from tests.support.commands import run, unwrapped
+from tests.support.samples import TEST_DATA
 
 pytestmark = pytest.mark.usefixtures("_in_copy")
 
@@ -19,15 +20,16 @@ BROKEN = "([Cluster Disk 1])\nand ([IP 10.1.0.5] or [IP 10.2.0.5])"
 
 @pytest.fixture
 def _in_copy(tmp_path, monkeypatch):
-    data = Path(__file__).parents[2] / "data/read-back"
-    monkeypatch.chdir(shutil.copytree(data, tmp_path / "read-back"))
+    data = TEST_DATA / "cluster-output/pasted-text"
+    monkeypatch.chdir(shutil.copytree(data, tmp_path / "pasted-text"))
 
 
 def edited(name, old, new):
     text = Path(name).read_text()
     assert old in text
-    Path(f"edited-{name}").write_text(text.replace(old, new), newline="")
-    return f"edited-{name}"
+    copy = f"edited-{Path(name).name}"
+    Path(copy).write_text(text.replace(old, new), newline="")
+    return copy
 
 
 def kept_apart_by_disk():
@@ -161,4 +163,11 @@ def test_doubled_carriage_returns_hide_no_finding():
 
 
 def test_lone_carriage_returns_hide_no_violation():
-    assert run("check", "--strict", edited("lone-cr.jsonl", "\n", "\r")).returncode == 1
+    assert (
+        run(
+            "check",
+            "--strict",
+            edited(TEST_DATA / "traces/violation-diagrams/lost-port.jsonl", "\n", "\r"),
+        ).returncode
+        == 1
+    )

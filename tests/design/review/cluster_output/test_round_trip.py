@@ -7,9 +7,10 @@ import pytest
 
 from clusckpt.design.review import Review, read_design, review_design
 from clusckpt.files.designs.cluster_file import dump_cluster
+from tests.support.samples import TEST_DATA, matching
 
-EXPORTS = Path(__file__).resolve().parents[2] / "data" / "exports"
-JSON = EXPORTS / "powershell" / "json-5.1"
+EXPORTS = TEST_DATA / "cluster-output/exports"
+JSON = EXPORTS / "powershell/json-5.1"
 WITHOUT_OWNERS = [JSON / f"{name}.json" for name in ("nodes", "groups", "resources", "checkpoints")]
 
 OWNERS = """format: clusckpt-cluster/1
@@ -32,8 +33,8 @@ def conclusions(review: Review) -> tuple[object, ...]:
 @pytest.mark.parametrize(
     "files",
     [
-        *([path] for path in sorted((EXPORTS / "as-found").iterdir()) if path.suffix != ".md"),
-        [EXPORTS / "console" / "finance.txt"],
+        *([path] for path in matching(EXPORTS / "as-found", "*")),
+        [EXPORTS / "console/finance.txt"],
         WITHOUT_OWNERS,
     ],
     ids=lambda files: files[0].name,

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 import clusckpt
 from clusckpt.design.review.inputs import row_index
 from clusckpt.importers.checkpoint_list import could_show
-from tests.support.benchmarks.cut_rows import write_tables
+from tests.benchmarks.cut_rows import write_tables
 
 WORDS = st.text("aB ", max_size=3)
 CELLS = st.lists(st.sampled_from(["a", "b", " ", "...", "\0"]), max_size=4).map("".join)

@@ -2,15 +2,15 @@
 
 import json
 import shutil
-from pathlib import Path
 
 import pytest
 
 import clusckpt
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[2] / "data" / "design-and-output"
+DATA = TEST_DATA / "cluster-output/differs-from-design"
 PROPOSAL = DATA / "design.yaml", DATA / "key-on-network-name.txt"
 FAX = "Software\\Acme\\Fax"
 NOT_YET = "does not have the checkpoint"

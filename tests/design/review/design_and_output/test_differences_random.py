@@ -21,7 +21,7 @@ from tests.support.design.review.design_and_output import (
     output_text,
     plans_in,
 )
-from tests.support.selection import sampled
+from tests.support.suite.selection import sampled
 
 KEYS = ["Software\\A", "Software\\A\\Sub", "Software\\B", "Software\\C"]
 WARNED_KEYS = ["System\\CurrentControlSet\\Services\\Acme", "Cluster\\Acme"]

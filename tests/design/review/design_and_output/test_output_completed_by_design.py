@@ -7,10 +7,11 @@ import pytest
 import clusckpt
 from tests.support.commands import run, unwrapped
 from tests.support.design.review.design_and_output import (
-    LEFT_OUT,
+    COMPLETED,
     NODES,
     PROMPT,
-    left_out,
+    completed_by_design,
+    files_of,
     script_of,
     table,
     tables,
@@ -19,7 +20,7 @@ from tests.support.design.review.partial_inputs import written_files
 from tests.support.messages import assert_facts
 from tests.support.powershell.check import faults
 
-DESIGN = LEFT_OUT / "unseen-role" / "design.yaml"
+DESIGN = COMPLETED / "unseen-role" / "design.yaml"
 ASSUMED = "assumes that the design lists every resource"
 ALL_OWNERS = "Get-ClusterResource | Get-ClusterOwnerNode"
 FORMS = ["text", "markdown", "html"]
@@ -55,7 +56,7 @@ def checkpoints(command):
     ],
 )
 def test_status_and_report(name, status, facts):
-    done = run("review", *left_out(name))
+    done = run("review", *completed_by_design(name))
     text = unwrapped(done.stdout)
 
     assert done.returncode == status
@@ -67,7 +68,7 @@ def test_status_and_report(name, status, facts):
 @pytest.mark.parametrize("name", ["german-core-groups.txt", "virtual-machine.txt"])
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "ascii"])
 def test_a_group_that_can_hide_nothing_allows_a_pass(tmp_path, name, encoding):
-    text = (LEFT_OUT / "must-pass" / name).read_text(encoding="utf-8")
+    text = (COMPLETED / "must-pass" / name).read_text(encoding="utf-8")
     (tmp_path / name).write_bytes(text.encode(encoding, "replace"))
     review = clusckpt.review(DESIGN, tmp_path / name)
 
@@ -139,9 +140,9 @@ def test_an_omitted_role_hides_no_warning_and_matters_to_a_design_without_checkp
 
 @pytest.mark.parametrize("name", ["unseen-role", "owners-not-shown", "installer-crash"])
 def test_pseudonyms_keep_the_status_and_hide_every_name(tmp_path, name):
-    done = run("review", *left_out(name), "--stand-ins", tmp_path / "names.json")
+    done = run("review", *completed_by_design(name), "--stand-ins", tmp_path / "names.json")
 
-    assert done.returncode == clusckpt.review(left_out(name)).status
+    assert done.returncode == clusckpt.review(completed_by_design(name)).status
     assert [word for word in ("Fax", "Post", "Tailspin", "HV") if word in done.stdout] == []
 
 
@@ -160,7 +161,7 @@ def test_pseudonyms_keep_the_status_and_hide_every_name(tmp_path, name):
     ],
 )
 def test_only_an_undamaged_unfiltered_owner_table_lists_everything(tmp_path, old, new, is_complete):
-    design, output = left_out("proposed-disk")
+    design, output = completed_by_design("proposed-disk")
     path = written(tmp_path / output.name, output.read_text(encoding="utf-8").replace(old, new))
 
     assert (
@@ -169,7 +170,7 @@ def test_only_an_undamaged_unfiltered_owner_table_lists_everything(tmp_path, old
 
 
 def test_the_advice_for_a_diff_exports_only_the_output():
-    design, output = left_out("diff-advice")
+    design, output = completed_by_design("diff-advice")
     advice = run("review", design, output, "--format", "diff").stdout
 
     assert f"clusckpt export {output} --to" in advice
@@ -178,7 +179,7 @@ def test_the_advice_for_a_diff_exports_only_the_output():
 
 @pytest.mark.parametrize("form", FORMS)
 def test_unknown_owners_are_said_to_allow_a_collision(form):
-    done = run("review", LEFT_OUT / "two-instances.yaml", "--format", form)
+    done = run("review", COMPLETED / "two-instances.yaml", "--format", form)
 
     assert done.returncode == 3
     assert "they collide unless possible owners keep them apart" in unwrapped(done.stdout)
@@ -197,7 +198,7 @@ def test_a_report_begins_with_the_collision_that_a_script_would_end(
     tmp_path, form, output, status, sentence
 ):
     removal = 'cluster res Post /removecheckpoints:"SOFTWARE\\Tailspin\\Engine"\n'
-    files = LEFT_OUT / "proposed-member" / output, written(tmp_path / "fix.cmd", removal)
+    files = files_of(COMPLETED / "proposed-member")[output], written(tmp_path / "fix.cmd", removal)
     done = run("review", *files, "--format", form)
     opening = done.stdout.partition("Assumptions")[0]
 
@@ -205,14 +206,14 @@ def test_a_report_begins_with_the_collision_that_a_script_would_end(
 
 
 def test_a_real_collision_is_that_of_the_cluster():
-    files = left_out("full-names")
+    files = completed_by_design("full-names")
 
     assert "This cluster can lose data" in run("review", *files, "--format", "html").stdout
     assert "This design can lose data" in run("review", files[0], "--format", "markdown").stdout
 
 
 def test_a_script_has_the_same_check_whatever_the_files():
-    design, output = left_out("last-node")
+    design, output = completed_by_design("last-node")
     whole = output.with_name("whole-cluster.txt")
     scripts = [
         script_of(*files) for files in ([design], [whole], [design, output], [design, whole])

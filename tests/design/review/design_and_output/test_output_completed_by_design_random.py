@@ -25,7 +25,7 @@ from tests.support.design.review.partial_inputs import (
     written_files,
 )
 from tests.support.powershell.repairs import applied_on
-from tests.support.selection import repeated
+from tests.support.suite.selection import repeated
 
 MAX_DRAWS = 5000
 

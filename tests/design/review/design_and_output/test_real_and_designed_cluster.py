@@ -19,6 +19,7 @@ from tests.support.design.review.design_and_output import (
     tables,
 )
 from tests.support.messages import assert_facts
+from tests.support.samples import TEST_DATA
 
 KEY = "Software\\A"
 FIXED_KEY = "Software\\Microsoft\\MSMQ"
@@ -259,7 +260,7 @@ def test_a_new_node_matters_only_if_both_resources_may_use_it(tmp_path, owners, 
 
 
 def test_the_cluster_does_not_get_an_owner_from_the_design_that_its_output_rules_out():
-    folder = SAMPLES.parent / "partial-output"
+    folder = TEST_DATA / "cluster-output/partial"
     document = clusckpt.review(folder / "ok.json", folder / "owners-cut-contradict-collector.txt")
 
     assert (len(document.differences), document.advice) == (1, ())

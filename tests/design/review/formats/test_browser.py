@@ -13,7 +13,6 @@ from selenium.webdriver.support.wait import WebDriverWait
 
 from clusckpt.design.review.formats.page import page
 from clusckpt_model.rules import MSCS_PAGE_RULES
-from tests.support.browsing import chromium, logged
 from tests.support.commands import run
 from tests.support.design.review.formats.designs import (
     Reviewed,
@@ -23,9 +22,11 @@ from tests.support.design.review.formats.designs import (
     reviewed,
     three_findings,
 )
+from tests.support.pages.browsing import chromium, logged
 from tests.support.pages.traces import HOSTILE
+from tests.support.samples import TEST_DATA
 
-ODBC = Path(__file__).parents[3] / "data" / "review-defaults" / "odbc.yaml"
+ODBC = TEST_DATA / "designs/exit-status/odbc.yaml"
 
 Open = Callable[[Reviewed], webdriver.Chrome]
 

@@ -16,7 +16,7 @@ from tests.support.design.review.formats.designs import (
     three_findings,
 )
 from tests.support.pages.traces import HOSTILE
-from tests.support.programs import program
+from tests.support.suite.programs import program
 
 SVG_TEXT = "{http://www.w3.org/2000/svg}text"
 

@@ -21,7 +21,6 @@ from clusckpt_spec.formats.review import (
     UndecidedPair,
     Unread,
 )
-from tests.support.browsing import HtmlReader
 from tests.support.design.review.formats.designs import (
     LONG,
     Reviewed,
@@ -31,6 +30,7 @@ from tests.support.design.review.formats.designs import (
     sql_server,
     three_findings,
 )
+from tests.support.pages.browsing import HtmlReader
 from tests.support.pages.traces import HOSTILE
 
 

@@ -20,8 +20,9 @@ from tests.support.design.review.formats.designs import (
 )
 from tests.support.pages.traces import HOSTILE
 from tests.support.powershell.check import PARSER, faults, nodes_in, text_of
+from tests.support.samples import TEST_DATA
 
-PRODUCTION = Path(__file__).parents[3] / "data" / "repairs" / "production.yaml"
+PRODUCTION = TEST_DATA / "designs/repairs/production.yaml"
 """Four nodes and fourteen resources, with apostrophes, dollars and brackets in their names."""
 
 CHANGING = {

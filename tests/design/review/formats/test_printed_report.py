@@ -6,15 +6,15 @@ import json
 import re
 import subprocess
 from importlib import metadata
-from pathlib import Path
 
 import pytest
 
-from tests.support.browsing import HtmlReader, chromium
 from tests.support.commands import run
-from tests.support.programs import program
+from tests.support.pages.browsing import HtmlReader, chromium
+from tests.support.samples import TEST_DATA
+from tests.support.suite.programs import program
 
-DESIGN = Path(__file__).parents[3] / "data/designs/thirty.yaml"
+DESIGN = TEST_DATA / "designs/spellings-and-mistakes/thirty.yaml"
 
 
 @pytest.fixture(scope="module")
@@ -62,7 +62,7 @@ def test_the_printout_has_every_finding_and_no_empty_page(tmp_path, report, docu
 
 def test_the_printout_can_be_signed(tmp_path):
     """Each page has its number, and the last one identifies what is approved."""
-    design, html = DESIGN.parents[1] / "record/production.yaml", tmp_path / "review.html"
+    design, html = TEST_DATA / "designs/repairs/two-rooms.yaml", tmp_path / "review.html"
     html.write_text(run("review", design, "--format", "html").stdout, "utf-8")
     with chromium() as browser:
         browser.get(html.as_uri())

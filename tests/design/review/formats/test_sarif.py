@@ -25,8 +25,9 @@ from tests.support.design.review.formats.designs import (
 )
 from tests.support.messages import assert_facts
 from tests.support.pages.traces import HOSTILE
+from tests.support.samples import TEST_DATA
 
-SCHEMA = Path(__file__).parents[3] / "data" / "sarif" / "sarif-schema-2.1.0.json"
+SCHEMA = TEST_DATA / "published/sarif/sarif-schema-2.1.0.json"
 
 
 @cache

@@ -7,8 +7,8 @@ from clusckpt.design.review.formats.page import witness_figure
 from clusckpt.reporting.diagram import MoveKind
 from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.cluster import Cluster
+from tests.support.design.designs import clusters
 from tests.support.design.review.formats.designs import sql_server, three_findings
-from tests.support.designs import clusters
 
 
 def test_only_the_two_resources_are_drawn() -> None:

@@ -3,7 +3,6 @@
 import json
 import re
 import shlex
-from pathlib import Path
 
 import pytest
 
@@ -13,8 +12,9 @@ from clusckpt_spec.formats.events import ClusterResourceControl
 from tests.support.commands import run, unwrapped
 from tests.support.design.review.containers import ENHANCED, STRONG
 from tests.support.design.review.design_and_output import script_of
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[2] / "data" / "containers"
+DATA = TEST_DATA / "designs/key-containers"
 CONTAINER = rf"1\{ENHANCED}\AcmeKeys"
 SERVICE = "Generic Service"
 NAME = "Network Name"

@@ -1,7 +1,6 @@
 """No spelling of a key hides a collision. The expected results are model-labelled."""
 
 import random
-from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
@@ -23,8 +22,9 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
+from tests.support.samples import TEST_DATA
 
-DESIGNS = Path(__file__).parents[2] / "data" / "designs"
+DESIGNS = TEST_DATA / "designs/spellings-and-mistakes"
 
 UNAMBIGUOUS = (
     r"HKLM\{}",

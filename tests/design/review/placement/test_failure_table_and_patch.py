@@ -15,9 +15,10 @@ from clusckpt.design.review.formats import page
 from clusckpt.design.review.formats.diff import diff
 from clusckpt.files.keys.doubtful_keys import doubt_about
 from tests.support.commands import run
-from tests.support.programs import program
+from tests.support.samples import TEST_DATA, matching
+from tests.support.suite.programs import program
 
-DATA = Path(__file__).parents[2] / "data/failover"
+DATA = TEST_DATA / "designs/node-failures"
 
 
 def review(name, *options):
@@ -44,7 +45,9 @@ def test_text_offers_one_checkpoint():
     assert "One checkpoint" in review("one-group.yaml").stdout
 
 
-@pytest.mark.parametrize("path", [*DATA.glob("*.ps1"), *DATA.glob("*.cmd")], ids=lambda p: p.name)
+@pytest.mark.parametrize(
+    "path", [*matching(DATA, "*.ps1"), *matching(DATA, "*.cmd")], ids=lambda p: p.name
+)
 def test_script_gets_its_status(path):
     assert clusckpt.review(DATA / "design.yaml", path).status == 3 * ("run-once" in path.name)
 

@@ -2,7 +2,6 @@
 
 import hashlib
 import re
-from pathlib import Path
 
 import pytest
 
@@ -17,11 +16,12 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from tests.support.browsing import HtmlReader
 from tests.support.commands import run
+from tests.support.pages.browsing import HtmlReader
 from tests.support.pages.traces import HOSTILE
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[2] / "data/record"
+DATA = TEST_DATA / "designs/placement"
 NODES = ("N1", "N2", "N3", "N4")
 
 
@@ -64,7 +64,7 @@ def test_text_names_the_disks_that_keep_services_apart():
 
 @pytest.mark.parametrize("form", ["markdown", "html"])
 def test_record_has_groups_owners_and_the_reading(form):
-    path = DATA / "production.yaml"
+    path = TEST_DATA / "designs/repairs/two-rooms.yaml"
     rows = record_rows(run("review", path, "--format", form).stdout)
 
     for group in clusckpt.load_cluster(path).groups:

@@ -9,6 +9,7 @@ import pytest
 import clusckpt
 from clusckpt.importers.powershell.objects import parse_dependency_sets
 from tests.support.commands import run, unwrapped
+from tests.support.samples import TEST_DATA
 
 pytestmark = pytest.mark.usefixtures("_in_copy")
 
@@ -19,7 +20,7 @@ SET = "Set-ClusterResourceDependency -Resource 'Pay Name' -Dependency"
 
 @pytest.fixture
 def _in_copy(tmp_path, monkeypatch):
-    monkeypatch.chdir(shutil.copytree(Path(__file__).parents[2] / "data/sites", tmp_path / "sites"))
+    monkeypatch.chdir(shutil.copytree(TEST_DATA / "designs/two-sites", tmp_path / "sites"))
 
 
 def edited(name, old, new):

@@ -14,7 +14,7 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
-from tests.support.choice_histories import ACME, reading_with
+from tests.support.model.choice_histories import ACME, reading_with
 
 NODES = ("N1", "N2")
 SUBKEY = f"{ACME}\\Sub"

@@ -2,7 +2,6 @@
 
 import io
 import re
-from pathlib import Path
 
 import msgspec
 import pytest
@@ -18,10 +17,11 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from tests.support.browsing import HtmlReader
 from tests.support.commands import run
+from tests.support.pages.browsing import HtmlReader
+from tests.support.samples import TEST_DATA
 
-PRODUCTION = Path(__file__).parents[2] / "data/record/production.yaml"
+PRODUCTION = TEST_DATA / "designs/repairs/two-rooms.yaml"
 DEEP_KEY = "\\".join(("Software", *(f"Department{number}" for number in range(12))))
 
 

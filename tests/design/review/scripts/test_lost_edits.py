@@ -8,34 +8,36 @@ import pytest
 from clusckpt import review
 from clusckpt.design.review.inputs import script_paths
 from tests.support.commands import run
-from tests.support.installations import REPOSITORY
+from tests.support.samples import TEST_DATA, matching
 
-DATA = REPOSITORY / "tests" / "data" / "edits"
-DESIGN = DATA / "scripts" / "design.yaml"
-
-
-def scripts(pattern):
-    return pytest.mark.parametrize("script", sorted(DATA.glob(pattern)), ids=lambda path: path.stem)
+DATA = TEST_DATA / "scripts"
+DESIGN = DATA / "registry-edits/design.yaml"
+SAMPLES = DATA / "registry-edits/stop-edit-start"
+DEPENDS_ON_CONDITIONS = [SAMPLES / "helper-state.ok.ps1", SAMPLES / "separate-ifs.ok.ps1"]
 
 
-@scripts("scripts/lose-*")
+def scripts(paths):
+    return pytest.mark.parametrize("script", paths, ids=lambda path: path.stem)
+
+
+@scripts(matching(SAMPLES, "*.bad.*"))
 def test_a_losing_script_fails_or_is_not_known(script):
     assert run("review", DESIGN, script).returncode in {1, 3}
 
 
-@scripts("scripts/[on]*")
+@scripts([path for path in matching(SAMPLES, "*.ok.*") if path not in DEPENDS_ON_CONDITIONS])
 def test_a_correct_script_passes(script):
     assert run("review", DESIGN, script).returncode == 0
 
 
-@scripts("scripts/unclear-*")
+@scripts(DEPENDS_ON_CONDITIONS)
 def test_a_correct_script_whose_conditions_matter_is_not_known(script):
     assert run("review", DESIGN, script).returncode == 3
 
 
-@scripts("guards/*.ps1")
+@scripts(matching(DATA, "guarded-edits/*.ps1"))
 def test_a_guarded_script_passes(script):
-    assert run("review", DATA / "guards" / "base.yaml", script).returncode == 0
+    assert run("review", TEST_DATA / "scripts/guarded-edits/base.yaml", script).returncode == 0
 
 
 COMMANDS = {

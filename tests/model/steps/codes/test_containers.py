@@ -8,7 +8,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import ClusterResourceControl, CryptGenKey
-from tests.support.drive import Driver, rules_with
+from tests.support.model.drive import Driver, rules_with
 
 ADD = ControlCode.ADD_CRYPTO_CHECKPOINT.published_name
 DELETE = ControlCode.DELETE_CRYPTO_CHECKPOINT.published_name

@@ -13,7 +13,7 @@ from clusckpt_spec.formats.events import (
     NodeCrash,
     OnlineClusterResource,
 )
-from tests.support.drive import ADD, DELETE, GET, Driver
+from tests.support.model.drive import ADD, DELETE, GET, Driver
 
 KEY = "Software\\Acme"
 CONTAINER = "1\\\\MyKey"

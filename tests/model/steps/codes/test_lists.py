@@ -9,7 +9,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import ClusterResourceControl, CryptGenKey
-from tests.support.drive import ADD, DELETE, GET, Driver, rules_with
+from tests.support.model.drive import ADD, DELETE, GET, Driver, rules_with
 
 KEYS = ("Software\\C", "Software\\A", "Software\\B")
 """Keys that are not added in the order of their names."""

@@ -15,7 +15,7 @@ from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
-from tests.support.drive import ADD, DELETE, GET, Driver, rules_with
+from tests.support.model.drive import ADD, DELETE, GET, Driver, rules_with
 
 KEY = "Software\\Acme"
 NARROW_KEY = "Software\\Wow6432Node\\Acme"

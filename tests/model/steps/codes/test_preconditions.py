@@ -7,7 +7,7 @@ from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import ClusterResourceControl, CryptGenKey, NodeCrash
-from tests.support.drive import ADD, DELETE, GET, Driver, rules_with
+from tests.support.model.drive import ADD, DELETE, GET, Driver, rules_with
 
 KEY = "Software\\Acme"
 CONTAINER = "1\\\\K"

@@ -1,7 +1,6 @@
 """Designs and registry exports for the coverage tests."""
 
 import json
-from pathlib import Path
 
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -11,8 +10,9 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA
 
-DATA = Path(__file__).parents[3] / "data" / "coverage"
+DATA = TEST_DATA / "cluster-output/missing-checkpoints"
 HEALTHY = DATA / "29-sql-default.json"
 NO_CHECKPOINTS = DATA / "30-sql-no-checkpoints.json"
 TWO_VERSIONS = DATA / "32-sql-old-and-new-version.json"

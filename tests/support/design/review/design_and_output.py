@@ -1,27 +1,50 @@
 """Write one small cluster as a design or as console output, and find the samples that have both."""
 
 import json
-from pathlib import Path
 
 from tests.support.commands import run
+from tests.support.samples import TEST_DATA, matching
 
-SAMPLES = Path(__file__).parents[3] / "data" / "real-cluster"
+SAMPLES = TEST_DATA / "cluster-output/with-proposed-design"
 NODES = ["N1", "N2", "N3", "N4"]
 GROUPS = {"GA": "N1", "GB": "N2", "GC": "N3"}
 PROMPT = "PS C:\\> \n"
 CHECKPOINT_COLUMNS = ["Resource", "Name", "Type", "Key"]
-LEFT_OUT = SAMPLES.parent / "left-out"
+COMPLETED = TEST_DATA / "cluster-output/completed-by-design"
+_SAME_FILE = {
+    SAMPLES / "script-absent-resource/cluster.txt": "baseline",
+    SAMPLES / "view-from-design/cluster.txt": "baseline",
+    SAMPLES / "new-node/design.yaml": "baseline",
+    SAMPLES / "sides-swapped/design.yaml": "baseline",
+    SAMPLES / "repairs-the-running-one/cluster.txt": "installer",
+    SAMPLES / "unplanned-checkpoint/cluster.txt": "regrouped",
+    COMPLETED / "installer-crash/cluster.txt": "diff-advice",
+    COMPLETED / "proposed-member/whole-cluster.txt": "full-names",
+    COMPLETED / "unseen-disks/design.yaml": "last-node",
+    COMPLETED / "unseen-disks/cluster.txt": "proposed-member",
+}
+"""For a file that two samples share, the sample whose folder has it."""
+
+
+def files_of(folder):
+    """Return the files of a sample by name, with those that it shares with another sample."""
+    files = {path.name: path for path in matching(folder, "*")}
+    for path, other in _SAME_FILE.items():
+        if path.parent == folder:
+            files[path.name] = folder.with_name(other) / path.name
+    return files
 
 
 def sample(name):
     """Return the design and the output of a sample."""
-    return [next((SAMPLES / name).glob(f"{stem}.*")) for stem in ("design", "cluster")]
+    by_stem = {path.stem: path for path in files_of(SAMPLES / name).values()}
+    return [by_stem["design"], by_stem["cluster"]]
 
 
-def left_out(name):
+def completed_by_design(name):
     """Return the design, the output and the installer of a sample, as far as it has them."""
-    paths = (LEFT_OUT / name / file for file in ("design.yaml", "cluster.txt", "install.ps1"))
-    return [path for path in paths if path.exists()]
+    files = files_of(COMPLETED / name)
+    return [files[file] for file in ("design.yaml", "cluster.txt", "install.ps1") if file in files]
 
 
 def script_of(*arguments):

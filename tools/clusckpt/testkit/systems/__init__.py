@@ -7,5 +7,5 @@ and `model` (the reference model). `rpc.serve` exposes any of them as an adapter
 `methods` maps each event to a method of a Python class. `placement` follows the owners and states
 that a class can have, and `preconditions` checks a call in each of them. In the oracle, only
 `following.factored` enforces the further promises of a class (`is_class`), and
-tests/support/contract_tests.py compares them with a concrete cluster.
+tests/support/classes/contract_tests.py compares them with a concrete cluster.
 """
