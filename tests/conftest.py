@@ -9,7 +9,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings, strategies
 from hypothesis.internal.conjecture import providers
 
-from clusckpt.secondary_output import RAISE_VARIABLE
+from clusckpt.messages.secondary_output import RAISE_VARIABLE
 
 pytest_plugins = [
     "tests.support.suite.selection",

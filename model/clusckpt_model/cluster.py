@@ -47,6 +47,10 @@ _FOR_ALL_PARTS = events.NodeCrash | events.NodeJoin
 class CallRefused(RuntimeError):
     """The cluster refused a call, such as the deletion of an online resource."""
 
+    def __init__(self, *args: object) -> None:
+        """Take the message. A built-in exception has no signature for `inspect`."""
+        super().__init__(*args)
+
 
 class ModelCluster:
     """A cluster that follows the rules. Each call returns when the cluster has settled.

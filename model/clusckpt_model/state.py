@@ -206,6 +206,9 @@ class Resource(CachedHash):
     __hash__ = CachedHash.__hash__
 
 
+type Table[K, V] = HashTrieMap[K, V]
+"""For public annotations, which `inspect` evaluates: the class is not generic at run time."""
+
 type Copies = HashTrieMap[tuple[Folded, CheckpointName], Copy]
 """The stored copies on the quorum, by resource and checkpoint."""
 
@@ -230,11 +233,11 @@ class ClusterState(CachedHash):
         root: a checkpointed key of the resource.
     """
 
-    nodes: HashTrieMap[Folded, Node]
-    groups: HashTrieMap[Folded, Group]
-    resources: HashTrieMap[Folded, Resource]
+    nodes: Table[Folded, Node]
+    groups: Table[Folded, Group]
+    resources: Table[Folded, Resource]
     copies: Copies = field(default_factory=HashTrieMap)
-    backups: HashTrieMap[str, Backup] = field(default_factory=HashTrieMap)
+    backups: Table[str, Backup] = field(default_factory=HashTrieMap)
     quorum: Quorum = Quorum.ONLINE
     platform: Platform = "x64"
 

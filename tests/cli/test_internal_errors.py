@@ -8,7 +8,7 @@ import pytest
 from z3 import Z3Exception
 
 from clusckpt.cli import check, main
-from clusckpt.secondary_output import TRACEBACK_VARIABLE
+from clusckpt.messages.secondary_output import TRACEBACK_VARIABLE
 from tests.support.commands import run
 
 

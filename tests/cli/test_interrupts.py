@@ -11,7 +11,7 @@ from typing import NoReturn
 import pytest
 from rpds import HashTrieMap
 
-from clusckpt.interrupts import interruptible
+from clusckpt.messages.interrupts import interruptible
 
 # In the background a shell has Ctrl-C ignored, which whoever it starts inherits.
 PROGRAM = (

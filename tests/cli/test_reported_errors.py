@@ -12,7 +12,7 @@ import pytest
 
 import clusckpt
 from clusckpt.design.fleet.worker import review_on_worker
-from clusckpt.secondary_output import RAISE_VARIABLE, errors_so_far
+from clusckpt.messages.secondary_output import RAISE_VARIABLE, errors_so_far
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.readings import MSCS_PAGE, READINGS
 from tests.support.cli.secondary_outputs import (  # noqa: F401 - the last two are fixtures

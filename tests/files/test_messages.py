@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.messages import (
+from clusckpt.messages.text import (
     closest,
     cut,
     did_you_mean,

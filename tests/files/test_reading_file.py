@@ -159,9 +159,10 @@ SEE = "see docs/reference/formats.md for the format"
         ),
         (
             'A1 = "optional"',
-            'A47 = "optional"',
+            'A999 = "optional"',
             (
-                'FILE:6: got unknown ambiguity "A47" at choices.A47; allowed: A1 to A46; next: '
+                'FILE:6: got unknown ambiguity "A999" at choices.A999; '
+                f"allowed: A1 to A{len(AmbiguityID)}; next: "
                 "to see an ambiguity and its choices, run: clusckpt rules A1"
             ),
         ),

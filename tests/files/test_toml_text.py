@@ -101,7 +101,7 @@ def test_error_includes_next_step() -> None:
         "FILE:",
         "invalid TOML",
         "Expected '='",
-        "allowed: TOML 1.0",
+        "allowed: TOML 1.1",
         "next: fix the syntax",
     )
 

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from clusckpt.messages import cut
+from clusckpt.messages.text import cut
 from clusckpt.reporting.abbreviation import around_difference, without_middle
 from clusckpt.reporting.text_wrap import wrap_text
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 import clusckpt
-from clusckpt.interrupts import interruptible
+from clusckpt.messages.interrupts import interruptible
 from tests.support.classes.plain_cluster import PlainCluster, cluster_class
 from tests.support.commands import run
 from tests.support.samples import TEST_DATA

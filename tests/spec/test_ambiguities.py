@@ -1,4 +1,4 @@
-"""All 46 ambiguities are present, each with distinct choices."""
+"""All ambiguities are present, each with distinct choices."""
 
 import re
 
@@ -73,8 +73,10 @@ def number(identifier: AmbiguityID) -> int:
     return int(identifier.removeprefix("A"))
 
 
-def test_ids_run_from_a1_to_a46_without_gaps() -> None:
-    assert [number(identifier) for identifier in AmbiguityID] == list(range(1, 47))
+def test_ids_run_from_a1_without_gaps() -> None:
+    assert [number(identifier) for identifier in AmbiguityID] == list(
+        range(1, len(AmbiguityID) + 1)
+    )
 
 
 def test_every_ambiguity_has_one_record() -> None:

@@ -1,6 +1,7 @@
 """A machine that has seen a failure fails with it, whatever Hypothesis does with the example."""
 
 import sys
+import traceback
 from contextlib import suppress
 from itertools import count
 from unittest import SkipTest
@@ -9,7 +10,7 @@ import hypothesis
 import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
-from hypothesis.errors import FailedHealthCheck, StopTest
+from hypothesis.errors import FailedHealthCheck, FlakyFailure, StopTest
 from hypothesis.stateful import initialize, rule, run_state_machine_as_test
 
 from clusckpt.stateful import RuleBroken
@@ -127,7 +128,12 @@ def test_a_violation_that_shows_once_survives_the_end_of_its_example(ending, exa
     machine = once(action, example)
     machine.max_shrinks = limit
 
-    assert isinstance(outcome_of(machine), RuleBroken)
+    error = outcome_of(machine)
+    printed = "".join(traceback.format_exception(error))
+    (violation,) = error.exceptions if isinstance(error, FlakyFailure) else [error]
+
+    assert isinstance(violation, RuleBroken)
+    assert [line for line in str(violation).splitlines() if line not in printed] == []
     assert not take_reports()
 
 

@@ -144,7 +144,7 @@ def _groups_of(log: Log, moment: Moment) -> Iterator[Group]:
     named = log.group_of(line.event)
     is_about_all = named is None and line.event.traits.can_change("states")
     seen = line.observed
-    is_poll = seen and (seen.states or seen.owners or seen.groups)
+    is_poll = seen and seen.is_poll
     for group in log.groups.values() if is_about_all or is_poll else filter(None, [named]):
         if is_about_all or group is named or any(Poll.of(seen, group)):
             yield group

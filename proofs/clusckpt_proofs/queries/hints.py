@@ -8,7 +8,7 @@ import re
 from collections.abc import Collection
 from typing import Final
 
-from clusckpt.messages import closest, quoted
+from clusckpt.messages.text import closest, quoted
 
 _STATUSES: Final = {
     "offline": "OFFLINE",

@@ -1,4 +1,4 @@
-"""The 46 ambiguities: questions on which the published documents disagree or are silent.
+"""The ambiguities: questions on which the published documents disagree or are silent.
 
 This package only lists the choices. A reading selects one for each ambiguity, and code that depends
 on a choice receives the reading as an argument. Start reading at `record`. Other packages may use
@@ -47,4 +47,4 @@ AMBIGUITIES: Final[Mapping[AmbiguityID, Ambiguity]] = frozendict(
         )
     }
 )
-"""Every ambiguity by its ID, from A1 to A46."""
+"""Every ambiguity by its ID, in numeric order."""

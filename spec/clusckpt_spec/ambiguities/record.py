@@ -1,4 +1,4 @@
-"""The data types of an ambiguity, and the IDs A1 to A46."""
+"""The data types of an ambiguity, and the IDs."""
 
 from dataclasses import dataclass
 from enum import StrEnum

@@ -178,6 +178,11 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     exact: bool | None = None
     whole_tree: bool | None = None
 
+    @property
+    def is_poll(self) -> bool:
+        """Whether it has the state of a resource or group, or the owner of a group."""
+        return bool(self.states or self.groups or self.owners)
+
 
 class Moment(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """The timestamp of a line, the clock that produced it, and the user's own data.

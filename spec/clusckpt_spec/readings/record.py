@@ -106,7 +106,7 @@ def departures(product: Product) -> tuple[str, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Reading(ChoicePredicates):
-    """An interpretation of the documents: one choice for each of A1 to A46.
+    """An interpretation of the documents: one choice for each ambiguity.
 
     Args:
         name: what reports call it.

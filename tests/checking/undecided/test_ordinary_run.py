@@ -9,8 +9,8 @@ from clusckpt import check, load_trace, oracle
 from clusckpt.checking import html, trace_check
 from clusckpt.checking.options import CheckOptions
 from clusckpt.files.errors import UnusableInput
+from clusckpt.messages.secondary_output import RAISE_VARIABLE
 from clusckpt.oracle.decision import causes
-from clusckpt.secondary_output import RAISE_VARIABLE
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Trace, TraceLine

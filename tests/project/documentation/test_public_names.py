@@ -1,6 +1,8 @@
 """`docs/reference/library.md` lists every public name, and no other."""
 
+import inspect
 import re
+import typing
 from importlib import import_module
 from pathlib import Path
 from pkgutil import iter_modules
@@ -41,6 +43,22 @@ def test_every_format_module_is_listed_with_names_that_it_defines():
     assert set(listed) == {module.name for module in iter_modules(clusckpt_spec.formats.__path__)}
     for module, names in listed.items():
         assert set(names) <= set(public_names(import_module(f"clusckpt_spec.formats.{module}")))
+
+
+@pytest.mark.parametrize("module", MODULES)
+def test_the_signature_and_the_type_hints_of_every_public_name_can_be_read(module):
+    imported = import_module(module)
+    for name in public_names(imported):
+        found = getattr(imported, name)
+        members = inspect.getmembers(found, inspect.isfunction) if inspect.isclass(found) else []
+        ours = [
+            method
+            for method_name, method in members
+            if not method_name.startswith("_") and method.__module__.startswith("clusckpt")
+        ]
+        for item in filter(callable, [found, *ours]):
+            assert isinstance(inspect.signature(item), inspect.Signature)
+            assert isinstance(typing.get_type_hints(item), dict)
 
 
 def test_no_other_module_is_listed():

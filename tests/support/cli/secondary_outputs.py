@@ -4,7 +4,7 @@ from importlib.resources import files
 
 import pytest
 
-from clusckpt.secondary_output import RAISE_VARIABLE
+from clusckpt.messages.secondary_output import RAISE_VARIABLE
 from clusckpt.testkit.conformance.suites import quick
 from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from tests.support.samples import TEST_DATA

@@ -12,7 +12,7 @@ from clusckpt.checking.trace_check import check_trace
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.logs import Log, grouped
 from clusckpt.files.traces.trace_file import TraceFile
-from clusckpt.messages import invalid_argument
+from clusckpt.messages.text import invalid_argument
 from clusckpt.oracle.api import checked_trace, named_reading, named_rule, require_iterable
 from clusckpt.oracle.coverage import NUMBERED
 from clusckpt_spec.formats.check import CheckReport

@@ -13,10 +13,10 @@ from clusckpt.checking.results import CheckedTrace
 from clusckpt.checking.trace_check import ADDITION_SHARE
 from clusckpt.explain.diagnosis import Incident
 from clusckpt.explain.traces import MAX_LINES, incident_in_run, with_verdict
+from clusckpt.messages.secondary_output import failed_outputs, secondary_output
 from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.common import OutOfWork, default_budget, work_budget
 from clusckpt.oracle.preparation import with_capture_delay
-from clusckpt.secondary_output import failed_outputs, secondary_output
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 lazy from clusckpt.explain.answer import explain
 lazy from clusckpt.explain.output import format_answer

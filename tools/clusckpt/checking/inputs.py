@@ -7,7 +7,7 @@ from typing import Final
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.logs import Log, read_logs
 from clusckpt.files.traces.trace_file import TraceFile
-from clusckpt.messages import shell_command
+from clusckpt.messages.text import shell_command
 from clusckpt_spec.formats.check import UnreadableTrace
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 lazy from clusckpt.importers.detection import ALL_READERS

@@ -99,7 +99,7 @@ def undecided_advice(trace: TraceFile) -> list[str]:
     for line in trace.lines:
         seen = line.observed
         has_steps |= line.event.traits.origin == "service"
-        has_polls |= bool(seen and (seen.states or seen.owners or seen.groups))
+        has_polls |= bool(seen and seen.is_poll)
     if trace.has(events.Started) and (has_polls or has_steps):
         return [_APPLICATION_ALONE]
     return [_WITHOUT_STEPS] if has_steps else []

@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import invalid_argument, shell_command
+from clusckpt.messages.text import invalid_argument, shell_command
 from clusckpt.oracle import WINDOWS_READINGS
 from clusckpt.oracle.common import Policy, is_from_system
 from clusckpt.oracle.decision import BudgetedLines, Decision, decide

@@ -10,10 +10,10 @@ from clusckpt.checking.line_names import locate
 from clusckpt.checking.options import CheckOptions
 from clusckpt.checking.results import CheckedTrace
 from clusckpt.files.errors import UnusableInput
+from clusckpt.messages.secondary_output import secondary_output
 from clusckpt.oracle import JudgementKind
 from clusckpt.oracle.following import follower_for
 from clusckpt.oracle.verdict import Slice
-from clusckpt.secondary_output import secondary_output
 from clusckpt.testkit.regression_files import slice_file_names, write_slice
 
 

@@ -24,7 +24,7 @@ from clusckpt.checking.descriptions import (
 )
 from clusckpt.checking.inputs import unreadable_error
 from clusckpt.checking.line_names import describe_line, for_readers, locate
-from clusckpt.messages import escaped, shell_command
+from clusckpt.messages.text import escaped, shell_command
 from clusckpt.reporting.causes import CauseText
 from clusckpt.reporting.console import printed, wrapped
 from clusckpt.reporting.descriptions import describe_other_rule

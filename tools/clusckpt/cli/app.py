@@ -29,10 +29,14 @@ from clusckpt.cli.repeated_options import warn_of_replaced_values
 from clusckpt.cli.streams import OutputClosed, standard_streams
 from clusckpt.cli.unused_options import warn_of_unused_options
 from clusckpt.files.errors import UnusableInput
-from clusckpt.interrupts import interruptible
-from clusckpt.messages import printable
-from clusckpt.problems import hiding_names
-from clusckpt.secondary_output import describe_internal_error, failed_outputs, missing_outputs
+from clusckpt.messages.interrupts import interruptible
+from clusckpt.messages.problems import hiding_names
+from clusckpt.messages.secondary_output import (
+    describe_internal_error,
+    failed_outputs,
+    missing_outputs,
+)
+from clusckpt.messages.text import printable
 from clusckpt_spec.register import UnknownRule
 
 TASKS: Final = {

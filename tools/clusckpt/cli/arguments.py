@@ -9,7 +9,7 @@ from typing import Final
 
 from clusckpt.files.atomic_write import check_writable
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 
 OUTPUT_PARAMETERS: Final = {
     "output": "--output",

@@ -14,7 +14,7 @@ from types import ModuleType
 from typing import Final, NamedTuple
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import MAX_ADAPTER_CHARACTERS, cut, did_you_mean, quoted
+from clusckpt.messages.text import MAX_ADAPTER_CHARACTERS, cut, did_you_mean, quoted
 from clusckpt.testkit.systems.objects import ReportingSystem
 
 _FORMS: Final = "FILE.py:CLASS or MODULE:CLASS, with a class that takes (cluster, registry)"

@@ -30,8 +30,8 @@ from clusckpt.cli.progress import progress
 from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_line import CALLS
-from clusckpt.interrupts import interruptible
-from clusckpt.messages import shortened
+from clusckpt.messages.interrupts import interruptible
+from clusckpt.messages.text import shortened
 from clusckpt.testkit import MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.api import plan_for
 from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget

@@ -3,7 +3,7 @@
 import sys
 from typing import Final
 
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 
 UNUSABLE: Final = 2
 """The exit status for invalid input or usage, and for an internal error."""

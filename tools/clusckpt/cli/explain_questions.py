@@ -13,7 +13,7 @@ from clusckpt.explain.topology import listed_as, locate
 from clusckpt.files.keys.doubtful_keys import doubt_about
 from clusckpt.files.keys.written_keys import WrittenKey, read_key
 from clusckpt.importers.reader import describe_fault
-from clusckpt.messages import escaped, quoted
+from clusckpt.messages.text import escaped, quoted
 from clusckpt_model.names import fold
 
 _CHANGED_ON: Final = ("changed_on", "On which node was the setting changed?")

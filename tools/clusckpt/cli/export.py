@@ -22,8 +22,8 @@ from clusckpt.files.syntax.locations import FileLine
 from clusckpt.files.traces.trace_checks import header_faults
 from clusckpt.files.traces.trace_file import dump_trace
 from clusckpt.importers.logs.trace import DEFAULT_SKEW, trace_from_logs
-from clusckpt.messages import escaped
-from clusckpt.problems import print_problem
+from clusckpt.messages.problems import print_problem
+from clusckpt.messages.text import escaped
 from clusckpt_spec.formats.trace import Trace
 
 

@@ -9,7 +9,7 @@ import typer
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.output import open_output, open_report, write_json_text
 from clusckpt.cli.progress import progress
-from clusckpt.messages import did_you_mean, quoted
+from clusckpt.messages.text import did_you_mean, quoted
 from clusckpt.testkit.conformance.generators.search import BadBudget, Budget, budget
 from clusckpt.testkit.gallery import (
     GALLERY_CASES,

@@ -10,7 +10,7 @@ from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
 from clusckpt.files.reading_file import READING_SUFFIX, is_reading_path, load_reading
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_spec.formats.reading import READING_FORMAT
 from clusckpt_spec.readings import READINGS, Reading
 

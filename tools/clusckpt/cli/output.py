@@ -14,9 +14,9 @@ from typer import BadParameter
 
 from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import printable
+from clusckpt.messages.secondary_output import errors_so_far, secondary_output
+from clusckpt.messages.text import printable
 from clusckpt.reporting.console import PLAIN_WIDTH, PlainConsole
-from clusckpt.secondary_output import errors_so_far, secondary_output
 
 
 @contextmanager

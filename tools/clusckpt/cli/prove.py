@@ -32,8 +32,8 @@ from clusckpt.cli.prove_report import (
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.reading_file import require_distinct_names
 from clusckpt.files.traces.trace_file import dump_trace
-from clusckpt.messages import escaped, quoted, shell_command
-from clusckpt.secondary_output import errors_so_far, failed_outputs, secondary_output
+from clusckpt.messages.secondary_output import errors_so_far, failed_outputs, secondary_output
+from clusckpt.messages.text import escaped, quoted, shell_command
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 lazy from clusckpt_proofs import PROVED_READINGS, obligations

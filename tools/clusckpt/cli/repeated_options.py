@@ -8,7 +8,7 @@ import typer
 from typer.core import TyperCommand, TyperOption
 
 from clusckpt.cli.unused_options import written_name
-from clusckpt.unused_warning import warn_of_unused
+from clusckpt.messages.unused_warning import warn_of_unused
 
 _KIND_OF_VALUE: Final[Mapping[str, Callable[[str], object]]] = {
     "--budget": lambda limit: limit.endswith("s"),

@@ -35,8 +35,8 @@ from clusckpt.design.review.inputs.pseudonyms import review_with_pseudonyms
 from clusckpt.design.review.options import FailOn
 from clusckpt.design.review.report.comparison import compare_with_earlier
 from clusckpt.files.designs.baseline_file import load_baseline
-from clusckpt.messages import escaped
-from clusckpt.secondary_output import errors_so_far, secondary_output
+from clusckpt.messages.secondary_output import errors_so_far, secondary_output
+from clusckpt.messages.text import escaped
 from clusckpt_model.rules import rulebook
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE

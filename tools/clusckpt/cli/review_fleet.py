@@ -32,7 +32,7 @@ from clusckpt.design.fleet.summary import fleet_text, summarize
 from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.secondary_output import errors_so_far, secondary_output
+from clusckpt.messages.secondary_output import errors_so_far, secondary_output
 from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.fleet import FleetSummary
 lazy from clusckpt.design.fleet.parquet import write_parquet

@@ -15,7 +15,7 @@ from clusckpt.design.advice import ALL_ADVICE, Advice, places_of_advice
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.review.evidence import EVIDENCE_ADVICE
 from clusckpt.design.review.report.text_layout import indented, plain
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.oracle.coverage import NUMBERED
 from clusckpt.testkit.rule_table import Cell, Column, link_errors, links, table
 from clusckpt_spec.ambiguities import AMBIGUITIES, Ambiguity, AmbiguityID

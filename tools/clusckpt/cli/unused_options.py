@@ -5,7 +5,7 @@ from typing import Any, Final
 
 import typer
 
-from clusckpt.unused_warning import warn_of_unused
+from clusckpt.messages.unused_warning import warn_of_unused
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 lazy from clusckpt.cli.conform_options import names_a_class

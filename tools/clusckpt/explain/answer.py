@@ -14,7 +14,7 @@ from clusckpt.explain.lookalikes import CLUSTER_DATABASE, OTHER_WRITER, Lookalik
 from clusckpt.explain.objections import is_in_cluster_database
 from clusckpt.explain.repair import NoRepair, export_step, find_plan
 from clusckpt.explain.scenarios import Setting
-from clusckpt.secondary_output import secondary_output
+from clusckpt.messages.secondary_output import secondary_output
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.events import CaptureDelayPasses, ClusterResourceControl
 from clusckpt_spec.register import RuleID

@@ -9,7 +9,7 @@ from clusckpt.explain.facts import QUESTIONS, Facts, Names, Question, Then
 from clusckpt.explain.nodes import Nodes
 from clusckpt.explain.scenarios import Scenario, Setting, scenarios, setting_of
 from clusckpt.explain.topology import Topology
-from clusckpt.messages import listed
+from clusckpt.messages.text import listed
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.register import RuleID
 

@@ -33,7 +33,7 @@ from clusckpt.explain.topology import Topology, locate
 from clusckpt.importers.facts import Facts as FileFacts
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.node_registries import node_of_file
-from clusckpt.messages import listed, quoted
+from clusckpt.messages.text import listed, quoted
 from clusckpt_model.names import fold, join_path, lies_under, overlap
 
 

@@ -7,7 +7,7 @@ from typing import Final
 
 from clusckpt.explain.answer import Answer
 from clusckpt.explain.facts import QUESTIONS, STATEMENTS
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 from clusckpt_spec.register import Grade, rule
 lazy from clusckpt.explain.exports import Comparison
 

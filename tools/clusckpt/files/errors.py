@@ -1,10 +1,10 @@
 """The exception for input that cannot be used."""
 
-from clusckpt.messages import describe, escaped
-from clusckpt.problems import described, hides_names
+from clusckpt.messages.problems import InputProblem, described, hides_names
+from clusckpt.messages.text import describe, escaped
 
 
-class UnusableInput(Exception):
+class UnusableInput(InputProblem):
     """An input that cannot be used: where it is, what is wrong, and how to fix it.
 
     Args:
@@ -42,6 +42,11 @@ class UnusableInput(Exception):
     def place(self) -> str:
         """The file and line, as `a.json:3`."""
         return escaped(self.path) if self.line is None else f"{escaped(self.path)}:{self.line}"
+
+    @property
+    def brief(self) -> str:
+        """The place and the problem, without advice."""
+        return f"{self.place}: {self.summary or self.came}"
 
     @property
     def description(self) -> str:

@@ -19,7 +19,7 @@ from clusckpt.files.syntax.format_field import check_format
 from clusckpt.files.syntax.locations import Fault, LocatedFault, Location, Source, value_at
 from clusckpt.files.syntax.source_text import empty_file_error
 from clusckpt.files.syntax.toml_text import load_toml
-from clusckpt.messages import did_you_mean, invalid, listed, quoted
+from clusckpt.messages.text import did_you_mean, invalid, listed, quoted
 from clusckpt_spec.ambiguities import AMBIGUITIES, LATER_QUESTIONS, AmbiguityID
 from clusckpt_spec.formats.reading import LONGEST_SUMMARY, READING_FORMAT, ProductTable, ReadingFile
 from clusckpt_spec.readings import READINGS, Product, Reading, dimension

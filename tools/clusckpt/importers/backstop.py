@@ -12,7 +12,7 @@ from itertools import takewhile
 from typing import Final
 
 from clusckpt.importers.facts import NO_KINDS, Facts, Unread
-from clusckpt.messages import cut
+from clusckpt.messages.text import cut
 
 MAX_REPORTED: Final = 10
 """The number of blocking lines, and of other lines, that are reported individually per file."""

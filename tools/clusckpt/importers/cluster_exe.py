@@ -41,7 +41,7 @@ from clusckpt.importers.powershell.commands import unapplied_commands
 from clusckpt.importers.powershell.console_text import PRINTED
 from clusckpt.importers.powershell.values import PLACEHOLDER
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader, UnclearInput, reject_if
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_model.names import fold
 from clusckpt_model.state import CheckpointKind
 

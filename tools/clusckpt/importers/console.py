@@ -14,7 +14,7 @@ from clusckpt.importers.logs.cluster_log import has_log_lines, read_log_lines
 from clusckpt.importers.pasted_text import strip_colours
 from clusckpt.importers.powershell import CSV, PRINTED
 from clusckpt.importers.reader import FileContents, NoUsableData, Reader
-from clusckpt.messages import escaped, listed
+from clusckpt.messages.text import escaped, listed
 from clusckpt_model.names import join_path
 
 _LIST_FIELDS = ("groups", "resources", "keys", "unread", "sightings", "owner_lists", "assumed")

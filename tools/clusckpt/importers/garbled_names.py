@@ -25,7 +25,7 @@ from clusckpt.importers.facts import (
     ScriptStep,
     Unread,
 )
-from clusckpt.messages import cut
+from clusckpt.messages.text import cut
 
 _REASON: Final = f"the line has {LOST_CHARACTER}"
 _NOT_A_COMMAND: Final = f"this reads as a string or a comment, but the file has {LOST_CHARACTER}"

@@ -11,7 +11,7 @@ from clusckpt.files.syntax.locations import Fault
 from clusckpt.files.syntax.source_text import decoded_text
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT, normalize_text, strip_markup
-from clusckpt.messages import describe
+from clusckpt.messages.text import describe
 
 Language = Literal["powershell", "batch"]
 

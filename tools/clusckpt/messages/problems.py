@@ -11,7 +11,7 @@ from contextvars import ContextVar
 from pathlib import PurePath
 from typing import Final
 
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 
 _FOR_DETAILS: Final = "run again without --stand-ins for details"
 _TYPED: Final[ContextVar[frozenset[PurePath] | None]] = ContextVar("typed_paths", default=None)
@@ -30,6 +30,15 @@ def hiding_names(typed: Iterable[str | PurePath]) -> Iterator[None]:
 def hides_names() -> bool:
     """Return whether this is a `hiding_names` block."""
     return _TYPED.get() is not None
+
+
+class InputProblem(Exception):
+    """An error in the user's input, as opposed to an internal error."""
+
+    @property
+    def brief(self) -> str:
+        """The place and the problem, without advice."""
+        raise NotImplementedError
 
 
 def described(details: str, kind: str, path: str = "", line: int | None = None) -> str:

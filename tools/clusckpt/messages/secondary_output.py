@@ -17,9 +17,8 @@ from typing import Final
 lazy import traceback
 lazy from importlib import metadata
 
-from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import cut, escaped
-from clusckpt.problems import described, hides_names
+from clusckpt.messages.problems import InputProblem, described, hides_names
+from clusckpt.messages.text import cut, escaped
 
 TRACEBACK_VARIABLE: Final = "CLUSCKPT_TRACEBACK"
 """The environment variable that turns on tracebacks for internal errors."""
@@ -56,7 +55,7 @@ def secondary_output(
     except reraise:
         raise
     except Exception as error:
-        is_internal = not isinstance(error, UnusableInput | OSError | MemoryError)
+        is_internal = not isinstance(error, InputProblem | OSError | MemoryError)
         if is_internal and os.environ.get(RAISE_VARIABLE):
             raise
         attempt.failed = True
@@ -96,8 +95,8 @@ def _collecting(variable: ContextVar[list[str]]) -> Iterator[list[str]]:
 
 
 def _cause(error: Exception) -> str:
-    if isinstance(error, UnusableInput):
-        return f"{error.place}: {error.summary or error.came}"
+    if isinstance(error, InputProblem):
+        return error.brief
     if isinstance(error, MemoryError):
         return "out of memory"
     return str(error) if isinstance(error, OSError) else describe_internal_error(error)

@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Container, Iterable, Mapping
 
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 
 Unused = Mapping[str, Container[str]]
 """Options by the condition under which they have no effect, such as "with --diff"."""

@@ -8,7 +8,7 @@ from clusckpt.files.designs.cluster_file import load_cluster
 from clusckpt.files.syntax.conversion import plain
 from clusckpt.files.syntax.locations import Fault, FileLine
 from clusckpt.files.traces.trace_line import LINE_CALLS
-from clusckpt.messages import did_you_mean, invalid_argument, listed, quoted
+from clusckpt.messages.text import did_you_mean, invalid_argument, listed, quoted
 from clusckpt.oracle.api import checked_header
 from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.formats.cluster import Cluster

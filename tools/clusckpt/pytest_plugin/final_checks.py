@@ -7,11 +7,11 @@ lazy import pytest
 
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import shell_command
+from clusckpt.messages.secondary_output import secondary_output
+from clusckpt.messages.text import shell_command
 from clusckpt.pytest_plugin import summary
 from clusckpt.pytest_plugin.descriptions import TRACE_SECTION
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
-from clusckpt.secondary_output import secondary_output
 
 _MAX_PRINTED_TRACE: Final = 4000
 """A trace of more characters is saved in pytest's temporary folder instead of being printed."""

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.oracle.common import IN_A_TEST
 from clusckpt.oracle.conclusion import Writes
 from clusckpt.testkit.systems.small_cluster import SmallCluster

@@ -6,7 +6,7 @@ from typing import Final
 
 lazy import pytest
 
-from clusckpt.messages import counted
+from clusckpt.messages.text import counted
 
 PROPERTY_NAME: Final = "clusckpt"
 """The name of the user property that holds the verdict on a test's trace."""

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from clusckpt.messages import escaped, whole_words
+from clusckpt.messages.text import escaped, whole_words
 
 _MIN_RUN: Final = 5
 _LAST_NUMBER: Final = re.compile(r"(.*?)(0|[1-9][0-9]{0,9})([^0-9]*)", re.DOTALL)

@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterator
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 from clusckpt.oracle import Violation
 from clusckpt.oracle.common import source_of
 from clusckpt.oracle.verdict import Decisive

@@ -10,7 +10,7 @@ from rich.console import Console
 from rich.segment import Segment
 from rich.text import Text
 
-from clusckpt.messages import escaped, printable
+from clusckpt.messages.text import escaped, printable
 
 PLAIN_WIDTH = 100
 """The width of a report when the output is not a terminal."""

@@ -6,7 +6,8 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import asdict, astuple, replace
 
-from clusckpt.messages import counted, escaped
+from clusckpt.messages.secondary_output import secondary_output
+from clusckpt.messages.text import counted, escaped
 from clusckpt.oracle import Violation
 from clusckpt.oracle.minimization import MAX_WRONG_VALUES, Focus
 from clusckpt.reporting.abbreviation import (
@@ -24,7 +25,6 @@ from clusckpt.reporting.descriptions import (
     describe_status,
     with_time,
 )
-from clusckpt.secondary_output import secondary_output
 from clusckpt_model.names import fold
 from clusckpt_model.registry import describe_value
 from clusckpt_model.registry.serialization import describe_name

@@ -17,7 +17,7 @@ from typing import Final
 import jinja2
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import printable, quoted, shortened
+from clusckpt.messages.text import printable, quoted, shortened
 
 SHARED: Final = "reporting"
 """The subpackage of `clusckpt` whose templates, styles and scripts every report can use."""

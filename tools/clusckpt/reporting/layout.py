@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 from clusckpt.reporting.diagram import Diagram
 from clusckpt.reporting.snapshots import NOWHERE, UNCERTAIN, Place, Root, first_of_name
 from clusckpt.reporting.text_wrap import BOLD, wrap_name

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from functools import cache
 from typing import Final
 
-from clusckpt.messages import whole_words
+from clusckpt.messages.text import whole_words
 from clusckpt.reporting.abbreviation import shared_length
 
 TEXT_SIZE: Final = 14

@@ -14,7 +14,7 @@ from typing import Final
 
 import hypothesis
 
-from clusckpt.messages import counted, cut, escaped
+from clusckpt.messages.text import counted, cut, escaped
 from clusckpt.reporting.seven_rules import SUBJECTS
 from clusckpt.stateful.failures import Artifacts, Failure
 from clusckpt.stateful.fixed_programs import FixedPrograms
@@ -42,6 +42,10 @@ _MUTATIONS: Final = 6
 
 class CoverageWarning(UserWarning):
     """A machine passed without testing capture or restore, or a common type of value."""
+
+    def __init__(self, *args: object) -> None:
+        """Take the message. A built-in exception has no signature for `inspect`."""
+        super().__init__(*args)
 
 
 @dataclass(eq=False)

@@ -5,8 +5,8 @@ from collections.abc import Callable
 from signal import SIGTERM
 from typing import TypeGuard
 
-from clusckpt.interrupts import interruptible
-from clusckpt.messages import cut
+from clusckpt.messages.interrupts import interruptible
+from clusckpt.messages.text import cut
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.coverage import Examples, started_examples
 from clusckpt.stateful.driver import Driver, is_failure

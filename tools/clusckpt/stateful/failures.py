@@ -12,7 +12,7 @@ from typing import Final
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import dump_trace
-from clusckpt.messages import cut, escaped, printable, shell_command
+from clusckpt.messages.text import cut, escaped, printable, shell_command
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.printing import call_text, event_text
 from clusckpt.stateful.reduction import Case

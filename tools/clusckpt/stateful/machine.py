@@ -125,6 +125,9 @@ class CheckpointMachine(Ending, FixedRunner, PrintingMachine):
         A setting was lost.
     """
 
+    # `typing.get_type_hints` would fail on an annotation of Hypothesis's base class.
+    __no_type_check__ = True
+
     def __init__(self) -> None:
         """Set up the cluster. For a strategy, that is its simplest one until an example begins."""
         super().__init__()

@@ -15,7 +15,7 @@ from hypothesis import Phase, Verbosity, settings
 from hypothesis.database import InMemoryExampleDatabase
 from hypothesis.errors import FailedHealthCheck
 
-from clusckpt.messages import counted, printable
+from clusckpt.messages.text import counted, printable
 from clusckpt.oracle.decision import ChoicesUntried, Unspecified
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.failures import NO_STEPS, Artifacts, Failure

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any, Final
 
-from clusckpt.messages import listed
+from clusckpt.messages.text import listed
 from clusckpt.testkit.systems.methods import ALL_OPERATIONS
 
 _CAN_BE_LEFT_OUT: Final = (*ALL_OPERATIONS, "QuorumChange")

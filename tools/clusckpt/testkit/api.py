@@ -14,10 +14,11 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.reading_file import require_distinct_names
 from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.locations import FileLine
-from clusckpt.interrupts import interruptible
+from clusckpt.messages.interrupts import interruptible
+from clusckpt.messages.secondary_output import failed_outputs
+from clusckpt.messages.unused_warning import warn_of_unused
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.oracle.api import named_reading, named_rule, require_iterable
-from clusckpt.secondary_output import failed_outputs
 from clusckpt.testkit import MAX_SHRINKS, MAX_SHRINKS_OF_A_CLASS
 from clusckpt.testkit.conformance import Budget, Plan, run
 from clusckpt.testkit.conformance.generators import search
@@ -33,7 +34,6 @@ from clusckpt.testkit.exclusions import (
 from clusckpt.testkit.systems.objects import Factory, ReportingSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
-from clusckpt.unused_warning import warn_of_unused
 from clusckpt_spec.formats.conformance import ConformanceReport
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import PREMISES

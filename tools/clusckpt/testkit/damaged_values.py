@@ -11,7 +11,7 @@ from functools import cache
 from typing import Final, get_args
 
 from clusckpt.files.traces.trace_line import has_succeeded
-from clusckpt.messages import counted, escaped
+from clusckpt.messages.text import counted, escaped
 from clusckpt.oracle import Violation
 from clusckpt.reporting.abbreviation import without_middle
 from clusckpt.testkit.conformance.generators.awkward_data import ORDINARY, catalogue

@@ -9,7 +9,7 @@ from typing import Final, get_args
 from msgspec.structs import replace
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import did_you_mean, quoted
+from clusckpt.messages.text import did_you_mean, quoted
 from clusckpt_model.names import SEPARATOR
 from clusckpt_model.registry import Value, value_of
 from clusckpt_spec.formats.adapter import EXCLUDES, Capabilities, InputKind, ResetParams

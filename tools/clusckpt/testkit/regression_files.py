@@ -7,8 +7,8 @@ import msgspec
 
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.traces.trace_file import dump_trace
+from clusckpt.messages.secondary_output import secondary_output
 from clusckpt.oracle.verdict import Slice
-from clusckpt.secondary_output import secondary_output
 from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector
 from clusckpt_model.rules import Rulebook
 

@@ -21,7 +21,7 @@ from clusckpt.design.fleet.task import Task
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.source_text import FILE_LIMIT, decode, read_source, unreadable
 from clusckpt.importers.reader import FileContents
-from clusckpt.messages import escaped, quoted
+from clusckpt.messages.text import escaped, quoted
 
 EVERY_ENTRY = "*"
 """The glob pattern for all direct children of a folder."""

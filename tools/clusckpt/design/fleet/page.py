@@ -15,7 +15,7 @@ from clusckpt.design.fleet.summary import (
     worst_text,
 )
 from clusckpt.design.review.analysis import FOUND, HOLDS, NOT_DECIDED
-from clusckpt.messages import shell_command
+from clusckpt.messages.text import shell_command
 from clusckpt.reporting.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow, FleetSummary
 

@@ -15,7 +15,7 @@ from clusckpt.design.review.analysis import FOUND, HOLDS, NOT_DECIDED, expiry_no
 from clusckpt.design.review.report.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.report.difference_text import WORST_IS_PROPOSED
 from clusckpt.design.review.report.text_layout import indented, plain, section, table
-from clusckpt.messages import counted, shortened
+from clusckpt.messages.text import counted, shortened
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.fleet import (

@@ -18,8 +18,8 @@ from clusckpt.design.review.inputs.review_input import design_of, empty_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import Facts
-from clusckpt.messages import cut
-from clusckpt.secondary_output import failed_outputs
+from clusckpt.messages.secondary_output import failed_outputs
+from clusckpt.messages.text import cut
 
 _REVIEW_LOCK = Lock()
 """A Dask worker has several threads, but only one at a time may use z3, which finds repairs."""

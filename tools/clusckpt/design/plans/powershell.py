@@ -9,7 +9,7 @@ from clusckpt.design.plans.plan import (
     SetOwners,
     physical_key,
 )
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 from clusckpt.reporting.powershell import Placeholder, cluster_command, cmdlet, literal
 from clusckpt_model.logs.times import CAPTURE_SECONDS
 from clusckpt_model.names import SEPARATOR

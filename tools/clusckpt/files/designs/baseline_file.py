@@ -9,7 +9,7 @@ from clusckpt.files.keys.key_checks import duplicate_faults
 from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.format_field import check_format
 from clusckpt.files.syntax.locations import Fault, LocatedFault, Location
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Baseline
 
 

@@ -15,7 +15,7 @@ from clusckpt.files.keys.key_checks import (
     key_fault,
 )
 from clusckpt.files.syntax.locations import Fault, LocatedFault, Location
-from clusckpt.messages import listed, quoted
+from clusckpt.messages.text import listed, quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster, Resource
 

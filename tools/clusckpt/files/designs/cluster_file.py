@@ -18,7 +18,7 @@ from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.format_field import check_format
 from clusckpt.files.syntax.locations import Location, Source
 from clusckpt.files.syntax.source_text import reject_lost_characters
-from clusckpt.problems import print_problem
+from clusckpt.messages.problems import print_problem
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, RegistryCheckpoint, Resource
 
 

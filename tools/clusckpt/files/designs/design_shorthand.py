@@ -5,7 +5,7 @@ from copy import deepcopy
 from typing import Final
 
 from clusckpt.files.syntax.locations import Fault, Location, Source, value_at
-from clusckpt.messages import invalid, quoted
+from clusckpt.messages.text import invalid, quoted
 
 KEY_LISTS: Final = ("registry_checkpoints", "required_keys")
 

@@ -17,7 +17,7 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from clusckpt.files.keys.written_keys import TOP_LEVEL_KEYS, read_key
-from clusckpt.messages import listed, quoted
+from clusckpt.messages.text import listed, quoted
 from clusckpt_model.containers import TYPE_NOT_SHOWN
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.cluster import View

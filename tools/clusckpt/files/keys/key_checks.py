@@ -16,7 +16,7 @@ from functools import lru_cache
 
 from clusckpt.files.keys.hive_prefixes import HIVE, without_hive
 from clusckpt.files.syntax.locations import Fault, LocatedFault, Location
-from clusckpt.messages import did_you_mean, listed, quoted
+from clusckpt.messages.text import did_you_mean, listed, quoted
 from clusckpt_model.containers import container_id
 from clusckpt_model.names import MAX_LEVELS, Folded, InvalidPath, fold, join_path, parse_path
 from clusckpt_model.registry import (

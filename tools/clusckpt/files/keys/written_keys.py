@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from clusckpt.files.keys.key_checks import key_fault
 from clusckpt.files.syntax.locations import Fault
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_model.names import SEPARATOR, fold
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 

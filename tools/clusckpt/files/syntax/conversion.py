@@ -20,7 +20,7 @@ from clusckpt.files.syntax.locations import (
     Source,
     value_at,
 )
-from clusckpt.messages import did_you_mean, invalid, invalid_argument, listed, quoted
+from clusckpt.messages.text import did_you_mean, invalid, invalid_argument, listed, quoted
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.values import RawValue
 

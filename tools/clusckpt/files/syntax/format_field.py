@@ -1,7 +1,7 @@
 """The field `format`, with which each of our files begins."""
 
 from clusckpt.files.syntax.locations import Fault, Source
-from clusckpt.messages import format_value, quoted
+from clusckpt.messages.text import format_value, quoted
 
 
 def check_format(content: object, expected: str, source: Source) -> None:

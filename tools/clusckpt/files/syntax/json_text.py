@@ -23,7 +23,7 @@ from clusckpt.files.syntax.tokens import (
     is_too_deep,
     number_error,
 )
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 
 COMMA_LIMIT = 5_000_000
 """The maximum number of commas in a document. With the depth limit, it bounds the value count."""

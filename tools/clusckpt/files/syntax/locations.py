@@ -10,7 +10,7 @@ from typing import NamedTuple, Protocol, cast
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.tokens import Scalar, Token
-from clusckpt.messages import cut, invalid, invalid_argument
+from clusckpt.messages.text import cut, invalid, invalid_argument
 
 Location = tuple[str | int, ...]
 """The path from the top of a document to a value: field names and zero-based list indexes."""

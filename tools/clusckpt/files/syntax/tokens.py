@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 
 Scalar = str | int | float | bool | None
 

@@ -20,7 +20,7 @@ from clusckpt.files.syntax.tokens import (
     depth_error,
     number_error,
 )
-from clusckpt.messages import cut, quoted
+from clusckpt.messages.text import cut, quoted
 
 VALUE_LIMIT = 1_000_000
 """The maximum number of values in a YAML document. Parsing more would be too slow."""

@@ -10,7 +10,7 @@ from typing import Final
 from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.cut_json import CutObject
 from clusckpt.files.syntax.locations import Fault, FileLine
-from clusckpt.messages import escaped, format_value
+from clusckpt.messages.text import escaped, format_value
 from clusckpt_spec.formats.events import RunEvent, Started, TraceOnly
 from clusckpt_spec.formats.trace import UNKNOWN, Pairing, TraceLine
 

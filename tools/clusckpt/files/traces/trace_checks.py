@@ -26,7 +26,7 @@ from clusckpt.files.keys.key_checks import (
     value_name_fault,
 )
 from clusckpt.files.syntax.locations import Fault, LocatedFault
-from clusckpt.messages import did_you_mean, listed, quoted
+from clusckpt.messages.text import did_you_mean, listed, quoted
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label

@@ -40,7 +40,7 @@ from clusckpt.files.traces.trace_checks import (
     length_faults,
     observation_faults,
 )
-from clusckpt.messages import did_you_mean, format_value, invalid, quoted
+from clusckpt.messages.text import did_you_mean, format_value, invalid, quoted
 from clusckpt_model.logs.moments import orders_by_time
 from clusckpt_model.registry import content_fits_everywhere, value_of
 from clusckpt_spec.api.status import OUTSIDE_ERRORS, Status

@@ -24,7 +24,7 @@ from clusckpt.importers.backstop import (
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.hives.tree_builder import list_of, text_of
 from clusckpt.importers.reader import describe_fault
-from clusckpt.messages import cut, quoted
+from clusckpt.messages.text import cut, quoted
 from clusckpt_model.names import Folded, Path, fold, join_path
 from clusckpt_model.registry import EMPTY_KEY, RegistryKey, Value, find
 from clusckpt_model.state import CheckpointKind

@@ -7,7 +7,7 @@ import struct
 
 from clusckpt.importers.hives.hive_file import Cells, DamagedHive
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_model.names import MAX_LEVELS, Folded, fold
 from clusckpt_model.registry import RegistryKey, Value
 

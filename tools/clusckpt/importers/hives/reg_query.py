@@ -16,7 +16,7 @@ from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.reg_text import RegExport
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.pasted_text import ELLIPSES, PROMPT
-from clusckpt.messages import cut
+from clusckpt.messages.text import cut
 from clusckpt_model.buffers import encode_string
 from clusckpt_model.names import MAX_LEVELS, SEPARATOR, Path, fold
 from clusckpt_model.registry import Value

@@ -24,7 +24,7 @@ from clusckpt.files.syntax.source_text import (
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.reader import NoUsableData
-from clusckpt.messages import cut
+from clusckpt.messages.text import cut
 from clusckpt_model.buffers import encode_string
 from clusckpt_model.names import MAX_LEVELS, SEPARATOR, Path, fold
 from clusckpt_model.registry import RegistryKey, Value

@@ -24,7 +24,7 @@ from clusckpt.importers.logs.events import (
     collect_message,
 )
 from clusckpt.importers.logs.messages import messages_in, opens_message
-from clusckpt.messages import cut
+from clusckpt.messages.text import cut
 
 MAX_ENTRY_LINES: Final = 200
 """The maximum number of lines in an entry. Later lines are not treated as part of it."""

@@ -10,7 +10,7 @@ from datetime import datetime
 
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.events import ROOT_DELETED
-from clusckpt.messages import KEEP_KEY_ADVICE, cut, quoted
+from clusckpt.messages.text import KEEP_KEY_ADVICE, cut, quoted
 from clusckpt_model.steps.restore import CRYPTO_RESTORE_FAILED
 from clusckpt_spec.register import RuleID
 

@@ -16,7 +16,7 @@ from typing import Final
 
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.events import ROOT_DELETED
-from clusckpt.messages import escaped, listed, quoted
+from clusckpt.messages.text import escaped, listed, quoted
 from clusckpt_model.initial import crypto_checkpoint, registry_checkpoint
 from clusckpt_model.names import Folded, fold, join_path
 from clusckpt_model.rules.capture import SAVE_FAILED

@@ -19,7 +19,7 @@ from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue, text_of, texts_of
 from clusckpt.importers.powershell.outputs import ShownObjects
 from clusckpt.importers.reader import UnclearInput, reject_if
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_model.containers import DEFAULT_PROVIDERS, TYPE_NOT_SHOWN
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import CheckpointKind

@@ -13,7 +13,7 @@ from clusckpt.importers.powershell.outputs import (
     ShownObjects,
 )
 from clusckpt.importers.reader import UnclearInput
-from clusckpt.messages import listed, quoted
+from clusckpt.messages.text import listed, quoted
 from clusckpt_model.names import Folded, fold
 
 _LOCAL = "."

@@ -19,7 +19,7 @@ from clusckpt.importers.pasted_text import ELLIPSES, is_printable
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue
 from clusckpt.importers.powershell.padding import Padding, laid_out, without_fillers
 from clusckpt.importers.reader import UnclearInput, reject_if
-from clusckpt.messages import counted, quoted
+from clusckpt.messages.text import counted, quoted
 
 _PROPERTIES: Final = {
     ("resource", "group", "node", "status"): ("name", "ownergroup", "ownernode", "state"),

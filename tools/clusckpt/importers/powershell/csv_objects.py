@@ -24,7 +24,7 @@ from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue, kind_of, missing_column
 from clusckpt.importers.powershell.outputs import CommandOutput, names_a_key
 from clusckpt.importers.reader import FileContents, Reader
-from clusckpt.messages import counted, escaped, quoted
+from clusckpt.messages.text import counted, escaped, quoted
 
 _DELIMITERS = (",", ";", "\t")
 """The comma, the semicolon that -UseCulture selects in many locales, and the tab."""

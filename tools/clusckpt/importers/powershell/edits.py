@@ -21,7 +21,7 @@ from clusckpt.importers.powershell.syntax import (
 from clusckpt.importers.powershell.values import PLACEHOLDER, Argument, Evaluator, Signature
 from clusckpt.importers.powershell.variables import Variables
 from clusckpt.importers.reader import UnclearInput, reject_if
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_model.state import CheckpointKind
 
 ADD = "add-clustercheckpoint"

@@ -61,7 +61,7 @@ from clusckpt.importers.powershell.outputs import (
     possible_kinds,
 )
 from clusckpt.importers.reader import NoUsableData, UnclearInput, reject_if
-from clusckpt.messages import listed, quoted
+from clusckpt.messages.text import listed, quoted
 from clusckpt_model.names import fold
 from clusckpt_spec.formats.cluster import Platform
 

@@ -19,7 +19,7 @@ from clusckpt.importers.powershell.objects import CONTINUED, WRAPPED, CmdletObje
 from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row
 from clusckpt.importers.reader import UnclearInput
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 
 CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (2, 3, 4)}
 CELL_GAP = re.compile(r"\S(?:  +|\|)\S")

@@ -7,6 +7,7 @@ from typing import Final
 from msgspec import structs
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.messages.secondary_output import secondary_output
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
 from clusckpt.oracle.blame.database_changes import DatabaseChanges, Suspect
 from clusckpt.oracle.blame.failed_calls import FailedCalls
@@ -45,7 +46,6 @@ from clusckpt.oracle.verdict import (
     Report,
     Violation,
 )
-from clusckpt.secondary_output import secondary_output
 from clusckpt_model.initial import initial_state
 from clusckpt_model.names import fold
 from clusckpt_model.rules import Part

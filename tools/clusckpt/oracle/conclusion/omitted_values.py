@@ -7,7 +7,7 @@ from functools import partial
 
 from msgspec import structs
 
-from clusckpt.messages import counted, quoted
+from clusckpt.messages.text import counted, quoted
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy, Spelling
 from clusckpt.oracle.conclusion.case import TraceCase
 from clusckpt.oracle.conclusion.values import Omission

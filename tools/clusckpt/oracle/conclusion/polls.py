@@ -5,7 +5,7 @@ Nothing here searches for such an event, because one unseen failure also explain
 
 from collections.abc import Iterator, Sequence
 
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 from clusckpt.oracle.common import is_from_system
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
 from clusckpt.oracle.conclusion.case import TraceCase

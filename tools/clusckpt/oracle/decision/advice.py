@@ -14,7 +14,7 @@ from typing import Final
 from msgspec import structs
 
 from clusckpt.files.traces.trace_line import has_status
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.common.partial_order import ONLINE
 from clusckpt.oracle.common.reasons import IN_A_LOG, Spelling

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from clusckpt.messages import shortened
+from clusckpt.messages.text import shortened
 from clusckpt_model.registry import describe_observed
 from clusckpt_spec.formats.trace import Observation, TraceLine
 

@@ -8,13 +8,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Protocol
 
+from clusckpt.messages.secondary_output import secondary_output
 from clusckpt.oracle.common.policy import is_settled
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
 from clusckpt.oracle.following.factored.follower import ProductFollower
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS, Follower
 from clusckpt.oracle.following.rejection import FollowerResult
-from clusckpt.secondary_output import secondary_output
 from clusckpt_model.rules import Rulebook, rulebook
 from clusckpt_model.state import ClusterState
 from clusckpt_spec.formats.events import (

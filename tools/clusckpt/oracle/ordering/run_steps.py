@@ -513,12 +513,7 @@ class RunSteps:
         The guards let a poll lag behind the application's lines or run ahead of them. The model
         does not, and would reject the poll.
         """
-        if (
-            seen is None
-            or position == self._rejected
-            or not self._log.is_timed
-            or not (seen.states or seen.owners or seen.groups)
-        ):
+        if seen is None or position == self._rejected or not self._log.is_timed or not seen.is_poll:
             return seen
         log = self._log
         state = self._run[position].before

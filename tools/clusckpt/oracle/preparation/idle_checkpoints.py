@@ -13,7 +13,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.oracle.common.calls import input_text
 from clusckpt.oracle.common.reasons import Reason, ReasonCode, Remedy
 from clusckpt.oracle.verdict import Report, VerdictKind, Violation

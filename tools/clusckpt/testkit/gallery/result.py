@@ -5,7 +5,7 @@ from statistics import median
 
 import msgspec
 
-from clusckpt.messages import counted
+from clusckpt.messages.text import counted
 from clusckpt.testkit.conformance import Budget
 from clusckpt_spec.formats.gallery import GALLERY_FORMAT, GalleryReport, Kind, Rate, Showing
 

@@ -16,7 +16,7 @@ from queue import SimpleQueue
 from typing import IO, Any
 from uuid import uuid4
 
-from clusckpt.messages import MAX_ADAPTER_CHARACTERS, cut
+from clusckpt.messages.text import MAX_ADAPTER_CHARACTERS, cut
 from clusckpt.testkit.systems.process_group import MARK, ProcessGroup, Survivor, new_group_options
 from clusckpt.testkit.systems.rpc import MAX_LINE_BYTES
 

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 from clusckpt.reporting.powershell import (
     cluster_command,
     listed_checkpoints,

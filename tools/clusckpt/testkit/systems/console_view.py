@@ -7,7 +7,7 @@ from typing import Final, Literal
 import msgspec
 
 from clusckpt.files.keys.key_checks import key_fault, value_fault
-from clusckpt.messages import listed
+from clusckpt.messages.text import listed
 from clusckpt.reporting.powershell import cmdlet, listed_checkpoints, quoted_for_powershell
 from clusckpt.testkit.systems.prompts import Check
 from clusckpt.testkit.systems.reg_query import (

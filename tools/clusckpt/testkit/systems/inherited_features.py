@@ -1,6 +1,7 @@
 """What generated tests may assume of a subclass of `ReferenceCluster` that declares no features.
 
-Such a class may rely on inheriting them, or may have been written before they existed.
+Such a class inherits every feature, although its own code may handle only the resources and calls
+that its author had in mind.
 """
 
 from collections.abc import Iterable

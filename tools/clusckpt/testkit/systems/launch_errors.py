@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.testkit.systems.system import Fault, FaultKind
 
 _EXAMPLE: Final = "python adapter.py"

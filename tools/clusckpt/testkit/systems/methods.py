@@ -1,12 +1,12 @@
 """The methods of a class under test, and the event that a call of each one stands for."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from inspect import getattr_static
 from itertools import takewhile
 from typing import Any, Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import did_you_mean, invalid_argument, listed, quoted
+from clusckpt.messages.text import did_you_mean, invalid_argument, listed, quoted
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import Capabilities
@@ -169,11 +169,18 @@ def accepts_its_arguments(target: object, method: str, *, is_watched: bool) -> b
         found = getattr(target, method)
     except Exception:  # noqa: BLE001 - a property of the user's class
         return False
+    return accepts(found, fields, may_require_more=is_watched and method not in _FEATURE_READERS)
+
+
+def accepts(
+    function: Callable[..., object], arguments: tuple[str, ...], *, may_require_more: bool = False
+) -> bool:
+    """Return whether a function can be called with these positional arguments."""
     try:
-        if is_watched and method not in _FEATURE_READERS:
-            signature(found).bind_partial(*fields)
+        if may_require_more:
+            signature(function).bind_partial(*arguments)
         else:
-            signature(found).bind(*fields)
+            signature(function).bind(*arguments)
     except TypeError:
         return False
     except ValueError:  # A built-in function may have no signature.

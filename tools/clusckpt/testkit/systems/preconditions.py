@@ -3,7 +3,7 @@
 from typing import Any, Final
 
 from clusckpt.files.keys.key_checks import container_fault
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.testkit.systems.methods import BACKUP, event_of, method_of
 from clusckpt.testkit.systems.placement import ConfiguredResource, Placement
 from clusckpt_model.backups import backup_id

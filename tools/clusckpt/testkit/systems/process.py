@@ -11,7 +11,7 @@ import msgspec
 from clusckpt.files.keys.key_checks import bytes_fault
 from clusckpt.files.syntax.locations import LocatedFault, format_location
 from clusckpt.files.traces.trace_checks import ClusterNames, observation_faults
-from clusckpt.messages import (
+from clusckpt.messages.text import (
     MAX_ADAPTER_CHARACTERS,
     cut,
     did_you_mean,

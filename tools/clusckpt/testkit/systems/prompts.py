@@ -16,7 +16,7 @@ import msgspec
 
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.messages import cut, escaped, quoted
+from clusckpt.messages.text import cut, escaped, quoted
 from clusckpt.testkit.systems.command_lines import SET_REQUIRED_PARAMETERS
 from clusckpt.testkit.systems.reg_query import KEY_PREFIX
 

@@ -10,7 +10,7 @@ from clusckpt.files.keys.key_checks import KnownNames, reference_faults
 from clusckpt.files.keys.written_keys import read_key
 from clusckpt.files.syntax.conversion import plain, to_struct
 from clusckpt.files.syntax.locations import PythonCall
-from clusckpt.messages import describe, listed
+from clusckpt.messages.text import describe, listed
 from clusckpt.testkit.systems.small_cluster import EXAMPLES
 from clusckpt_model.containers import container_id
 from clusckpt_model.initial import registry_checkpoint

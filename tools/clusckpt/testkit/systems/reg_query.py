@@ -15,7 +15,7 @@ from clusckpt.importers.hives.reg_query import (
     VALUE_LINE,
     printed_bytes,
 )
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 

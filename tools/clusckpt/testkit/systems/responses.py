@@ -9,7 +9,7 @@ import msgspec
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.conversion import to_struct
 from clusckpt.files.syntax.locations import Fault, Location, error_at, value_at
-from clusckpt.messages import closest, cut, format_value, quoted
+from clusckpt.messages.text import closest, cut, format_value, quoted
 from clusckpt.testkit.systems.rpc import Response, RpcError
 from clusckpt_spec.formats.values import MIN_SIGNED_DWORD
 

@@ -12,7 +12,7 @@ from typing import IO, Any, Final, Literal
 import msgspec
 
 from clusckpt.files.traces.trace_line import CALLS
-from clusckpt.messages import cut
+from clusckpt.messages.text import cut
 from clusckpt.testkit.systems.system import FaultKind, ListsSubkeys, SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import (
     EXCLUDES,

@@ -9,7 +9,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax.conversion import plain, to_struct
 from clusckpt.files.syntax.locations import FileLine
 from clusckpt.files.traces.line_notations import HEADER_VALUES, with_plain_values
-from clusckpt.messages import did_you_mean, quoted
+from clusckpt.messages.text import did_you_mean, quoted
 from clusckpt.oracle.api import checked_header
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

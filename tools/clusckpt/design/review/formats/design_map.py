@@ -14,7 +14,7 @@ from clusckpt.design.review.report.difference_text import (
     standing,
 )
 from clusckpt.design.review.report.text import failure_row
-from clusckpt.messages import counted, escaped, shortened
+from clusckpt.messages.text import counted, escaped, shortened
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failure, Finding, ReviewDocument, Severity

@@ -21,7 +21,7 @@ from clusckpt.files.syntax.locations import scalars
 from clusckpt.files.syntax.source_text import has_bad_bytes, read_source
 from clusckpt.files.syntax.tokens import Token
 from clusckpt.files.syntax.yaml_text import yaml_tokens
-from clusckpt.messages import escaped, listed
+from clusckpt.messages.text import escaped, listed
 from clusckpt_model.names import fold, is_under
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 from clusckpt_spec.formats.review import Repair, ReviewDocument

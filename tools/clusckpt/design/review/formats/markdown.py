@@ -43,7 +43,7 @@ from clusckpt.design.review.report.text_layout import (
     review_command,
     visible_items,
 )
-from clusckpt.messages import escaped, shortened
+from clusckpt.messages.text import escaped, shortened
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument

@@ -47,7 +47,7 @@ from clusckpt.design.review.report.difference_text import (
 from clusckpt.design.review.report.placements import Placements
 from clusckpt.design.review.report.text import PREFERENCE_NOTE, failure_row
 from clusckpt.files.traces.trace_file import parse_trace
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 from clusckpt.reporting.diagram_builder import build_diagram
 from clusckpt.reporting.figure import SCRIPT, STYLE, Figure, figure
 from clusckpt.reporting.html_frame import PAGE_STYLES, render_template, report_date

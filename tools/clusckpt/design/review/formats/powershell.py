@@ -29,7 +29,7 @@ from clusckpt.design.review.report.difference_text import (
 )
 from clusckpt.design.review.report.document import document_of
 from clusckpt.importers.pasted_text import is_printable
-from clusckpt.messages import escaped
+from clusckpt.messages.text import escaped
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
 BYTE_ORDER_MARK: Final = "\ufeff"

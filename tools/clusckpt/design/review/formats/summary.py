@@ -20,7 +20,7 @@ from clusckpt.design.review.report.difference_text import (
     risk_text,
     standing,
 )
-from clusckpt.messages import counted, shortened
+from clusckpt.messages.text import counted, shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
 
 Verdict = Severity | Literal["warning", "undecided", "accepted", "holds"]

@@ -15,7 +15,7 @@ from clusckpt.design.review.formats.design_map import (
     design_map,
 )
 from clusckpt.design.review.formats.summary import SYMBOLS
-from clusckpt.messages import shortened
+from clusckpt.messages.text import shortened
 from clusckpt.reporting.html_frame import COLOURS, render_template
 from clusckpt.reporting.text_wrap import BOLD, TEXT_SIZE, wrap_name
 from clusckpt_spec.formats.cluster import Cluster

@@ -13,7 +13,7 @@ from clusckpt.design.coverage.checkpoints import Checkpoints, KeyIndex
 from clusckpt.importers.facts import Facts, ResourceFacts, Unread
 from clusckpt.importers.powershell.checkpoints import CUT_MARK, SHORTEST_CUT
 from clusckpt.importers.powershell.columns import PRINT_IN_FULL
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt_model.names import SEPARATOR, Folded, fold
 from clusckpt_model.registry import canonical
 from clusckpt_model.state import CheckpointKind

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple, get_args
 
 from clusckpt.importers.checkpoint_list import Checkpoint, is_same
 from clusckpt.importers.facts import NO_KINDS, GroupFacts, Kinds, ResourceFacts
-from clusckpt.messages import listed, quoted
+from clusckpt.messages.text import listed, quoted
 from clusckpt_model.names import Folded, fold
 from clusckpt_spec.formats.cluster import DependencySets, RegistryCheckpoint
 from clusckpt_spec.formats.review import DifferenceKind

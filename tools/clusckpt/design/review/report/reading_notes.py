@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from clusckpt.messages import escaped, listed
+from clusckpt.messages.text import escaped, listed
 from clusckpt_spec.ambiguities import AmbiguityID as A
 from clusckpt_spec.readings import MSCS, READINGS, Reading
 

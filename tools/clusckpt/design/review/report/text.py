@@ -65,7 +65,7 @@ from clusckpt.design.review.report.text_layout import (
 )
 from clusckpt.files.designs.design_examples import COMPLETE_DESIGN
 from clusckpt.importers.missing_format import ADD_FORMAT
-from clusckpt.messages import counted, shortened
+from clusckpt.messages.text import counted, shortened
 from clusckpt.reporting.console import printed
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import (

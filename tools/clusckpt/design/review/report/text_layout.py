@@ -13,7 +13,7 @@ from rich.text import Text
 
 from clusckpt.design.review.inputs.review_input import WITHOUT_FILE
 from clusckpt.design.review.report.descriptions import MAX_NAMES
-from clusckpt.messages import escaped, shell_command
+from clusckpt.messages.text import escaped, shell_command
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
 MAX_LINES = 20

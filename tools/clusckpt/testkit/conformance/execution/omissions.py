@@ -8,7 +8,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.roots import root_paths
 from clusckpt_model.names import Folded, FoldedPath, fold, lies_under

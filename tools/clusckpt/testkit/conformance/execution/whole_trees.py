@@ -11,7 +11,7 @@ from typing import Final, NamedTuple, NoReturn
 from msgspec.structs import replace
 
 from clusckpt.files.keys.key_checks import CONTROL_CHARACTER
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
 from clusckpt_model.registry import MAX_KEY_NAME_LENGTH

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.keys.hive_prefixes import without_hive
-from clusckpt.messages import quoted
+from clusckpt.messages.text import quoted
 from clusckpt.testkit.conformance.programs.program import TEST_KEYS, Program
 from clusckpt.testkit.systems.methods import BACKUP
 from clusckpt_model.buffers import read_string

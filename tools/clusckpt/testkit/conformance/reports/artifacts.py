@@ -9,10 +9,10 @@ import msgspec
 
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.traces.trace_file import dump_trace
+from clusckpt.messages.secondary_output import secondary_output
 from clusckpt.oracle import replay
 from clusckpt.oracle.common import BASE_UNITS, rulebook_for, work_budget
 from clusckpt.oracle.minimization import minimize_trace
-from clusckpt.secondary_output import secondary_output
 from clusckpt.testkit.conformance.execution.checked_run import calls_of
 from clusckpt.testkit.conformance.execution.observations import observation_request, without_data
 from clusckpt.testkit.conformance.programs.program import Program, continues_burst

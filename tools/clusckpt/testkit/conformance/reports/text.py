@@ -8,7 +8,7 @@ from itertools import groupby, islice
 
 from msgspec.structs import replace
 
-from clusckpt.messages import counted, escaped
+from clusckpt.messages.text import counted, escaped
 from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.reporting.causes import CauseText
 from clusckpt.reporting.console import PLAIN_WIDTH, wrapped

@@ -18,11 +18,11 @@ from msgspec.structs import replace
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_file import dump_trace, parse_trace
-from clusckpt.messages import did_you_mean, quoted
+from clusckpt.messages.secondary_output import secondary_output
+from clusckpt.messages.text import did_you_mean, quoted
 from clusckpt.oracle.common import with_choice
 from clusckpt.reporting.causes import CanRecord
 from clusckpt.reporting.counterexample import counterexample_lines, first_sentence
-from clusckpt.secondary_output import secondary_output
 from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program

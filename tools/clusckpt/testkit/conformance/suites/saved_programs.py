@@ -9,7 +9,7 @@ import msgspec
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.trace_checks import ClusterNames, event_faults, header_faults
-from clusckpt.secondary_output import secondary_output
+from clusckpt.messages.secondary_output import secondary_output
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.suites.result import Finding

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import combinations
 from pathlib import Path
 
-from clusckpt.messages import shell_command
+from clusckpt.messages.text import shell_command
 from clusckpt.oracle import judge
 from clusckpt.oracle.common import system_header
 from clusckpt.testkit.conformance.suites.result import Finding, Result

@@ -8,10 +8,10 @@ from typing import Final
 
 from msgspec import structs
 
-from clusckpt.messages import counted
+from clusckpt.messages.secondary_output import secondary_output
+from clusckpt.messages.text import counted
 from clusckpt.oracle.blame import CAPTURE_RULES
 from clusckpt.oracle.minimization import coarse_subtraces
-from clusckpt.secondary_output import secondary_output
 from clusckpt.testkit.conformance.execution.checked_run import Execution, calls_of
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.reduction import shrink_program

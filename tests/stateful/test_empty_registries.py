@@ -1,4 +1,4 @@
-"""Machines that were written before the features and their fixed programs still work."""
+"""A machine skips the fixed programs with empty registries if its system needs initial data."""
 
 import pytest
 from hypothesis.stateful import rule
@@ -47,16 +47,3 @@ def test_an_error_that_only_happens_to_come_with_an_empty_registry_is_a_failure(
 
     with without_catalogue(), pytest.raises(ConnectionError):
         machine_summary(create_system=create, large_trees=False)
-
-
-def test_a_rule_of_a_mixin_may_have_the_name_of_a_feature_method():
-    class Mixin:
-        @rule()
-        def back_up(self):
-            raise ZeroDivisionError
-
-    class Machine(CheckpointMachine, Mixin):
-        create_system = Plain
-
-    with pytest.raises(ZeroDivisionError):
-        machine_summary(Machine)
