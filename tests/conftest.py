@@ -5,6 +5,7 @@ import os
 import sys
 from unittest.mock import patch
 
+import hypothesis
 import pytest
 from hypothesis import HealthCheck, given, settings, strategies
 from hypothesis.internal.conjecture import providers
@@ -39,6 +40,9 @@ os.environ[RAISE_VARIABLE] = "1"
 # for this.
 _NO_CONSTANTS = providers.Constants()
 providers._get_local_constants = lambda: _NO_CONSTANTS  # noqa: SLF001 - see above
+
+# Hypothesis keeps pytest from rewriting it, so a nested pytest would warn that it comes too late.
+hypothesis.__doc__ += "PYTEST_DONT_REWRITE"
 
 collect_ignore = [
     "data/queries",  # they are query files, and some import their neighbours

@@ -39,7 +39,7 @@ WIDTH = 150
 """The table width when the output is not a terminal."""
 
 REALISTIC = TEST_DATA / "traces/large-or-incomplete"
-HARD = REALISTIC.with_name("hard")
+HARD = REALISTIC.with_name("slow-to-decide")
 
 NODES = ("N1", "N2")
 NAMES = ("A", "B")

@@ -240,7 +240,7 @@ def test_an_assumed_failure_explains_the_error_of_its_call(call, state, verdict)
 
 def test_a_deletion_in_two_steps_is_unspecified():
     """The copy outlives the resource for one line (A42), which no ordinary run shows."""
-    trace = load_trace(VERDICTS.parent / "stored" / "trace-reading.jsonl")
+    trace = load_trace(TEST_DATA / "stored/trace-reading.jsonl")
 
     assert by_library(trace, None) == ("unspecified", 2)
 

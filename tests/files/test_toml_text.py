@@ -80,7 +80,7 @@ def test_multiline_string_disables_line_numbers() -> None:
         ("a = \n", "FILE:1: got invalid TOML (Invalid value, column 5); "),
         ('a = 1\nb = "\\q"', "FILE:2: got invalid TOML ("),
         ("[a]\nb = 1\n[a]\n", "FILE:3: got invalid TOML (Cannot declare ('a',) twice, "),
-        ("a = 1\na = 2", "FILE: got invalid TOML (Cannot overwrite a value"),
+        ("a = 1\na = 2", "FILE:2: got invalid TOML (Cannot overwrite a value"),
         ("{", "FILE:1: got invalid TOML (Invalid statement, column 1); "),
         ("a = " + "[" * 1900, "FILE: got arrays or tables nested too deeply; "),
         ("a = [" + "[\n" * 20_000, "FILE: got arrays or tables nested too deeply; "),

@@ -14,7 +14,8 @@ from clusckpt.design.review.missing_input import EXPORT_DATABASE
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
 from tests.support.commands import run
-from tests.support.importers.reviews import DESIGN, EVIDENCE, MESSAGE, review, saved
+from tests.support.importers.reviews import DESIGN, MESSAGE, review, saved
+from tests.support.samples import TEST_DATA
 from tests.support.suite.programs import program
 
 KEY = r"Software\Microsoft\Microsoft SQL Server\MSSQL15.A_LONG_INSTANCE_NAME\MSSQLServer\Parameters"
@@ -119,7 +120,7 @@ def test_localized_no_events_error_is_accepted(tmp_path):
 
 def test_database_export_gives_every_list():
     """The export of the key that the advice names has every list."""
-    facts = read_facts(EVIDENCE.parent / "exports" / "sql-key-management" / "cluster.reg")
+    facts = read_facts(TEST_DATA / "cluster-output/exports/sql-key-management/cluster.reg")
 
     assert EXPORT_DATABASE.startswith("reg.exe export HKLM\\Cluster ")
     assert (facts.unread, facts.every_resource, len(facts.whole)) == ((), True, 2)

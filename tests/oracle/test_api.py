@@ -239,8 +239,8 @@ def test_loaded_trace_and_cluster_work_with_the_api(tmp_path: Path) -> None:
 
 
 def test_dir_lists_exactly_the_public_names() -> None:
-    """This holds before any lazy import, and a misspelled name gets a suggestion."""
-    program = "import clusckpt; print(*dir(clusckpt)); clusckpt.stepp"
+    """This holds before any lazy import. Python suggests only names that have been imported."""
+    program = "import clusckpt; print(*dir(clusckpt)); clusckpt.step; clusckpt.stepp"
     command = [sys.executable, "-c", program]
     ended = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)  # noqa: S603 - our own
 

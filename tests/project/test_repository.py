@@ -119,7 +119,9 @@ def test_helpers_are_in_support_and_no_module_imports_a_test():
         for path in python_modules(tests)
         if path.parent != tests and path.relative_to(tests).parts[0] not in {"data", "benchmarks"}
     ]
-    other_import = re.compile(r"^ *(?:from|import) tests\b(?!\.support\b)", re.MULTILINE)
+    other_import = re.compile(
+        r"^ *(?:from|import) tests\b(?!\.(support|benchmarks)\b)", re.MULTILINE
+    )
 
     assert [
         path

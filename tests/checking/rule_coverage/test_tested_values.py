@@ -43,7 +43,7 @@ def test_only_a_correct_cluster_gets_credit_for_a_rule(seeds, tmp_path):
         ("limit-started-overlap", RuleID.RESTORE_BEFORE_ONLINE, 3),
         ("limit-started-unknown", RuleID.RESTORE_BEFORE_ONLINE, 3),
         ("../edits-and-restores/restart-after-restore.ok", RuleID.IN_BACKUP, 0),
-        ("../incidents/07-lab-key-recreated", RuleID.KB_SAVE_AT_OFFLINE, 3),
+        ("../published-incidents/07-lab-key-recreated", RuleID.KB_SAVE_AT_OFFLINE, 3),
         ("keys-already-there", RuleID.CRYPTO_CONTAINERS, 3),
         ("keys-arrive", RuleID.CRYPTO_CONTAINERS, 0),
     ],

@@ -44,7 +44,7 @@ def report_on(source, **options):
     if isinstance(source, str) and ", " in source:
         source = tiny_log(*source.split(", "))
     elif isinstance(source, str):
-        source = matching(DATA / source, "*.jsonl") or DATA / f"{source}.jsonl"
+        source = matching(DATA, f"{source}/*" if (DATA / source).is_dir() else f"{source}.jsonl")
     (report,) = clusckpt.check(source, other_readings=False, **options).traces
     assert not report.errors
     return report

@@ -293,7 +293,9 @@ def test_no_sentence_or_cause_contradicts_a_line_that_shows_a_part_of_a_copy(see
 
 def test_a_change_that_a_line_showed_in_the_copy_was_lost_later_and_not_missed():
     (violation,) = (
-        clusckpt.check(DATA.with_name("pictures") / "later-loss.jsonl").traces[0].violations
+        clusckpt.check(DATA.with_name("violation-diagrams") / "later-loss.jsonl")
+        .traces[0]
+        .violations
     )
 
     assert_facts(violation.cause, "At line 5", "had v1 = 2 at line 4", "lost that change later")
@@ -301,7 +303,7 @@ def test_a_change_that_a_line_showed_in_the_copy_was_lost_later_and_not_missed()
 
 
 def test_a_copy_without_one_subkey_is_not_called_missing():
-    path = DATA.with_name("pictures") / "missing-subkey.jsonl"
+    path = DATA.with_name("violation-diagrams") / "missing-subkey.jsonl"
 
     seen, causes = CauseText.of(clusckpt.check(path).traces[0].violations[0].cause)
 

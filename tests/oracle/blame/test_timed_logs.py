@@ -27,7 +27,7 @@ def test_rule(case, rule):
 
 def test_a_group_that_never_left_breaks_the_rule_of_the_move():
     report = clusckpt.check(
-        CASES.parent / "concurrent" / "small" / "ignored-move.jsonl", strict=True
+        TEST_DATA / "traces/several-writers/constructed/ignored-move.jsonl", strict=True
     )
 
     assert str(report).startswith("violates CKPT-MOVE-GROUP ")

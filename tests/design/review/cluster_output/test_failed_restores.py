@@ -11,8 +11,9 @@ from tests.support.commands import run
 from tests.support.design.coverage import cases
 from tests.support.design.coverage.cases import advice_ids, cluster, reg_file, resource, review_json
 from tests.support.design.review.exports import COPY, SHARED, SQL
+from tests.support.samples import TEST_DATA
 
-FAILED = cases.DATA / "design.yaml", cases.DATA / "21-viewer.txt"
+FAILED = TEST_DATA / "cluster-output/events-and-logs/design.yaml", cases.DATA / "21-viewer.txt"
 
 
 @pytest.mark.parametrize(

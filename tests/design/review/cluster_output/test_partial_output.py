@@ -31,7 +31,7 @@ def review(names):
         ("ok.json network-only.txt", 0),
         ("must-pass/full-console.txt must-pass/cp.txt", 0),
         ("must-pass/five-nodes.txt must-pass/cp.txt must-pass/owners-cut.txt", 0),
-        ("must-pass/full-console.txt must-pass/key3-ok.txt", 0),
+        ("must-pass/full-console.txt must-pass/key3.ok.txt", 0),
     ],
 )
 def test_status(names, status):
