@@ -20,6 +20,9 @@ PENDING_SECONDS: Final = 180
 STOP_SECONDS: Final = 30
 """How long a stop usually lasts after `Stopped`, if no line shows a longer time."""
 
+CALL_SECONDS: Final = 0.1
+"""How long a read or a write without `done` may have taken. It is usually far shorter."""
+
 BEAT_LATENESS: Final = 2
 """How long after its next `Alive` was due an application may still finish a write."""
 

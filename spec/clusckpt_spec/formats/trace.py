@@ -215,6 +215,7 @@ class TraceLine(msgspec.Struct, frozen=True):
     counted from 1. The call takes effect between `at` and `done`, by the `clock` of that name, such
     as a node's. The order of two lines of different clocks is known only if they are further apart
     than the skew of the header. `extra` is the user's own data, which no check reads.
+    `file` tells the files of one trace apart: equal times have an order only within one.
     """
 
     number: int
@@ -225,6 +226,7 @@ class TraceLine(msgspec.Struct, frozen=True):
     clock: str | None = None
     extra: Any = None
     done: float | None = None
+    file: int = 0
 
 
 class Trace(msgspec.Struct, frozen=True):

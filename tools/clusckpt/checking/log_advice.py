@@ -4,6 +4,7 @@ import json
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from clusckpt.checking.options import CheckOptions
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import Violation
 from clusckpt.oracle.common import is_from_system
@@ -11,6 +12,7 @@ from clusckpt.reporting.seven_rules import SUBJECTS
 from clusckpt_model.logs.cluster import OFFLINE, ONLINE, PARTLY_ONLINE, STOPPING
 from clusckpt_model.names import fold
 from clusckpt_model.placement import place_groups
+from clusckpt_model.rules import Part
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation
 
@@ -91,6 +93,17 @@ def _unclear_addresses(trace: TraceFile, violation: Violation) -> Iterator[str]:
 
 def _as_field(alternatives: Iterable[str]) -> str:
     return f'"dependency_sets": {json.dumps([[*alternatives]], ensure_ascii=False)}'
+
+
+def unlogged_edit_advice(
+    trace: TraceFile, violation: Violation, options: CheckOptions
+) -> list[str]:
+    """Return the one cause of lost data that is no fault, and that a log cannot rule out."""
+    is_log = not (is_from_system(trace.header) or trace.header.from_test)
+    is_of_key = violation.mismatch is not None and violation.mismatch.part is Part.REGISTRY
+    if is_log and is_of_key and not options.strict and trace.times().are_present:
+        return ["an unlogged deletion, or an unlogged write of an old value, would look the same"]
+    return []
 
 
 def undecided_advice(trace: TraceFile) -> list[str]:

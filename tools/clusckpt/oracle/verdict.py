@@ -114,7 +114,8 @@ class Violation:
 
     `got` is what the trace recorded, `allowed` lists what the model would have accepted, and `rule`
     is the violated rule. `or_else` is a second rule, if the observations cannot distinguish the
-    two. `mismatch` is the observation that `got` describes, if it is about one.
+    two. `mismatch` is the observation that `got` describes, if it is about one, and
+    `mismatches` are all the differences of that line.
     `is_about_status` is true if `got` is the status that the call returned. `has_unlisted` is true
     if there were too many states to list everything that is allowed.
 
@@ -130,6 +131,7 @@ class Violation:
     rule: RuleID
     or_else: OtherRule | None = field(default=None, compare=False)
     mismatch: Mismatch | None = field(default=None, compare=False, repr=False)
+    mismatches: Sequence[Mismatch] = field(default=(), compare=False, repr=False)
     is_about_status: bool = field(default=False, compare=False, repr=False)
     has_unlisted: bool = field(default=False, compare=False, repr=False)
     nearest: ClusterState | None = field(default=None, compare=False, repr=False)

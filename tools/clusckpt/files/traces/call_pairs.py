@@ -59,7 +59,7 @@ def half_line(line: TraceLine, pairing: dict[str, object], source: FileLine) -> 
         problem = f'"{field}" with "{others[0]}"' if others else f'"{field}" without "at"'
         raise source.refusal((), Fault(problem, "one of the two lines of a call", _BOTH_LINES))
     rest = line.returned, line.observed, line.at, line.clock, line.extra, None
-    return HalfLine(line.number, line.event, *rest, field, call_id)
+    return HalfLine(line.number, line.event, *rest, field=field, id=call_id)
 
 
 def cut_half(left: CutObject) -> str:

@@ -434,7 +434,7 @@ class CachingLineParser:
         fields = number, event, known.returned, None, at, write.clock, None, done
         if not isinstance(known, HalfLine):
             return TraceLine(*fields)
-        return HalfLine(*fields, known.field, getattr(write, known.field))
+        return HalfLine(*fields, field=known.field, id=getattr(write, known.field))
 
     def _checked(self, text: str, number: int) -> TraceLine:
         line = parse_line(text, self._path, number, self._names)

@@ -65,6 +65,7 @@ def violation_of(rejection: Rejection) -> Violation:
             rule_about_states(suspect, wrong, rejection.source.event) if wrong else suspect,
             or_else,
             mismatch=wrong,
+            mismatches=rejection.mismatches,
             is_about_status=rejection.is_about_status,
             has_unlisted=rejection.has_unlisted,
             nearest=rejection.after[0].state if wrong else None,

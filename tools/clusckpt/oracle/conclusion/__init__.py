@@ -2,9 +2,10 @@
 
 The earlier stages find out whether the rules *allow* a trace. But they also allow an empty log, and
 a lost write if the cluster was slow enough. Start with `table`, which lists what a verdict needs
-besides. Its rows look at a `case`, and are in `polls`, `gap_reasons`, `former_nodes`,
+besides. Its rows look at a `case`, and are in `polls`, `gap_reasons`, `former_nodes`, `unlogged`,
 `lost_writes`, `omitted_values` and `untested`. `writes` follows each written value to the reads
-that show it, with the help of `values`, `runs` and `transfers`. `racing_writes` finds overlaps.
+that show it, with the help of `values`, `runs` and `transfers`. `racing_writes` finds overlaps, and
+`presumed_starts` the restarts and failovers that no line states.
 
 `check`, `replay` and the pytest oracle take this stage. `conform`, slices, vectors and predictions
 do not, because they choose their own calls and reads.

@@ -49,7 +49,7 @@ class TraceCase:
             because it has stopped reading there.
         lines: the lines as they were logged. `idle` has noted them all.
         may_be_timed: whether a later line can belong before an earlier one.
-        unseen: a cut line, a missed call or the end times, if the route knows that they matter.
+        unseen: a cut line, a missed call or a doubt about the times, if the route knows of one.
     """
 
     found: Judgement

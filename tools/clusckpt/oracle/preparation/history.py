@@ -104,6 +104,7 @@ class History:
             line.clock,
             line.extra,
             line.done,
+            line.file,
             moment,
             rank,
             rank,
