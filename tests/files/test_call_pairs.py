@@ -3,10 +3,12 @@
 import gzip
 import io
 import json
+from dataclasses import replace
 from itertools import permutations
 from pathlib import Path
 
 import pytest
+from msgspec import structs
 
 import clusckpt
 from clusckpt.files.errors import UnusableInput
@@ -59,7 +61,9 @@ def saved(*contents):
 
 
 def read(*contents):
-    return read_logs([*map(Log, saved(*contents))])
+    """Read some files, and forget which of them each line is from."""
+    trace = read_logs([*map(Log, saved(*contents))])
+    return replace(trace, lines=tuple(structs.replace(line, file=0) for line in trace.lines))
 
 
 def calls(*logs):
@@ -145,7 +149,11 @@ def test_the_files_of_a_rotated_log_can_be_in_any_order():
 def test_repeated_lines_are_read_once(route):
     log = begin(1, 2, 7) + end(1, 4, 7) + begin(2, 5, 8)
 
-    assert route(HEADER + log * 3).lines == route(HEADER + log).lines
+    thrice, once = route(HEADER + log * 3).lines, route(HEADER + log).lines
+
+    assert [structs.replace(line, number=0) for line in thrice] == [
+        structs.replace(line, number=0) for line in once
+    ]
 
 
 @pytest.mark.parametrize("done", [2, 3], ids=["same tick", "later"])

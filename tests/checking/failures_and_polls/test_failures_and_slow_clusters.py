@@ -16,6 +16,12 @@ from tests.support.samples import TEST_DATA, matching
 DATA = TEST_DATA / "traces/failures-and-slow-clusters"
 LOGS = matching(DATA, "polled/*", "borderline/*")
 SHOWN_FAILURES = ["died-poll-failed", "killed-poll-failed", "start-fails-polled", "stop-times-out"]
+DOUBTED = {
+    "at-out-of-order.ok": ("undecided", "unexpected-line"),
+    "refused-request.bad": ("violates", "unexpected-line"),
+    "same-second-565.bad": ("violates", "no-end-times"),
+}
+"""The verdict with `strict`, and the reason without it."""
 LIMITS = {
     "long-heartbeat": "one minute",
     "slow-start-reads-first": "three minutes",
@@ -45,7 +51,9 @@ def time_out_advice(trace):
 def test_stored_log(path):
     strict, default = checked(path), checked(path, strict=False)
 
-    if path.stem.endswith(".ok"):
+    if path.stem in DOUBTED:
+        assert (strict.verdict, default.reason) == DOUBTED[path.stem]
+    elif path.stem.endswith(".ok"):
         assert (strict.verdict, default.verdict) == ("conforms", "conforms")
         assert not default.assumptions
     else:

@@ -71,7 +71,9 @@ UNASKED = {"call": "Stopped", "resource": "A", "node": "N2", "asked": False, "at
     ],
 )
 def test_a_stop_that_the_cluster_may_not_have_asked_for(lines, expected):
-    assert outcome(f"{WRITTEN}, {lines}", UNASKED) == expected
+    *earlier, start = lines.split(", ")
+
+    assert outcome(", ".join((WRITTEN, *earlier)), UNASKED, start) == expected
 
 
 def test_a_poll_without_an_answer_and_a_number_with_a_fraction_are_read():

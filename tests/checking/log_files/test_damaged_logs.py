@@ -327,7 +327,8 @@ def test_every_format_names_the_defect_at_the_top():
     files = saved(HEADER, write(2, 2), KEPT)
     files[1] = Path("f1").rename("[red]&amp;")
     text, document, junit, html = (
-        run("check", *files, "--format", form).stdout for form in ("text", "json", "junit", "html")
+        run("check", *files, "--strict", "--format", form).stdout
+        for form in ("text", "json", "junit", "html")
     )
     (failure,) = ET.fromstring(junit).iter("failure")  # noqa: S314 - our own output
 

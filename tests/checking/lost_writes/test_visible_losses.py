@@ -113,7 +113,7 @@ def test_a_read_may_overlap_a_write_without_an_end(start, read_at, done, verdict
 
 
 @pytest.mark.parametrize(
-    ("shown", "later", "line"), [(9, [], 4), (1, ["10 Stopped A N1", "20 Started A N2 2"], 6)]
+    ("shown", "later", "line"), [(2, [], 4), (1, ["10 Stopped A N1", "20 Started A N2 2"], 6)]
 )
 def test_that_overlap_excuses_nothing_else(shown, later, line):
     write = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "name": "X", "value": 5, "at": 5}

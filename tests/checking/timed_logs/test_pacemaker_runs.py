@@ -150,8 +150,9 @@ def test_write_during_a_move_that_returned_997():
     assert outcome(HISTORIES / "write-during-move.jsonl") == "undecided, pending"
 
 
-def test_late_capture_after_a_clock_stepped_back():
-    assert outcome(HISTORIES / "time-goes-backwards.jsonl") == "undecided, late capture"
+def test_a_start_is_ordered_by_its_time_although_it_is_the_first_line():
+    """The crash then moves the key of a resource that is offline, which is an open choice."""
+    assert outcome(HISTORIES / "time-goes-backwards.jsonl") == "unspecified"
 
 
 def test_report_on_a_time_out_points_to_the_unknown_outcome():

@@ -56,8 +56,13 @@ UNDECIDED = {
     "recorded/prune.bad": "leaves out",
 }
 
-UNEXPECTED = {"constructed/duplicate-stopped", "constructed/ignored-move"}
-"""These violate only in strict mode, because the line is not about a checkpoint."""
+UNEXPECTED = {
+    "constructed/duplicate-stopped",
+    "constructed/ignored-move",
+    "constructed/mid-run",
+    "constructed/stringify-AB-cut",
+}
+"""These violate only in strict mode, because a line that the log lacks may explain them."""
 
 DEFECTS = {
     "constructed/cut-last-line": "cut line",
@@ -176,12 +181,14 @@ def many_writes(count, seen, **fields):
 
 
 @pytest.mark.gate_cases("5000-*")
-@pytest.mark.parametrize(("seen", "verdict"), [(7, "conforms"), (0, "violates")])
+@pytest.mark.parametrize(("seen", "verdict"), [(7, "conforms"), (0, "unexpected-line")])
 @pytest.mark.parametrize(
     ("count", "fields"), [(5_000, {"returned": "unknown", "done": None}), (20_000, {})]
 )
 def test_thousands_of_overlapping_writes_need_little_work(count, fields, seen, verdict):
-    assert report_on(many_writes(count, seen, **fields), budget=0.02).verdict == verdict
+    report = report_on(many_writes(count, seen, **fields), budget=0.02)
+
+    assert (report.reason or report.verdict) == verdict
 
 
 @pytest.mark.parametrize("strict", [False, True])

@@ -61,7 +61,7 @@ check:
   0.9.0/trace-logger.jsonl --strict: undecided # was conforms; no line reads data after the write
   0.9.0/trace-lost.jsonl: violates CKPT-CAPTURE-ONLINE at 6
   0.9.0/trace-lost.jsonl --strict: violates CKPT-CAPTURE-ONLINE at 6
-  0.9.0/trace-no-write.jsonl: violates CKPT-RESTORE-BEFORE-ONLINE at 3
+  0.9.0/trace-no-write.jsonl: undecided # was violates; someone may have written the value without a line
   0.9.0/trace-no-write.jsonl --strict: violates CKPT-RESTORE-BEFORE-ONLINE at 3
   0.9.0/trace-query.jsonl: undecided # was conforms; it tests none of the seven rules
   0.9.0/trace-unknown.jsonl: conforms

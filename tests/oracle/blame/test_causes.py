@@ -70,7 +70,9 @@ def test_a_timed_report_gives_times_and_keeps_the_lines_of_the_cause():
     lines = [line.line for line in trace.slice.lines if not line.is_implied]
 
     assert "the stop at N1-A.jsonl.gz:28 (10:28:21.631 UTC)" in trace.violations[0].cause
-    assert {28, 29, 64} <= {*lines}
+    first = {file.path.rpartition("/")[2]: file.first_line - 1 for file in trace.files}
+    stop, start = first["N1-A.jsonl.gz"] + 28, first["N2-A.jsonl.gz"] + 1
+    assert {stop - 1, stop, start} <= {*lines}
     assert len(lines) == len({*lines})
 
 
