@@ -205,3 +205,12 @@ def test_a_shared_key_is_a_risk_only_if_the_roles_can_meet(node, verdict, tmp_pa
     path.write_text(json.dumps(design), encoding="utf-8")
 
     assert ask(f"{UNMOVED} --owner-right yes", path)["verdict"] == verdict
+
+
+def test_the_local_key_of_a_dtc_is_never_changed():
+    names = "--service", "MSDTC-SQL1", "--setting", "ServerTcpPort", "--changed-on", "N1"
+    facts = "--on-owner", "yes", "--online", "yes", "--then", "failover", "--on-list", "no"
+    text = run("explain", "--key", r"HKLM\SOFTWARE\Microsoft\MSDTC", *names, *facts).stdout
+
+    assert "Set-ItemProperty" not in text
+    assert "Change only the clustered coordinator" in " ".join(text.split())

@@ -1,5 +1,6 @@
 """Build the answer to an incident: what happened, where the good value is, and what to do."""
 
+import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -10,7 +11,13 @@ from clusckpt.explain.causes import HOW_CHECKPOINTS_WORK, HYPOTHESES, Cause
 from clusckpt.explain.diagnosis import Diagnosis, Incident, Observed, diagnose, open_questions
 from clusckpt.explain.facts import QUESTIONS, Facts, Question, Then, as_options
 from clusckpt.explain.free_text import read_report
-from clusckpt.explain.lookalikes import CLUSTER_DATABASE, OTHER_WRITER, Lookalike, find_lookalike
+from clusckpt.explain.lookalikes import (
+    CLUSTER_DATABASE,
+    COORDINATOR,
+    OTHER_WRITER,
+    Lookalike,
+    find_lookalike,
+)
 from clusckpt.explain.objections import is_in_cluster_database
 from clusckpt.explain.repair import NoRepair, export_step, find_plan
 from clusckpt.explain.scenarios import Setting
@@ -109,6 +116,9 @@ _DO_NOTHING: Final = Instruction(
 )
 
 
+_LOCAL_DTC = re.compile(r"(?i)software\\(?:wow6432node\\)?microsoft\\msdtc(?:\\|\Z)")
+
+
 def explain(incident: Incident) -> Answer:
     """Explain an incident. Free text is read only if the confirmed facts do not decide."""
     if incident.containers:
@@ -126,6 +136,8 @@ def explain(incident: Incident) -> Answer:
             lookalike = find_lookalike(report)
     if diagnosis.other_writer:
         lookalike = lookalike or OTHER_WRITER
+    if _LOCAL_DTC.match(incident.topology.key) and not incident.facts.listed:
+        lookalike = COORDINATOR  # A change to that key would affect the node's own coordinator.
     if is_in_cluster_database(incident.topology.key) and not incident.facts.listed:
         # Only the checkpoint list can rule out that somebody checkpointed it all the same.
         lookalike = replace(CLUSTER_DATABASE, may_be_checkpoint=True)

@@ -90,7 +90,7 @@ _CERTIFICATE: Final = Lookalike(
     question="Does it still start on the first node? If not, the thumbprint itself is wrong.",
     source="Microsoft blog (jorgepc), enabling a certificate on a clustered SQL Server",
 )
-_COORDINATOR: Final = Lookalike(
+COORDINATOR: Final = Lookalike(
     happened=(
         "A checkpoint may or may not be the cause. The transaction coordinator normally keeps its "
         "settings in the cluster configuration."
@@ -118,7 +118,7 @@ def find_lookalike(report: Report) -> Lookalike | None:
     moved = Mark.MOVE in report.marks
     reverted = Mark.WRONG in report.marks
     if has("msdtc|dtc|transaction coordinator"):
-        return _COORDINATOR
+        return COORDINATOR
     if has(r"(?:the cluster service|clussvc)[^.]*(?:\. )?[^.]*disabled"):
         return _CLUSTER_SERVICE
     if has("registry|regedit"):

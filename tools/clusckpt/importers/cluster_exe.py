@@ -14,7 +14,7 @@ too, and every other command is classified by `effects`.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from clusckpt.files.keys.key_checks import CONTROL_CHARACTER
@@ -34,7 +34,15 @@ from clusckpt.importers.effects import (
     named_effects,
     names_database,
 )
-from clusckpt.importers.facts import UNKNOWN_REMOVAL, Action, Change, DependencyEdit, Facts, Unread
+from clusckpt.importers.facts import (
+    UNKNOWN_REMOVAL,
+    Action,
+    Change,
+    DependencyEdit,
+    Facts,
+    ScriptStep,
+    Unread,
+)
 from clusckpt.importers.indirect_effects import runs_code_later
 from clusckpt.importers.pasted_text import PROMPT, normalize_command
 from clusckpt.importers.powershell.commands import unapplied_commands
@@ -233,7 +241,7 @@ def _read(contents: FileContents) -> Facts:
         contents.understood.update(number for number, line in lines if _REMARK.match(line))
     changes = reader.changes
     unread = reader.unread
-    steps = batch_steps(contents.text, _commands, changes) if reader.is_batch else ()
+    steps = steps_of_batch(contents.text, changes) if reader.is_batch else ()
     edits = changes or steps or any(switch["change"] for switch in _switches_in(contents.text))
     if not edits and not printed.resources:
         first = unread[0] if unread else Unread(None, "", "no checkpoint command found")
@@ -250,6 +258,11 @@ def _read(contents: FileContents) -> Facts:
         steps=steps,
         unread=(*printed.unread, *unread),
     )
+
+
+def steps_of_batch(text: str, changes: Iterable[Change]) -> tuple[ScriptStep, ...]:
+    """Return the stops, starts and edits of a batch file."""
+    return batch_steps(text, _commands, changes)
 
 
 def _changes(name: str, arguments: str, effect: Effect) -> list[Change]:

@@ -10,7 +10,7 @@ from typing import Final
 
 from clusckpt.importers.backstop import excerpt
 from clusckpt.importers.effects import Effect, names_database
-from clusckpt.importers.facts import Action, Facts, ScriptNotes, Unread
+from clusckpt.importers.facts import EXPORT_IN_A_LAB, Action, Facts, ScriptNotes, Unread
 from clusckpt.importers.indirect_effects import lines_with_autostart_key
 from clusckpt.importers.powershell.edits import CHANGES_CHECKPOINT
 from clusckpt.importers.reader import FileContents
@@ -30,6 +30,8 @@ _CHANGES_OWNERS = re.compile(
     | possibleownernodes\.(?:add|remove)                                 # COM and the C API""",
     re.IGNORECASE | re.VERBOSE,
 )
+_DTC_SETTINGS = re.compile(r"""(?i)cluster\\resources\\[^\\\s'"]++\\msdtcprivate(?![^\\\s'"])""")
+"""The settings of a clustered DTC. A write elsewhere in the database can add a checkpoint."""
 _NAMES_AUTOSTART: Final = (
     "the line names a place from which Windows starts programs, which may change checkpoints"
 )
@@ -63,7 +65,8 @@ def with_notes(facts: Facts, contents: FileContents, *, is_batch: bool) -> Facts
         if line.rstrip().endswith(_CONTINUES):
             continue
         code = " ".join(statement.values())
-        if CHANGES_CHECKPOINT.search(code) or _CHANGES_OWNERS.search(code) or names_database(code):
+        may_add = names_database(code if ".." in code else _DTC_SETTINGS.sub("", code))
+        if CHANGES_CHECKPOINT.search(code) or _CHANGES_OWNERS.search(code) or may_add:
             visible.update(statement)
         elif "clusckpt" in line.lower() and _ACCEPTS.match(line):
             accepted.update(statement)
@@ -107,7 +110,8 @@ def with_one_report(
         for change in facts.changes
         if change.line not in lines or change.action is not Action.CALL
     )
-    step = "export the cluster after it was applied, and review the export in its place"
-    report = Unread(first, "", f"{kind} is not read, and may change checkpoints", next_step=step)
+    report = Unread(
+        first, "", f"{kind} is not read, and may change checkpoints", next_step=EXPORT_IN_A_LAB
+    )
     unread = (part for part in facts.unread if part.line not in lines)
     return replace(facts, changes=tuple(changes), unread=(*unread, report))

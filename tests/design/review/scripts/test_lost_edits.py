@@ -37,7 +37,10 @@ def test_a_correct_script_whose_conditions_matter_is_not_known(script):
 
 @scripts(matching(DATA, "guarded-edits/*.ps1"))
 def test_a_guarded_script_passes(script):
-    assert run("review", TEST_DATA / "scripts/guarded-edits/base.yaml", script).returncode == 0
+    """`filtered-stop.ps1` stops a resource that the design omits, and that may be a provider."""
+    expected = 3 if script.stem == "filtered-stop" else 0
+
+    assert run("review", script.with_name("base.yaml"), script).returncode == expected
 
 
 COMMANDS = {

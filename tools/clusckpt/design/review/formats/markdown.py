@@ -18,15 +18,18 @@ from clusckpt.design.review.report.descriptions import (
     NO_COLLISION,
     READING_MEANS,
     TO_ACCEPT,
+    advice_sections,
     baseline_entries,
     change_sentence,
     checkpoint_lines,
     collection_commands,
+    edit_text,
     failover_text,
     failovers_by_urgency,
     free_resources,
     missing_text,
     possible_readers,
+    unread_sections,
 )
 from clusckpt.design.review.report.difference_text import (
     DIFFERENCES,
@@ -46,7 +49,7 @@ from clusckpt.design.review.report.text_layout import (
 from clusckpt.messages.text import escaped, shortened
 from clusckpt_model.rules import Rulebook
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
+from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument, Unread
 from clusckpt_spec.readings import READINGS
 
 MAX_CHARACTERS: Final = 60_000
@@ -133,7 +136,7 @@ def _longest_run(text: str) -> int:
 def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     summary = summary_of(review)
     yield from (f"# Checkpoint review of {code(review.cluster)}", "")
-    yield from (f"**{summary.symbol} {summary.headline}**", "")
+    yield from (f"**{summary.symbol} {summary.headline}**", "", summary.outcome, "")
     for caution in review.cautions:
         yield from (code(caution), "")
     yield from _section("Errors", map(code, review.errors))
@@ -147,8 +150,8 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     yield from _section(DIFFERENCES, map(code, other_differences(review, findings[:MAX_FINDINGS])))
     for title, items in comparison_sections(review):
         yield from _section(code(title), map(code, items))
-    advice = (advice for advice in review.advice if advice.accepted is None)
-    yield from _section("Warnings and notes", map(_advice, advice))
+    for title, advice in advice_sections(review).values():
+        yield from _section(title, (_advice(own) for own in advice if own.accepted is None))
     yield from _section(NEXT_FAILOVER, map(_failover, failovers_by_urgency(review)))
     rows = (map(code, failure_row(failure, MAX_LISTED)) for failure in review.failures)
     yield from _section(
@@ -174,15 +177,8 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     if lines := collection_commands(review):
         yield from (*block("powershell", lines), "")
     yield from _section("Assumptions", map(code, review.assumptions))
-    yield from _section(
-        "Could not be read",
-        (
-            f"{code(part.file)}{'' if part.line is None else f' line {part.line}'}: "
-            f"{code(part.reason)}{part.next_step and f' Next: {code(part.next_step)}'}"
-            for part in review.unreadable
-        ),
-        checkpoint_lines(review.unreadable),
-    )
+    for title, parts in unread_sections(review).items():
+        yield from _section(title, map(_unread, parts), checkpoint_lines(parts))
     record = Record(review)
     free = []
     for name, remark in free_resources(review):
@@ -252,8 +248,16 @@ def _repair(repair: Repair) -> Iterator[str]:
     )
 
 
+def _unread(part: Unread) -> str:
+    return (
+        f"{code(part.file)}{'' if part.line is None else f' line {part.line}'}: "
+        f"{code(part.reason)}{part.next_step and f' Next: {code(part.next_step)}'}"
+    )
+
+
 def _advice(advice: Advice) -> str:
     places = _names(advice.places)
+    places += f", at {_names(map(edit_text, advice.edits))}" if advice.edits else ""
     sentences = " ".join((*map(code, advice.scope), advice.reason, advice.advice))
     return f"**{advice.title}**: {places}. {sentences} ({advice.source})"
 

@@ -13,6 +13,7 @@ from clusckpt.design.review.report.descriptions import (
     is_about_container,
     join_names,
     not_known_names,
+    outcome_text,
     without_finding,
 )
 from clusckpt.design.review.report.difference_text import (
@@ -55,6 +56,7 @@ class Summary:
     verdict: Verdict
     headline: str
     sentences: tuple[str, ...]
+    outcome: str
 
     @property
     def symbol(self) -> str:
@@ -78,7 +80,11 @@ def summary_of(review: ReviewDocument) -> Summary:
     elif verdict in {"holds", "accepted"} and any(move.unknown for move in review.failovers):
         verdict = "undecided"
         headline = f"{headline}, but the effect of a failover is unknown"
-    return Summary(verdict, headline, (*review.cautions, *_sentences(review, new)))
+    if review.status == 1 and any(own.is_loss and not own.accepted for own in review.advice):
+        verdict = "now"
+    sentences = *review.cautions, *_sentences(review, new)
+    outcome = f"The review {'is ' if review.status > 1 else ''}{outcome_text(review)}."
+    return Summary(verdict, headline, sentences, outcome)
 
 
 def _risk(new: tuple[Finding, ...]) -> str:

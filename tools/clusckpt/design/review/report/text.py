@@ -24,6 +24,7 @@ from clusckpt.design.review.report.descriptions import (
     change_sentence,
     checkpoint_lines,
     collection_commands,
+    edit_text,
     failover_text,
     failovers_by_urgency,
     free_resources,
@@ -34,7 +35,9 @@ from clusckpt.design.review.report.descriptions import (
     next_steps,
     not_known_names,
     one_of,
+    outcome_text,
     possible_readers,
+    unread_sections,
 )
 from clusckpt.design.review.report.difference_text import (
     DIFFERENCES,
@@ -187,6 +190,8 @@ def review_text(review: ReviewDocument, cluster: Cluster | None = None) -> Rende
 def _headline(review: ReviewDocument) -> str:
     losses = sum(advice.is_loss for advice in review.advice)
     warnings = sum(advice.level == "warning" for advice in review.advice) - losses
+    unused = sum(part.unused for part in review.unreadable)
+    commands = sum(part.is_read for part in review.unreadable)
     counts = (
         (sum(finding.accepted is None for finding in review.findings), "finding", "findings"),
         (sum(finding.accepted is not None for finding in review.findings), "accepted", "accepted"),
@@ -196,8 +201,9 @@ def _headline(review: ReviewDocument) -> str:
         (len(review.undecided), "pair undecided", "pairs undecided"),
         (len(not_known_names(review)), "resource not proved", "resources not proved"),
         (sum(bool(move.unknown) for move in review.failovers), "move unknown", "moves unknown"),
-        (sum(not part.unused for part in review.unreadable), "part unreadable", "parts unreadable"),
-        (sum(part.unused for part in review.unreadable), "file not used", "files not used"),
+        (len(review.unreadable) - unused - commands, "part unreadable", "parts unreadable"),
+        (commands, "command undecided", "commands undecided"),
+        (unused, "file not used", "files not used"),
         (len(review.free), "resource without key collision", "resources without key collision"),
         (len(review.errors), "error", "errors"),
     )
@@ -207,9 +213,8 @@ def _headline(review: ReviewDocument) -> str:
         for number, singular, plural in counts
         if number
     ]
-    return (
-        f"Review of {review.cluster}: {'; '.join((*alerts(review), ', '.join(phrases) or nothing))}"
-    )
+    parts = outcome_text(review), *alerts(review), ", ".join(phrases) or nothing
+    return f"Review of {review.cluster}: {'; '.join(parts)}"
 
 
 def _names_or_count(
@@ -346,6 +351,7 @@ def _advice(review: ReviewDocument) -> Iterator[RenderableType]:
             level = "LOSS" if advice.is_loss else advice.level.upper()
             yield plain(f"{level}  {advice.fingerprint}  {advice.title}", "bold blue")
             yield from section("Applies to", advice.places, indent=2)
+            yield from section("Edits", map(edit_text, advice.edits), indent=2)
             yield from map(indented, map(plain, advice.scope))
             yield indented(plain(f"{advice.reason} {advice.advice} ({advice.source})"))
 
@@ -485,8 +491,7 @@ def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
         if item.accepted is not None
     )
     yield from section("Accepted", accepted)
-    for title, unused in (("Could not be read", False), ("Read, but not used", True)):
-        parts = [part for part in review.unreadable if part.unused is unused]
+    for title, parts in unread_sections(review).items():
         lines = (
             f"{part.file}{'' if part.line is None else f':{part.line}'}: {part.reason}"
             f"{part.text and ': '}{' '.join(part.text.split())}"
