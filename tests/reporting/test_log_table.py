@@ -15,7 +15,7 @@ from clusckpt.checking.log_overview import overview
 from tests.support.checking.long_logs import write_logs
 from tests.support.commands import run
 from tests.support.oracle.histories.tiny_logs import tiny_log
-from tests.support.samples import TEST_DATA
+from tests.support.samples import TEST_DATA, matching
 from tests.support.suite.selection import REPOSITORY, sampled
 
 SUPERVISOR = REPOSITORY / "docs/examples/service/supervisor.py"
@@ -142,6 +142,6 @@ def test_a_write_after_a_poll_of_failed_is_outside_the_bar():
 def test_an_undecided_trace_rules_out_no_reading():
     data = TEST_DATA / "traces/lost-writes"
 
-    page = run("check", *sorted(data.glob("poll-failover-a.*")), "--format", "html").stdout
+    page = run("check", *matching(data, "poll-failover-a.*"), "--format", "html").stdout
 
     assert "none of the readings" not in page

@@ -17,7 +17,7 @@ def review(names):
 @pytest.mark.parametrize(
     ("names", "status"),
     [
-        ("ok.json extra-resource-uncut.txt", 3),
+        ("no-collision.json extra-resource-uncut.txt", 3),
         ("apartid.json owners-cut-contradict-collector.txt", 3),
         ("design.yaml t1-no-header.txt", 1),
         ("design.yaml t4-slow-key.ps5.txt", 3),
@@ -25,13 +25,13 @@ def review(names):
         ("design.yaml t2-provider-split.txt", 3),
         ("design.yaml t3-slow-wrap.txt", 3),
         ("apart.json resources-80-then-autosize.txt", 0),
-        ("ok.json checkpoints-cut-then-registry-only.txt", 0),
+        ("no-collision.json checkpoints-cut-then-registry-only.txt", 0),
         ("apart.json dependency-cut.txt", 0),
         ("coll.json name-only-resources.txt", 1),
-        ("ok.json network-only.txt", 0),
-        ("must-pass/full-console.txt must-pass/cp.txt", 0),
-        ("must-pass/five-nodes.txt must-pass/cp.txt must-pass/owners-cut.txt", 0),
-        ("must-pass/full-console.txt must-pass/key3.ok.txt", 0),
+        ("no-collision.json network-only.txt", 0),
+        ("sufficient/full-console.txt sufficient/cp.txt", 0),
+        ("sufficient/five-nodes.txt sufficient/cp.txt sufficient/owners-cut.txt", 0),
+        ("sufficient/full-console.txt sufficient/key3.ok.txt", 0),
     ],
 )
 def test_status(names, status):
@@ -66,7 +66,7 @@ def test_an_unusable_file_prevents_a_pass_but_hides_no_finding(tmp_path, text):
 
     assert clusckpt.review(DATA / "coll.json", tmp_path / "output.txt").status == 1
     with pytest.raises(UnusableInput):
-        clusckpt.review(DATA / "ok.json", tmp_path / "output.txt")
+        clusckpt.review(DATA / "no-collision.json", tmp_path / "output.txt")
 
 
 @pytest.mark.parametrize(

@@ -68,7 +68,7 @@ def test_status_and_report(name, status, facts):
 @pytest.mark.parametrize("name", ["german-core-groups.txt", "virtual-machine.txt"])
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "ascii"])
 def test_a_group_that_can_hide_nothing_allows_a_pass(tmp_path, name, encoding):
-    text = (COMPLETED / "must-pass" / name).read_text(encoding="utf-8")
+    text = (COMPLETED / "harmless-extras" / name).read_text(encoding="utf-8")
     (tmp_path / name).write_bytes(text.encode(encoding, "replace"))
     review = clusckpt.review(DESIGN, tmp_path / name)
 

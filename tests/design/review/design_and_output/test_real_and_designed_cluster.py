@@ -261,7 +261,9 @@ def test_a_new_node_matters_only_if_both_resources_may_use_it(tmp_path, owners, 
 
 def test_the_cluster_does_not_get_an_owner_from_the_design_that_its_output_rules_out():
     folder = TEST_DATA / "cluster-output/partial"
-    document = clusckpt.review(folder / "ok.json", folder / "owners-cut-contradict-collector.txt")
+    document = clusckpt.review(
+        folder / "no-collision.json", folder / "owners-cut-contradict-collector.txt"
+    )
 
     assert (len(document.differences), document.advice) == (1, ())
 
