@@ -12,7 +12,7 @@ from clusckpt_spec.readings import READINGS
 
 DESIGN = files("clusckpt").joinpath("data", "clusters", "sql-key-management.yaml")
 BEGINNINGS = {
-    ReviewFormat.TEXT: "Review of SQL Server with key management: 1 finding",
+    ReviewFormat.TEXT: "Review of SQL Server with key management: fails; 1 finding",
     ReviewFormat.JSON: '{\n  "format": "clusckpt-review/1"',
     ReviewFormat.HTML: "<!DOCTYPE html>",
     ReviewFormat.MARKDOWN: "# Checkpoint review of `SQL Server with key management`",

@@ -203,4 +203,4 @@ def test_the_called_file_is_offered_where_there_is_one(tmp_path):
     _, text, _ = reviewed(tmp_path, r".\next.ps1")
 
     assert "pass the called file" in text
-    assert "instead of the script" in text
+    assert "instead of the script" not in text

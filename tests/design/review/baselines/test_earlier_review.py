@@ -29,7 +29,7 @@ def design(**keys: str) -> Cluster:
     return Cluster("clusckpt-cluster/1", NODES, groups, resources, "C")
 
 
-TOLD = r"""Review of C: 2 findings, 2 resources without key collision
+TOLD = r"""Review of C: fails; 2 findings, 2 resources without key collision
 
 New since old.json
   aca31c602e1f  E and F share Software\E: can lose data now

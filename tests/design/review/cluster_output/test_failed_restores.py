@@ -19,7 +19,7 @@ FAILED = TEST_DATA / "cluster-output/events-and-logs/design.yaml", cases.DATA / 
 @pytest.mark.parametrize(
     ("form", "headline"),
     [
-        ("text", "Review of design.yaml: a restore failed;"),
+        ("text", "Review of design.yaml: passes; a restore failed;"),
         ("markdown", "**! No key collision, but a restore failed**"),
         ("html", "</span> No key collision, but a restore failed</p>"),
     ],

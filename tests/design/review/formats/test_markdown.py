@@ -47,6 +47,8 @@ CROWD = r"""# Checkpoint review of `Example`
 
 **✖ This design can lose data now**
 
+The review fails.
+
 - ✖ 12 resources share `Software\X`: can lose data now.
   Rule CKPT-INSTANCES, fingerprint `54094f731723`.
   - `N1`: `I0`, `I2`, `I4`, `I6`, `I8`, `I10`

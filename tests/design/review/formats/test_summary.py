@@ -24,6 +24,7 @@ def test_single_finding_is_shown_with_resources_and_key() -> None:
         "one-failure",
         "This design can lose data after one node fails",
         (shared, free),
+        "The review fails.",
     )
 
 
@@ -85,5 +86,5 @@ def test_accepted_findings_do_not_count() -> None:
     accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01", "now")}
 
     assert summary_of(reviewed(*resources, accepted=accepted).document) == Summary(
-        "accepted", "Every key collision is accepted", ()
+        "accepted", "Every key collision is accepted", (), "The review passes."
     )

@@ -19,7 +19,7 @@ from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Re
 BOTH = ("N1", "N2")
 KEY = r"Software\X"
 
-WHOLE = r"""Review of Example: 1 finding, 1 resource without key collision
+WHOLE = r"""Review of Example: fails; 1 finding, 1 resource without key collision
 
 Finding 1: A and B share a key
   can lose data now (fingerprint eeb70a28f6aa)
@@ -72,7 +72,7 @@ WITNESS = r"""  Witness: B overwrites the data of A in Software\X
   with GB on N2 and GA on N1, because the input gives no owner. LeftBy is an example
   value to which each resource writes its own name."""
 
-OPEN = r"""Review of Example: 1 pair undecided, 1 part unreadable
+OPEN = r"""Review of Example: undecided; 1 pair undecided, 1 part unreadable
 A and B share Software\X, so they collide unless possible owners keep them apart.
 
 Undecided
@@ -87,7 +87,7 @@ Could not be read
   t.txt:7: the Name is cut off: A Cut...""".replace("OWNERS", LIST_OWNERS)
 
 
-MANY_FREE = """Review of Example: 21 resources without key collision
+MANY_FREE = """Review of Example: passes; 21 resources without key collision
 
 No key collision
   R0
@@ -97,7 +97,7 @@ No key collision
 
 For the complete lists, run: clusckpt review --format json 'a b.yaml'"""
 
-CROWD = r"""Review of Example: 1 finding
+CROWD = r"""Review of Example: fails; 1 finding
 
 Finding 1: 25 resources share a key
   can lose data now (fingerprint 15a287e517d4)

@@ -72,6 +72,8 @@ def markdown(
     <BLANKLINE>
     **✔ No key collision**
     <BLANKLINE>
+    The review passes.
+    <BLANKLINE>
     """
     lines = [*_lines(review, cluster)]
     if cluster is not None:
