@@ -146,3 +146,22 @@ def test_a_result_can_be_printed_in_a_code_page(monkeypatch):
 @pytest.mark.parametrize("query", load_queries(DATA / "python_tests.py"), ids=lambda own: own.name)
 def test_a_constant_that_is_or_in_has_computed_is_not_proved(query):
     assert check_invariant(query).verdict == "unknown"
+
+
+def test_is_between_terms_is_never_proved():
+    results = [*map(check_invariant, load_queries(DATA / "is_between_terms.py"))]
+
+    assert [result.verdict for result in results] == ["unknown"] * 3
+
+
+def test_is_may_decide_a_branch_for_none_a_flag_or_a_class():
+    def online(s, r, extra=None, *, is_strict=True):
+        if extra is not None or type(is_strict) is not bool:
+            raise TypeError
+        return s.status(r) == ONLINE if is_strict is True else extra
+
+    @invariant(r="resource")
+    def runs_on_a_node_that_is_up(s, r):
+        return z3.Implies(online(s, r), s.up(s.owner(r)))
+
+    assert check_invariant(runs_on_a_node_that_is_up).verdict == "proved"

@@ -117,3 +117,32 @@ def test_a_caught_invalid_call_of_a_copier_makes_no_violation():
 
         with pytest.raises(UnusableInput, match="caught the error of an invalid add_checkpoint"):
             system.move("G", "N2")
+
+
+READS_OF_A_LOCAL_KEY = {
+    "before the move": ("read N2", "move", False),
+    "after the move": ("move", "read N2", True),
+    "on the writer's node": ("move", "read N1", False),
+    "after a crash": ("crash", "read N2", True),
+}
+
+
+@pytest.mark.parametrize("case", READS_OF_A_LOCAL_KEY)
+def test_a_read_excuses_a_local_key_only_where_it_could_have_arrived(case):
+    *steps, is_excused = READS_OF_A_LOCAL_KEY[case]
+    with closing(CheckpointOracle()) as oracle:
+        system = oracle.watch(ReferenceCluster, SmallCluster())
+        system.online("SQL")
+        system.set_value("N1", "Software\\Local", "Id", 1)
+        for step in steps:
+            if step == "move":
+                system.move("G", "N2")
+            elif step == "crash":
+                system.crash("N1")
+            else:
+                system.read_key(step.removeprefix("read "), "Software\\Local")
+        oracle.check()
+
+    assert [kind.value for kind, _ in oracle.verdicts()] == [
+        "conforms" if is_excused else "undecided"
+    ]

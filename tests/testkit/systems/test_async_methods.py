@@ -1,6 +1,8 @@
 """Generated tests await the methods of a class, and refuse those that they cannot await."""
 
 import asyncio
+import signal
+import threading
 from contextlib import closing, nullcontext
 from functools import partial
 
@@ -14,7 +16,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 from clusckpt.stateful import CheckpointMachine
-from clusckpt.testkit.systems.blocking import WRAPPER
+from clusckpt.testkit.systems.blocking import WRAPPER, EventLoop
 from tests.support.classes.plain_cluster import PlainCluster, cluster_class
 from tests.support.model.machines import bounded
 from tests.support.project.documents import page
@@ -172,3 +174,61 @@ def test_the_wrapper_forwards_a_helper():
         system = oracle.watch(names["Blocking"])
         system.online("SQL")
         assert system.port() == 1
+
+
+class Awaited:
+    """Has async operations."""
+
+    def __init__(self, cluster, registry):
+        """Wrap a correct class."""
+        self.inner = Copies(cluster, registry)
+
+    async def set_value(self, *arguments):
+        """Forward."""
+        self.inner.set_value(*arguments)
+
+    def __getattr__(self, name):
+        """Forward the other required methods."""
+        return getattr(self.inner if name in REQUIRED_METHODS else None, name)
+
+
+@pytest.mark.parametrize("error", [KeyError, SystemExit, asyncio.CancelledError])
+@pytest.mark.parametrize("method", ["online", "close"])
+@pytest.mark.parametrize("base", [Copies, Awaited])
+def test_whatever_a_method_raises_is_a_fault_of_the_class(base, method, error):
+    def raises(*_):
+        raise error
+
+    with pytest.warns(RuntimeWarning, match="the class under test raised"):
+        report = conform(type("Raises", (base,), {method: raises}))
+
+    assert report.verdict == "undecided"
+    assert error.__name__ in str(report)
+
+
+def test_an_async_method_that_is_never_called_leaves_a_class_plain():
+    class RunsItsOwnLoop(Copies):
+        def online(self, resource):
+            asyncio.run(asyncio.sleep(0))
+            super().online(resource)
+
+        async def back_up(self):
+            """It belongs to a feature that the class does not declare."""
+
+    assert conform(RunsItsOwnLoop).verdict == "conforms"
+
+
+def test_ctrl_c_cancels_a_call_and_shows_where_it_hung():
+    async def hangs():
+        asyncio.get_running_loop().call_later(0.05, signal.pthread_kill, main, signal.SIGINT)
+        await asyncio.Event().wait()
+
+    main = threading.main_thread().ident
+    previous = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        with closing(EventLoop()) as loop, pytest.raises(KeyboardInterrupt) as raised:
+            loop.run(hangs)
+    finally:
+        signal.signal(signal.SIGINT, previous)
+
+    assert "hangs" in [entry.name for entry in raised.traceback]

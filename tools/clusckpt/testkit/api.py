@@ -4,6 +4,7 @@ import sys
 import warnings
 from collections.abc import Iterable, Sequence
 from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 from signal import SIGTERM
 from typing import Annotated, Final, Literal, cast
@@ -33,7 +34,7 @@ from clusckpt.testkit.exclusions import (
 )
 from clusckpt.testkit.systems.objects import Factory, ReportingSystem
 from clusckpt.testkit.systems.process import ProcessSystem
-from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
+from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.formats.conformance import ConformanceReport
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import PREMISES
@@ -175,6 +176,11 @@ def conform(  # noqa: PLR0913 - the options of the command
         if result.interrupt:
             result.interrupt.add_note(str(report(result)))
             raise result.interrupt
+        if isinstance(opened, ReportingSystem):
+            try:
+                opened.close()
+            except SystemFault as error:  # It must not cost the caller the report.
+                result = replace(result, shutdown_fault=str(error))
         for fault in (recorded.fault for recorded in result.faults):
             if fault.kind is FaultKind.RAISES:
                 _warn_of_exception(fault)

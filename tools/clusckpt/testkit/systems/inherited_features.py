@@ -27,7 +27,9 @@ def is_unexpected_creation(event: AnyEvent, target: object, cluster: Cluster) ->
     return not is_known and own_names(target).isdisjoint(FEATURE_OF)
 
 
-def inherited_feature_advice(error: Exception, target: object, calls: Iterable[AnyEvent]) -> str:
+def inherited_feature_advice(
+    error: BaseException, target: object, calls: Iterable[AnyEvent]
+) -> str:
     """Return how to turn inherited features off, if one may have made the class's code raise."""
     if not inherits_features(target):
         return ""
