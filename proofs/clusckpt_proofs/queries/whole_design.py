@@ -15,7 +15,15 @@ from itertools import chain, product
 from typing import Any, Final
 
 from clusckpt_model.initial import registry_checkpoint
-from clusckpt_model.names import Folded, FoldedPath, fold, lies_under, overlap
+from clusckpt_model.names import (
+    Folded,
+    FoldedPath,
+    fold,
+    fold_path,
+    lies_under,
+    overlap,
+    parse_path,
+)
 from clusckpt_model.placement import place_groups
 from clusckpt_proofs.finite.evaluation import Node, Reader
 from clusckpt_spec.formats.cluster import Cluster
@@ -139,6 +147,12 @@ class WholeDesign:
         if action not in _MOVES or len({*self._now("owner", self._mates(arguments[0]))}) == 1:
             self._times.append(time + 1)
         return True
+
+    def data(self, node: str, key: str) -> int:
+        """Return the data of a key after the steps so far."""
+        return int(
+            self._entry("registry", (fold(node), fold_path(parse_path(key))), len(self.steps))
+        )
 
     def violating_values(
         self,
