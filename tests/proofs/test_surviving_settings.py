@@ -1,5 +1,6 @@
 """The claim that a setting survives is refuted for a design with a collision."""
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
@@ -17,7 +18,7 @@ def answer(query, design, reading="mscs-page", **options):
 
 
 @pytest.mark.parametrize("roles", [0, pytest.param(20, marks=pytest.mark.repeated)])
-def test_a_plain_run_refutes_it_and_the_model_confirms_the_data(roles, monkeypatch):
+def test_a_plain_run_refutes_it_and_the_model_confirms_the_data(roles, monkeypatch, tmp_path):
     monkeypatch.setattr("clusckpt_proofs.queries.design_attempt._SHARE_FOR_SHORT_RUN", 0)
     design = clusckpt.load_cluster(EXAMPLES / "cluster.yaml")
     names = [f"Role{number}" for number in range(roles)]
@@ -28,7 +29,9 @@ def test_a_plain_run_refutes_it_and_the_model_confirms_the_data(roles, monkeypat
     groups = (*design.groups, *(Group(name, "N2") for name in names))
     design = replace(design, groups=groups, resources=(*design.resources, *more))
 
-    result = answer("survives.py", design)
+    (tmp_path / "design.json").write_bytes(msgspec.json.encode(design))
+
+    result = answer("survives.py", tmp_path / "design.json")
 
     assert result.verdict == "violated"
     assert len(result.steps) == 7

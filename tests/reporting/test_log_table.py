@@ -6,6 +6,7 @@ import re
 import subprocess
 import sys
 from datetime import UTC, datetime
+from itertools import pairwise
 
 import pytest
 
@@ -49,6 +50,24 @@ def facts_of(line):
     yield from (f"state of {name}: {state}" for name, state in seen.get("states", {}).items())
 
 
+def clock(seconds):
+    return datetime.fromtimestamp(seconds, UTC).strftime("%H:%M:%S.%f")[:-3]
+
+
+def faults_of_folded_rows(times, shown, folded):
+    """Each counts the lines between its neighbours, and gives their range."""
+    if len(shown) + sum(int(count) for gap in folded for count, _ in gap) != len(times):
+        yield "the rows do not account for every line"
+    for (after, before), gap in zip(pairwise(["", *shown, "~"]), folded, strict=True):
+        inside = [time for time in times if after < time < before]
+        at_most = sum(after <= time <= before for time in times)
+        if not len(inside) <= sum(int(count) for count, _ in gap) <= at_most:
+            yield f"a wrong count between {after} and {before}"
+        ends = sorted(time for _, text in gap for time in re.findall(r"[\d:]{8}\.\d+", text))
+        if inside and not after <= ends[0] <= inside[0] <= inside[-1] <= ends[-1] <= before:
+            yield f"a wrong range between {after} and {before}"
+
+
 def faults_of(paths):
     """Yield each difference between the page and the raw lines."""
     page = page_of(paths)
@@ -56,24 +75,28 @@ def faults_of(paths):
     begun = {line["begin"]: line for lines in raw.values() for line in lines if "begin" in line}
     table = page.partition('<table class="log">')[2].partition("</tbody>")[0]
     rows = re.findall("(?s)<tr.*?</tr>", table)[1:]
-    places, counted = set(), 0
+    halves = (*lines for lines in raw.values())
+    calls = [line for line in halves if "call" in line and "begin" not in line]
+    times = sorted(clock(begun.get(line.get("end"), line)["at"]) for line in calls)
+    places, shown, folded = set(), [], [[]]
     for row in rows:
-        if place := re.search(PLACE, row.partition("</th>")[0]):
-            places.add(place[0])
-            line = raw[place[1]][int(place[2]) - 1]
-            time = datetime.fromtimestamp(begun.get(line.get("end"), line)["at"], UTC)
-            wanted = [time.time().isoformat("milliseconds"), *facts_of(line)]
-            yield from (f"{place[0]} lacks {fact}" for fact in wanted if fact not in plain(row))
+        if own := [*re.finditer(PLACE, row.partition("</th>")[0])]:
+            places |= {place[0] for place in own}
+            first, line = (raw[place[1]][int(place[2]) - 1] for place in (own[0], own[-1]))
+            wanted = [clock(first["at"]), *facts_of(line)]
+            yield from (f"{own[0][0]} lacks {fact}" for fact in wanted if fact not in plain(row))
             if line["call"] in {"Started", "RegSetValueEx"} and f'"{line["node"]}"' not in row:
-                yield f"{place[0]} is in another column"
-            counted += 1
-        counted += sum(map(int, re.findall(r"<bdi>(?:after )?(\d+) [a-zA-Z]", row)))
-    if counted != sum("call" in line for lines in raw.values() for line in lines) - len(begun):
-        yield "the rows do not account for every line"
+                yield f"{own[0][0]} is in another column"
+            shown.append(clock(first["at"]))
+            folded.append([])
+        else:
+            folded[-1] += re.findall(r"<bdi>(\d+) [a-zA-Z]([^<]*)", row)
+    yield from faults_of_folded_rows(times, shown, folded)
     verdict = page.partition('-verdict">Verdict')[2].partition("</section>")[0]
-    named = {found[0] for found in re.finditer(PLACE, plain(verdict))}
+    steps = page.partition('<ul class="slice">')[2].partition("</ul>")[0]
+    named = {found[0] for found in re.finditer(PLACE, plain(verdict + steps))}
     yield from (f"{place} has no row" for place in named - places)
-    if len(rows) >= 60:
+    if len(rows) >= 60 + 2 * steps.count("<li>"):
         yield f"{len(rows)} rows"
 
 
@@ -98,6 +121,34 @@ def test_that_comparison_fails_if_a_row_leaves_something_out(name, tmp_path, mon
     monkeypatch.setattr(log_table, "MAX_LINES", 2)
 
     assert list(faults_of(write_logs(tmp_path, 1, writes=200, is_faulty=True)))
+
+
+def test_that_comparison_fails_if_dropped_beats_are_counted_in_one_row(tmp_path, monkeypatch):
+    gaps = log_table._gaps  # noqa: SLF001 - the planted bug
+
+    def with_next_beat(lines, shown, nodes, dropped):
+        at = {line.number: line.at for line in lines}
+        return gaps(lines, shown, nodes, {n: [at[n]] * len(own) for n, own in dropped.items()})
+
+    monkeypatch.setattr(log_table, "_gaps", with_next_beat)
+
+    assert list(faults_of(write_logs(tmp_path, 1, is_faulty=True)))
+
+
+def test_a_date_appears_where_the_day_changes():
+    path = TEST_DATA / "traces/timelines/four-days.jsonl"
+    page = page_of([path])
+    table = page.partition('<table class="log">')[2].partition("</table>")[0]
+
+    for part in table, page.partition('<ul class="slice">')[2].partition("</ul>")[0]:
+        assert re.findall(r"2027-01-(\d+)", part) == ["08", "09", "11"]
+    assert "At line 8 (2027-01-11 23:51:00.000 UTC)" in plain(page)
+
+
+def test_the_rows_after_a_violation_are_not_judged():
+    page = plain(page_of([TEST_DATA / "traces/timelines/two-lost-writes.jsonl"]))
+
+    assert re.findall(r"line (\d+) not judged", page) == ["6", "7", "8"]
 
 
 def test_the_page_has_the_name_of_the_folder_a_link_and_a_bar_for_each_run(tmp_path):

@@ -216,6 +216,7 @@ class TraceLine(msgspec.Struct, frozen=True):
     as a node's. The order of two lines of different clocks is known only if they are further apart
     than the skew of the header. `extra` is the user's own data, which no check reads.
     `file` tells the files of one trace apart: equal times have an order only within one.
+    `first_number` is that of the first line, if the call has two.
     """
 
     number: int
@@ -227,6 +228,7 @@ class TraceLine(msgspec.Struct, frozen=True):
     extra: Any = None
     done: float | None = None
     file: int = 0
+    first_number: int = 0
 
 
 class Trace(msgspec.Struct, frozen=True):

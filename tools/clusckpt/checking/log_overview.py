@@ -66,7 +66,10 @@ def overview(  # noqa: C901 - one pass over the lines
             running[fold(event.resource), node] = Bar(event.resource, place, place)
             lanes[node].bars.append(running[fold(event.resource), node])
             latest[fold(event.resource)] = node
-        for own in [own for own in running if _is_of_run(event, *own, roots, latest)]:
+        path: FoldedPath = ()
+        if isinstance(event, events.RegistryWrite):
+            path = key_path(event.key, event.view, cluster.platform)
+        for own in [own for own in running if _is_of_run(event, path, own, roots, latest)]:
             running[own].end = place
             if isinstance(event, events.Stopped | events.Died | events.NodeCrash):
                 del running[own]
@@ -86,19 +89,19 @@ def overview(  # noqa: C901 - one pass over the lines
 
 def _is_of_run(
     event: events.AnyEvent,
-    resource: Folded,
-    node: str,
+    path: FoldedPath,
+    run: tuple[Folded, str],
     roots: Mapping[Folded, Sequence[FoldedPath]],
     latest: Mapping[Folded, str],
 ) -> bool:
     """Return whether a line is about a run. After a start elsewhere, only its own lines are."""
+    resource, node = run
     is_here = fold(getattr(event, "node", None) or "") == fold(node)
     if isinstance(event, events.Alive | events.Stopped):
         return is_here and fold(event.resource) == resource
     if latest.get(resource) != node:
         return False
     if isinstance(event, events.RegistryWrite):
-        path = key_path(event.key, event.view)
         return is_here and any(lies_under(root, path) for root in roots.get(resource, ()))
     if isinstance(event, events.Died):
         return fold(event.resource) == resource

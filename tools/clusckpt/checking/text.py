@@ -155,15 +155,23 @@ def show_verdict(console: Console, trace: TraceReport) -> None:
             _print_open_choices(console, trace)
             _print_violations(console, trace)
         case "undecided":
-            console.print(f"[yellow]undecided[/yellow] {name}: {_literal(deciding.decisive)}")
-            if deciding.reason:  # A report of 0.18.0 or earlier has none.
-                console.print(f"  reason   {_literal(deciding.reason)}")
+            _print_undecided(console, name, deciding)
             if deciding.violations:
                 _print_violations(console, trace)
         case "violates":
             _print_violations(console, trace)
     if not deciding.violations or trace.verdict == "allowed only under readings":
         _print_warnings(console, trace)
+
+
+def _print_undecided(console: Console, name: str, report: ReadingReport) -> None:
+    code = report.reason and f": {_literal(report.reason)}"  # A report of 0.18.0 has none.
+    console.print(f"[yellow]undecided[/yellow] {name}{code}")
+    cause, has_remedy, remedy = report.decisive.rpartition("; to decide, ")
+    if has_remedy:
+        _print(console, f"  cause    {cause}", f"  remedy   to decide, {remedy}")
+    else:
+        _print(console, f"  cause    {report.decisive}")
 
 
 def _print_open_choices(console: Console, trace: TraceReport) -> None:

@@ -1,16 +1,14 @@
 """`clusckpt check`: check traces against the reference model. `clusckpt.checking` does the work."""
 
-from collections.abc import Sequence
-from contextlib import ExitStack
+from collections.abc import Callable, Sequence
 from enum import StrEnum
-from functools import cache
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 
 import msgspec
 import typer
 from rich.console import Console
-lazy from rich.status import Status
 
 from clusckpt.checking import CheckedTrace, CheckOptions, check_trace, document_of, read_trace
 from clusckpt.checking.options import ALL, checked_budget
@@ -24,6 +22,7 @@ from clusckpt.cli.options import (
     save_pseudonyms,
 )
 from clusckpt.cli.output import open_report, stderr_console, write_json, write_rendered
+from clusckpt.cli.progress import activity
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.traces.logs import Log, grouped
 from clusckpt.files.traces.trace_file import TraceFile
@@ -204,16 +203,17 @@ def check(  # noqa: PLR0913 - each parameter is an option
     )
     groups = grouped([*map(Log, traces)])
     pseudonyms = open_pseudonyms(stand_ins)
-    if pseudonyms is None:
-        checked, errors = _check_all(groups, options)
-        unreadable = errors
-    else:
-        checked, errors = hidden.check_with_pseudonyms(
-            groups, options, pseudonyms, _check_with_progress
-        )
-        unreadable = [hidden.without_names(error, pseudonyms) for error in errors]
-        save_pseudonyms(pseudonyms, stand_ins)
-    report = _document(checked, unreadable, form, diagnose=diagnose)
+    with activity("reading") as show:
+        if pseudonyms is None:
+            checked, errors = _check_all(groups, options, show)
+            unreadable = errors
+        else:
+            check_one = partial(_check_with_progress, show=show)
+            checked, errors = hidden.check_with_pseudonyms(groups, options, pseudonyms, check_one)
+            unreadable = [hidden.without_names(error, pseudonyms) for error in errors]
+            save_pseudonyms(pseudonyms, stand_ins)
+        show("writing the report")
+        report = _document(checked, unreadable, form, diagnose=diagnose)
     if checked or form not in {CheckFormat.TEXT, CheckFormat.HTML}:
         _write_report(output, form, report, checked, diagnose=diagnose)
     if output is not None or form is not CheckFormat.TEXT or not checked or pseudonyms:
@@ -226,36 +226,38 @@ def check(  # noqa: PLR0913 - each parameter is an option
 
 
 def _check_all(
-    groups: Sequence[Sequence[Log]], options: CheckOptions
+    groups: Sequence[Sequence[Log]], options: CheckOptions, show: Callable[[str], None]
 ) -> tuple[list[CheckedTrace], list[UnusableInput]]:
     """Return the results of the readable traces, and the errors of the others."""
     checked = []
     errors = []
-    for logs in groups:
+    for number, logs in enumerate(groups, 1):
+
+        def show_with_place(text: str, number: int = number) -> None:
+            show(f"trace {number} of {len(groups)}: {text}" if groups[1:] else text)
+
         try:
-            checked.append(_check_with_progress(read_trace(logs), options))
+            show_with_place("reading")
+            checked.append(_check_with_progress(read_trace(logs), options, show_with_place))
         except UnusableInput as error:
             errors.append(error)
     return checked, errors
 
 
-def _check_with_progress(trace: TraceFile, options: CheckOptions) -> CheckedTrace:
-    with ExitStack() as stack:
+def _check_with_progress(
+    trace: TraceFile, options: CheckOptions, show: Callable[[str], None]
+) -> CheckedTrace:
+    def searching(spent: int, units: int) -> None:
+        if spent > units // 20:  # most checks end before that
+            show(f"searching: {spent / units:.0%} of the work budget")
 
-        @cache
-        def status() -> Status:
-            return stack.enter_context(stderr_console().status("checking"))
-
-        def searching(spent: int, units: int) -> None:
-            if spent > units // 20:  # most checks end before that
-                status().update(f"searching: {spent / units:.0%} of the work budget")
-
-        return check_trace(
-            trace,
-            options,
-            lambda trial, left: status().update(f"minimizing: {left} lines, run {trial}"),
-            searching,
-        )
+    show("checking")
+    return check_trace(
+        trace,
+        options,
+        lambda trial, left: show(f"minimizing: {left} lines, run {trial}"),
+        searching,
+    )
 
 
 def _document(

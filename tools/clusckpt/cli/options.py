@@ -112,6 +112,11 @@ def save_pseudonyms(pseudonyms: Pseudonyms | None, path: Path | None) -> None:
     Raises:
         UnusableInput: The file cannot be written.
     """
-    if pseudonyms is not None and path is not None:
+    if pseudonyms is None or path is None:
+        return
+    try:
         with atomic_writer(path, "--stand-ins", is_private=True) as stream:
             stream.write(dump_pseudonyms(pseudonyms).encode())
+    except UnusableInput as error:
+        error.quotes_input = False  # It names only the path that the user has typed.
+        raise

@@ -20,6 +20,7 @@ from clusckpt.cli.options import (
     save_pseudonyms,
 )
 from clusckpt.cli.output import open_report, stderr_console, write_json, write_rendered
+from clusckpt.cli.progress import activity
 from clusckpt.design.fleet.discovery import EVERY_ENTRY
 from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import (
@@ -251,24 +252,27 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
             fleet, glob, jobs, timeout, scheduler, parquet, form, output, known, repeated
         )
         raise typer.Exit(run_fleet_review(options, Task(repair, fail_on, accepted)))
-    given = read_design(files or (), stand_ins)
-    pseudonyms = open_pseudonyms(stand_ins)
-    review_options = ReviewOptions(
-        rules=rulebook(resolve_reading(reading)),
-        strategy=repair,
-        fail_on=fail_on,
-        accepted=accepted,
-        failed=tuple(fail),
-    )
-    if pseudonyms is None:
-        reviewed = review_design(given, review_options)
-    else:
-        reviewed = review_with_pseudonyms(given, review_options, pseudonyms)
-        given = reviewed.given
-        save_pseudonyms(pseudonyms, stand_ins)
-    notes = tuple(notes_on(known, reviewed)) if known else ()
-    witnessed = witness or form is ReviewFormat.HTML
-    document = msgspec.structs.replace(_document(reviewed, witnessed=witnessed), notes=notes)
+    with activity("reading") as show:
+        given = read_design(files or (), stand_ins)
+        pseudonyms = open_pseudonyms(stand_ins)
+        review_options = ReviewOptions(
+            rules=rulebook(resolve_reading(reading)),
+            strategy=repair,
+            fail_on=fail_on,
+            accepted=accepted,
+            failed=tuple(fail),
+        )
+        show("looking for collisions and repairs")
+        if pseudonyms is None:
+            reviewed = review_design(given, review_options)
+        else:
+            reviewed = review_with_pseudonyms(given, review_options, pseudonyms)
+            given = reviewed.given
+            save_pseudonyms(pseudonyms, stand_ins)
+        show("writing the report")
+        notes = tuple(notes_on(known, reviewed)) if known else ()
+        witnessed = witness or form is ReviewFormat.HTML
+        document = msgspec.structs.replace(_document(reviewed, witnessed=witnessed), notes=notes)
     if since is not None:
         before = compare_with_earlier(since, reviewed, document)
         document = msgspec.structs.replace(document, since=before, errors=errors_so_far())

@@ -42,6 +42,12 @@ def test_sample(name):
         [f"Invoke-Command -ComputerName N1.corp.example {{ {EDIT} }}"],
         [f"Set-Acl {KEY} $acl", STOP, START],
         [EDIT, "Restart-Computer N1"],
+        [f"$isOwner = {OWNER} -eq $env:COMPUTERNAME", f"if ($isOwner) {{ {EDIT} }}"],
+        [
+            "$was = (Get-ClusterResource Payroll).State",
+            f"if ($was -eq 'Offline') {{ {START} }}",
+            EDIT,
+        ],
         [
             "Stop-ClusterResource 'SQL Server Agent'",
             (

@@ -125,13 +125,14 @@ def open_results(folder: Path) -> Iterator[Results]:
 
 
 def _storage_error(path: Path, error: Exception) -> UnusableInput:
-    return UnusableInput(
-        str(path),
-        None,
-        f"results that cannot be written or resumed ({getattr(error, 'strerror', error)})",
-        "a new folder or the results folder of one fleet, not in use by another run",
-        "wait for the other run, or choose another --output",
-    )
+    came = f"results that cannot be written or resumed ({getattr(error, 'strerror', error)})"
+    if getattr(error, "sqlite_errorcode", None) == sqlite3.SQLITE_BUSY:
+        allowed = "a folder that no other run is using"
+        advice = "wait for the other run, or choose another --output"
+    else:
+        allowed = "a new folder or the results folder of one fleet, with room to write"
+        advice = "fix that cause, or choose another --output"
+    return UnusableInput(str(path), None, came, allowed, advice)
 
 
 def _to_json(row: ClusterRow | FindingRow) -> str:

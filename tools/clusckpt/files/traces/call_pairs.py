@@ -173,9 +173,8 @@ def _whole_call(first: HalfLine, last: HalfLine) -> TraceLine:
     # A call that timed out can take effect after its caller has given up.
     done = None if last.returned == UNKNOWN and last.observed is None else last.at
     extra = first.extra if last.extra is None else last.extra
-    return TraceLine(
-        last.number, last.event, last.returned, last.observed, first.at, last.clock, extra, done
-    )
+    fields = last.event, last.returned, last.observed, first.at, last.clock, extra, done
+    return TraceLine(last.number, *fields, first_number=first.number)
 
 
 def _no_beginning(

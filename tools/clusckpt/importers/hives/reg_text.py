@@ -175,11 +175,12 @@ def read_reg(raw: bytes, path: str) -> RegExport:
         head = text[:_HEADER_BYTES]
         causes = (f"a .reg file with {name}" for name, damage, _ in _DAMAGE if damage.search(head))
         raise _input_error(path, 1, next(causes, "missing .reg file header"))
+    if max(text.count("\n"), text.count("\r")) > MAX_LINES:
+        advice = "export less: only the checkpointed keys, or only HKLM\\Cluster"
+        raise UnusableInput(path, None, f"more than {MAX_LINES} lines", "a shorter export", advice)
     parser = _RegParser(header[1] == VERSION_4, has_bad_bytes(raw))
     for line in _LINE.finditer(text, header.end()):
         parser.feed(line)
-        if parser.line > MAX_LINES + 1:
-            raise _input_error(path, parser.line, f"more than {MAX_LINES} lines")
         if len(parser.unread) > MAX_UNREAD:
             raise _input_error(path, parser.line, f"more than {MAX_UNREAD} unreadable lines")
     exported = parser.top.topmost(parser.listed)

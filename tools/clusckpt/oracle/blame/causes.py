@@ -348,7 +348,8 @@ def _ruled_out(trace: PreparedTrace, line: TraceLine, violation: Violation) -> C
     if violation.is_about_status:
         seen = "{call} returned a status that the earlier lines rule out"
     elif broken:
-        seen = "the log shows this: {got}"
+        is_open = broken.is_about_data  # The replay that would find the cause has not ended.
+        seen = f"the log shows this{', and the cause is undetermined' if is_open else ''}: {{got}}"
         fields["got"] = violation.got
     elif wrong is None:
         seen = "the earlier lines rule out this {call}"

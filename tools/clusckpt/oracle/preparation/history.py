@@ -105,6 +105,7 @@ class History:
             line.extra,
             line.done,
             line.file,
+            line.first_number,
             moment,
             rank,
             rank,

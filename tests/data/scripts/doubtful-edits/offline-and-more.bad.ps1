@@ -1,0 +1,1 @@
+if ((Get-ClusterResource Payroll).State -eq 'Offline' -and (Test-Path HKLM:\SOFTWARE\Acme\Payroll)) { Set-ItemProperty HKLM:\SOFTWARE\Acme\Payroll -Name Port -Value 1434 }

@@ -1,0 +1,1 @@
+switch ((Get-ClusterResource Payroll).State) { 'Offline' { Set-ItemProperty HKLM:\SOFTWARE\Acme\Payroll -Name Port -Value 1434 } }
