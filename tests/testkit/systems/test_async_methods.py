@@ -232,3 +232,16 @@ def test_ctrl_c_cancels_a_call_and_shows_where_it_hung():
         signal.signal(signal.SIGINT, previous)
 
     assert "hangs" in [entry.name for entry in raised.traceback]
+
+
+def test_the_machine_reports_an_exit_as_a_failure_of_the_class():
+    class Exits(Copies):
+        def move(self, *_):
+            raise SystemExit(0)
+
+    class Machine(CheckpointMachine):
+        create_system = Exits
+        max_shrinks = 0
+
+    with pytest.raises(RuntimeError, match="raised SystemExit"):
+        Machine.TestCase().runTest()

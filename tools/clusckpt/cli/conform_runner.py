@@ -10,6 +10,7 @@ from functools import partial
 from itertools import islice
 from pathlib import Path
 from signal import SIGTERM
+from traceback import walk_tb
 from typing import Final
 
 import typer
@@ -283,6 +284,15 @@ def _run_suite(system: SystemUnderTest, plan: Plan, quick: QuickOptions | None) 
         except (SystemFault, KeyboardInterrupt) as error:
             shutdown_fault = str(error) or "interrupted"
             log(f"warning: the adapter may not have cleaned up: {shutdown_fault}")
+    if result.interrupt and isinstance(system, ReportingSystem):
+        frames = walk_tb(result.interrupt.__traceback__)
+        own = [
+            entry
+            for entry in frames
+            if entry[0].f_globals.get("__name__") == system.kind.__module__
+        ]
+        for frame, line in own[-1:]:
+            log(f"interrupted in {frame.f_code.co_qualname}, at {frame.f_code.co_filename}:{line}")
     return replace(result, shutdown_fault=shutdown_fault)
 
 

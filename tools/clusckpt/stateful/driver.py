@@ -245,10 +245,10 @@ class Driver(Settings, Operations):
                 self.reset(case.cluster)
             run = self._run
             run.program = msgspec.structs.replace(run.program, reads_at_end=case.reads_at_end)
-        except Exception as error:
+        except (Exception, SystemExit) as error:
             if self._has_rules_of_subclass():  # They need a system.
                 raise
-            self._failure = error
+            self._failure = _as_exception(error)
 
     def _reset_to_empty(self, cluster: Cluster) -> None:
         """Start with empty registries, or reject the program if the system cannot have them.
@@ -391,9 +391,9 @@ class Driver(Settings, Operations):
                 read_at_end(self._adapter, self._capabilities, self._run, self._names)
                 if self._run.has_ended:
                     self._report_end_of_run()
-        except Exception as error:  # noqa: BLE001 - raised again in `teardown`
+        except (Exception, SystemExit) as error:  # noqa: BLE001 - raised again in `teardown`
             if self._failure is None:  # An override may raise after a violation.
-                self._failure = error
+                self._failure = _as_exception(error)
         finally:
             self._this_example.is_in_burst = False
 
@@ -441,3 +441,11 @@ def _require_visible_data(capabilities: Capabilities) -> None:
 def _add_note_once(error: Exception, note: str) -> None:
     if note not in getattr(error, "__notes__", ()):
         error.add_note(note)
+
+
+def _as_exception(error: Exception | SystemExit) -> Exception:
+    """Return a failure that Hypothesis can shrink, and that ends no test run with status 0."""
+    if isinstance(error, Exception):
+        return error
+    failure = RuntimeError(f"the system under test raised SystemExit({error.code!r})")
+    return failure.with_traceback(error.__traceback__)
