@@ -21,7 +21,7 @@ from tests.support.samples import matching
 EXAMPLES = DOCS / "examples"
 BUGS = ["nothing", "old tree"]
 PAGES = [DOCS.parent / "README.md", DOCS / "tutorial.md", *matching(DOCS, "how-to/*.md")]
-NOT_ABOUT_SURVIVAL = {"test_a_start_removes_an_offline_change"}
+NOT_ABOUT_SURVIVAL = {"test_a_start_removes_an_offline_change", "test_a_deleted_key_stays_deleted"}
 
 
 def regression_tests():
@@ -163,3 +163,24 @@ def test_the_variants_of_the_log_have_the_verdicts_that_the_guide_states(
     path.write_text("\n".join(line for line in lines if is_seen_alive or '"at": 90' not in line))
 
     assert run("check", path).returncode == status
+
+
+@pytest.mark.parametrize("is_fixed", [False, True])
+def test_the_test_of_the_wrapped_tool_fails_until_its_bug_is_fixed(is_fixed, monkeypatch):
+    tool = SimpleNamespace(**runpy.run_path(EXAMPLES / "settings_sync.py"))
+    install = tool.Store.install
+
+    def erase_and_install(store, path, bundle):
+        store.erase(path)
+        install(store, path, bundle)
+
+    tool.Store.install = erase_and_install if is_fixed else install
+    monkeypatch.setitem(sys.modules, "settings_sync", tool)
+    wrapper = SimpleNamespace(**runpy.run_path(EXAMPLES / "wrapped_sync.py"))
+    monkeypatch.setitem(sys.modules, "wrapped_sync", wrapper)
+    test = runpy.run_path(EXAMPLES / "test_wrapped_sync.py")["test_a_deleted_key_stays_deleted"]
+    oracle = CheckpointOracle(default_cluster=SmallCluster)
+
+    with closing(oracle), nullcontext() if is_fixed else pytest.raises(RuleBroken):
+        test(oracle)
+        oracle.warn(fail=True)

@@ -14,6 +14,9 @@ FEATURE_OF_RULE: Final = {
     RuleID.CRYPTO_CONTAINERS: "containers",
 }
 
+_NO_DLL: Final = "this needs an adapter, because a class has no resource DLL"
+_LATE_RESTORE: Final = "not seen: a restore that comes after the start, but before online() returns"
+
 
 def class_needs(system: object) -> dict[RuleID, str]:
     """Return what a Python class lacks for each rule that no run can test on it."""
@@ -28,7 +31,7 @@ def class_needs(system: object) -> dict[RuleID, str]:
     needs = dict.fromkeys(missing, need)
     if "containers" in system.declared - system.features:
         needs[RuleID.CRYPTO_CONTAINERS] = "this needs a cluster that starts without key containers"
-    needs[RuleID.NOT_PASSED_TO_DLL] = "this needs an adapter, because a class has no resource DLL"
+    needs[RuleID.NOT_PASSED_TO_DLL] = _NO_DLL
     return needs
 
 
@@ -39,8 +42,10 @@ def tested_lines(tested: Collection[str], reasons: Mapping[str, str]) -> list[st
     for rule, name in SUBJECTS.items():
         if rule not in tested:
             by_reason.setdefault(reasons.get(rule) or "no reason is recorded", []).append(name)
+    is_class = reasons.get(RuleID.NOT_PASSED_TO_DLL) == _NO_DLL
     return [
         f"Microsoft's rules tested: {', '.join(done) or 'none'}",
         *([RULE_7_NOTE] if RuleID.NOT_PASSED_TO_DLL in tested else []),
         *(f"not tested: {', '.join(names)}: {reason}" for reason, names in by_reason.items()),
+        *([_LATE_RESTORE] if is_class else []),
     ]
