@@ -18,8 +18,7 @@ def answer(query, design, reading="mscs-page", **options):
 
 
 @pytest.mark.parametrize("roles", [0, pytest.param(20, marks=pytest.mark.repeated)])
-def test_a_plain_run_refutes_it_and_the_model_confirms_the_data(roles, monkeypatch, tmp_path):
-    monkeypatch.setattr("clusckpt_proofs.queries.design_attempt._SHARE_FOR_SHORT_RUN", 0)
+def test_a_plain_run_refutes_it_and_the_model_confirms_the_data(roles, tmp_path):
     design = clusckpt.load_cluster(EXAMPLES / "cluster.yaml")
     names = [f"Role{number}" for number in range(roles)]
     more = (

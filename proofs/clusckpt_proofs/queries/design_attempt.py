@@ -6,7 +6,8 @@
    part to search. For "nothing runs on N4", that is one resource which N4 can host. Up to three
    such parts are searched, then two of them with one more resource, then a small design as a whole.
    A run of a part is completed with the moves of group members and the starts of dependencies.
-3. If that finds no short run at once, `plain_runs` tries those that need no search.
+3. If that finds no short run at once, `plain_runs` tries those that need no search. For a
+   formula about keys, they come first.
 4. The slow proof names every resource and root, if there are at most 64 of each. A claim that some
    resource exists needs this.
 
@@ -37,7 +38,7 @@ from clusckpt_proofs.queries.design import Design, DesignPart
 from clusckpt_proofs.queries.design_parts import MAX_KEYS, MAX_NAMED, PartChooser, named_part
 from clusckpt_proofs.queries.design_runs import DesignRun
 from clusckpt_proofs.queries.design_system import ProofFacts, SearchFacts
-from clusckpt_proofs.queries.formulas import normalized, state_symbols
+from clusckpt_proofs.queries.formulas import normalized, quantified_sorts, state_symbols
 from clusckpt_proofs.queries.induction import FIRST_TRY
 from clusckpt_proofs.queries.names import Name
 from clusckpt_proofs.queries.plain_runs import has_plain_runs, plain_run
@@ -233,16 +234,23 @@ class DesignAttempt(Attempt):
     def _run(self) -> QueryResult | None:
         """Search for a short run, then try the plain runs, and then search with more effort."""
         if has_plain_runs(self.design, self.task):
-            if (short := self._violation(_SHARE_FOR_SHORT_RUN)) is not None:
+            is_about_keys = "Key" in quantified_sorts(self.task.formula)
+            # The search for a formula about keys is slow, and resumes badly.
+            if not is_about_keys and (short := self._violation(_SHARE_FOR_SHORT_RUN)) is not None:
                 return short
-            if run := plain_run(self.design, self.task, self._excluded):
-                heading = "A run of this design that only moves groups and starts resources:"
-                trace = run.trace(self._title)
-                return self._found(heading, run.actions, run.describe(), trace)
-            if not self._has_timed_out:
+            if (plain := self._plain_run()) is not None:
+                return plain
+            if not (is_about_keys or self._has_timed_out):
                 return None
             self._has_timed_out = False
         return self._violation(_SHARE_FOR_SEARCH)
+
+    def _plain_run(self) -> QueryResult | None:
+        run = plain_run(self.design, self.task, self._excluded)
+        if run is None:
+            return None
+        heading = "A run of this design that only moves groups and starts resources:"
+        return self._found(heading, run.actions, run.describe(), run.trace(self._title))
 
     def _for_proof(self, formula: Term, query: Query, /) -> Term:
         return normalized(self._facts.translated(formula, has_parameters=bool(query.variables)))

@@ -123,7 +123,9 @@ class PlainRun:
 
     def describe(self) -> tuple[str, ...]:
         """Return one line for each move or start of a group, and one for the variables."""
-        start = ["at the start, each node has other data in the shared keys"] if self._data else []
+        start = (
+            ["at the start, the nodes have different data in the shared keys"] if self._data else []
+        )
         return *start, *self._steps.lines(0), *variable_lines(self._task.query, self._names or ())
 
     def trace(self, title: str) -> Trace | None:

@@ -361,7 +361,9 @@ class GuardSearch:
             ):
                 return result
         if is_proved:
-            return self._with_broken_guard([*steps[:-1], with_broken_guard(stuck, steps[-1])])
+            return self._with_broken_guard(
+                [*steps[:-1], with_broken_guard(self._problem.log, stuck, steps[-1])]
+            )
         return None
 
     def _with_unknown_writes(
@@ -387,7 +389,7 @@ class GuardSearch:
         if "linger" in self._found.guards and seen and seen.owners:
             # The nearest run avoids that guard in some odd way, so the model would mislead.
             lingers = stuck._replace(condition=Guard("linger", ()))
-            return [*steps[:-1], with_broken_guard(lingers, steps[-1])]
+            return [*steps[:-1], with_broken_guard(self._problem.log, lingers, steps[-1])]
         if late := late_line(self._problem.log, stuck):
             step = self._history.step(late[0], len(steps))
             return [

@@ -16,20 +16,20 @@ steps at line 3, and reports that the resource runs on N1 and N2 at the same tim
 """
 
 from collections.abc import Sequence
-from typing import Final, cast
+from typing import Final
 
 from msgspec.structs import replace
 
 from clusckpt.oracle.common.steps import BrokenGuard, Step, without_call
 from clusckpt.oracle.ordering.linearizability import Stuck
-from clusckpt_model.logs.actions import Guard, NoneOf, Var, all_hold
-from clusckpt_model.logs.cluster import ONLINE, Item, Log, Resource, container_path
+from clusckpt.oracle.ordering.wrong_data import wrong_data
+from clusckpt_model.logs.actions import Guard
+from clusckpt_model.logs.cluster import ONLINE, Log, Resource
 from clusckpt_model.logs.moments import LinePart, Moment
-from clusckpt_model.names import Folded, FoldedPath, fold, join_path
-from clusckpt_model.registry import Value, key_path
-from clusckpt_model.registry.serialization import describe_value
+from clusckpt_model.names import fold
+from clusckpt_model.registry import key_path
 from clusckpt_spec.formats import events
-from clusckpt_spec.formats.trace import Observation, ObservedTree, TraceLine
+from clusckpt_spec.formats.trace import ObservedTree
 from clusckpt_spec.register import RuleID
 
 _ONE_NODE: Final = (
@@ -215,7 +215,7 @@ def late_line(log: Log, stuck: Stuck) -> tuple[Moment, BrokenGuard] | None:
     return (late, broken) if late else None
 
 
-def with_broken_guard(stuck: Stuck, step: Step) -> Step:
+def with_broken_guard(log: Log, stuck: Stuck, step: Step) -> Step:
     """Mark a step as rejected by the guard that failed, even if the model would accept it."""
     name = stuck.condition.name
     got, allowed, rule = _TEXTS.get(
@@ -226,60 +226,9 @@ def with_broken_guard(stuck: Stuck, step: Step) -> Step:
         allowed = "status 0 means that it was carried out"
         rule = _REQUEST_RULES.get(type(event), rule)
     if name == "data":
-        got, allowed = _wrong_data(stuck, step.moment.line) or (got, allowed)
+        got, allowed = wrong_data(log, stuck, step.moment.line) or (got, allowed)
     broken = BrokenGuard(got, allowed, rule, name)
     return replace(without_call(step), broken=broken)
-
-
-def _wrong_data(stuck: Stuck, line: TraceLine) -> tuple[str, str] | None:
-    """Return what a line has found in one key, and what the nearest run has there."""
-    condition = stuck.condition
-    state = stuck.taken.before
-    if isinstance(condition, NoneOf):  # The read leaves something out.
-        extra = filter(condition.is_forbidden, state.get(condition.table, {}))
-        tests = [Var(condition.table, item).is_(None) for item in sorted(extra, key=str)]
-    else:
-        options = condition.options if isinstance(condition, Guard) else ()
-        tests = [test for option in options for test in option if not all_hold([test], state)]
-    # The proof of the violation uses some of them, which are wrong in every run.
-    tests.sort(key=lambda test: test.var not in stuck.observed)
-    if not tests:
-        return None
-    path, name = cast("Item", tests[0].var.name)
-    place, value_name = _spelled(line, path, name)
-    (wanted, *_) = cast("Sequence[object]", tests[0].values)
-    got = _data_text(value_name, wanted if tests[0].expected else True)
-    allowed = _data_text(value_name, tests[0].var.value(state))
-    return f"{place}: {got}", f"{place}: {allowed}, in the run that comes nearest"
-
-
-def _spelled(line: TraceLine, path: FoldedPath, name: Folded | None) -> tuple[str, str | None]:
-    """Return a key with its node, and the name of a value, as a line spells them."""
-    seen = line.observed or Observation()
-    trees = {f" on {node}": tree for node, tree in seen.registry.items()}
-    for resource, copies in seen.stored.items():
-        trees[f" in the stored copy of {resource}"] = {**(tree or {}) for tree in copies.values()}
-    for where, tree in trees.items():
-        for key, values in tree.items():
-            if key_path(key) == path:
-                return key + where, next((own for own in values or () if fold(own) == name), name)
-    is_container = path == container_path(path[-1])
-    where = next(iter(trees), "") if len(trees) == 1 else ""
-    return (
-        (f"container {path[-1]}", "its key pair")
-        if is_container
-        else (join_path(path) + where, name)
-    )
-
-
-def _data_text(name: str | None, data: object) -> str:
-    """Describe a variable of the guards. That of a key is True or None."""
-    if name is None:
-        return "the key exists" if data else "no such key"
-    name = name or "(default)"
-    if data is None or data is True:
-        return f"{name} {'exists' if data else 'is missing'}"
-    return f"{name} = {describe_value(Value('', *data)) if isinstance(data, tuple) else data}"
 
 
 def narrowed(step: Step, stuck: Stuck) -> Step:
