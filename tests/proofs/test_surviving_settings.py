@@ -55,3 +55,12 @@ def test_a_plain_run_refutes_it_and_the_model_confirms_the_data(roles, tmp_path)
 )
 def test_the_answers_of_the_guide(query, design, reading, verdict):
     assert answer(query, EXAMPLES / design, reading).verdict == verdict
+
+
+@pytest.mark.repeated
+def test_the_search_refutes_it_if_both_groups_start_on_one_node(tmp_path):
+    """No plain run does, because both copies then start equal."""
+    text = (EXAMPLES / "cluster.yaml").read_text("utf-8").replace("owner: N2", "owner: N1")
+    (tmp_path / "design.yaml").write_text(text, "utf-8")
+
+    assert answer("survives.py", tmp_path / "design.yaml").verdict == "violated"

@@ -15,7 +15,7 @@ FEATURE_OF_RULE: Final = {
 }
 
 _NO_DLL: Final = "this needs an adapter, because a class has no resource DLL"
-_LATE_RESTORE: Final = "not seen: a restore that comes after the start, but before online() returns"
+LATE_RESTORE: Final = "not seen: a restore that comes after the start, but before online() returns"
 
 
 def class_needs(system: object) -> dict[RuleID, str]:
@@ -47,5 +47,5 @@ def tested_lines(tested: Collection[str], reasons: Mapping[str, str]) -> list[st
         f"Microsoft's rules tested: {', '.join(done) or 'none'}",
         *([RULE_7_NOTE] if RuleID.NOT_PASSED_TO_DLL in tested else []),
         *(f"not tested: {', '.join(names)}: {reason}" for reason, names in by_reason.items()),
-        *([_LATE_RESTORE] if is_class else []),
+        *([LATE_RESTORE] if is_class else []),
     ]
