@@ -68,12 +68,13 @@ def test_the_first_lines_name_the_assumption(name, kind):
     """The advice that follows does not claim a violation."""
     path = DATA / f"{name}.jsonl"
     done = run("check", str(path))
-    first, reason, second, *_ = done.stdout.splitlines()
+    first, *rest = done.stdout.splitlines()
 
     assert (done.returncode, done.stderr) == (3, "")
-    assert first.startswith("undecided ")
-    assert "; to decide, record " in first
-    assert reason.startswith("  reason   ")
+    assert first == f"undecided {path}: {_report(path).reason}"
+    cause, remedy, second, *_ = (line for line in rest if not line.startswith("   "))
+    assert cause.startswith("  cause    ")
+    assert remedy.startswith("  remedy   to decide, record ")
     assert second.startswith("  allowed if ")
     assert "The trace violates" not in unwrapped(done.stdout)
     assert {assumption.kind for assumption in _report(path).assumptions} == {kind}

@@ -236,9 +236,9 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
     path = _written(tmp_path, {**ONLINE, "observed": None}, WRITE, MOVE)
     (document,) = json.loads(_run(path, "--format", "json").stdout)["traces"]
 
-    verdict, reason, tested, unobserved, by_number = _run(path).stdout.splitlines()
-    assert reason == "  reason   nothing-tested"
-    assert verdict.startswith(f"undecided {path}: no read shows a written value on another node")
+    verdict, cause, *_, tested, unobserved, by_number = _run(path).stdout.splitlines()
+    assert verdict == f"undecided {path}: nothing-tested"
+    assert cause.startswith("  cause    no read shows a written value on another node")
     assert_facts(tested, "  rules tested   none", "no return value or observation")
     assert by_number == "  Microsoft's rules tested: none"
     assert_facts(

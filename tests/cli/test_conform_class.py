@@ -56,7 +56,7 @@ def test_what_a_class_prints_stays_out_of_the_report():
         ("vendor/impl.py:Replicator", 0, "conforms: Replicator"),
         ("vendor/impl.py:Idle", 1, "violates: Idle"),
         ("vendor/impl.py:Idel", 2, 'did you mean "Idle"'),
-        ("vendor/impl.py:Exits", 2, "SystemExit"),
+        ("vendor/impl.py:Exits", 3, "SystemExit"),
         ("vendor/impl.py:NoArguments", 2, "NoArguments"),
         ("vendor/impl.py:Idle extra", 2, '"extra"'),
         ("vendor/impl.py:Idle --output vendor/impl.py", 2, "--output"),

@@ -51,7 +51,9 @@ def test_published_log_needs_a_missing_event(tmp_path: Path, reading: str) -> No
     result = _run("check", trace, "--reading", reading)
 
     assert result.exit_code == 3
-    assert result.stdout.startswith(f"undecided {trace}: line 2 needs an event that the log omits")
+    assert result.stdout.startswith(
+        f"undecided {trace}: missing-events\n  cause    line 2 needs an event"
+    )
 
 
 def test_skipped_log_lines_are_listed_on_stderr() -> None:
@@ -79,7 +81,7 @@ def test_event_log_is_exported_without_a_design(tmp_path: Path) -> None:
     trace = _exported(tmp_path, LOGS / "events.xml")
 
     assert _run("check", trace).stdout.startswith(
-        f"undecided {trace}: line 2 needs an event that the log omits"
+        f"undecided {trace}: missing-events\n  cause    line 2 needs an event"
     )
 
 

@@ -100,7 +100,9 @@ def test_two_lines_are_one_call_and_one_line_is_unknown(route):
 
     assert route(HEADER + log).lines == (
         TraceLine(3, RegSetValueEx("N1", KEY, "Lines", 8), "unknown", at=3),
-        TraceLine(4, RegSetValueEx("N1", KEY, "Lines", 7), 0, at=2, done=4, extra="own"),
+        TraceLine(
+            4, RegSetValueEx("N1", KEY, "Lines", 7), 0, at=2, done=4, extra="own", first_number=2
+        ),
     )
 
 

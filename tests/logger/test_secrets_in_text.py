@@ -5,7 +5,7 @@ import json
 import pytest
 
 from clusckpt.logger import Logger, typed
-from tests.logger.test_log_faults import GROUPS, KEY, Service
+from tests.support.checking.logged_service import GROUPS, KEY, Service
 from tests.support.checking.logging_application import Application
 
 IS_SECRET = {

@@ -58,7 +58,7 @@ def test_check_and_replay_give_the_code(code):
 
     assert (report.traces[0].reason, replayed.reason.code) == (code, code)
     assert replayed.decisive == report.traces[0].decisive
-    assert f"  reason   {code}" in str(report).splitlines()
+    assert str(report).splitlines()[0] == f"undecided <trace 1>: {code}"
 
 
 def test_every_format_gives_the_code_of_a_spent_budget():

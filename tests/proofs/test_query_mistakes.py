@@ -225,7 +225,7 @@ def test_a_function_without_source_code_is_checked_like_any_other():
         "return Implies(online(s, r), Or(up(s, r, s.owner(r)), False))",
         "key = str(r); return Implies(online(s, r), Or(up(s, r), False))",
         "return Implies(And(online(s, r), Not(up(s, r))), False)",
-        "given = n is not None; return Implies(And(given, online(s, r)), up(s, r))",
+        "given = 1 if n is not None else 0; return Implies(And(given > 0, online(s, r)), up(s, r))",
         "return Implies(online(s, r), And(True, *[x for x in (up(s, r), None) if x is not None]))",
         "text = f'{n}'; start = True; return Implies(online(s, r), And(start, up(s, r)))",
         "xs = sorted([up(s, r)], key=str); return Implies(online(s, r), And(True, *xs))",

@@ -200,6 +200,8 @@ def test_default_limit_does_not_count_seconds(monkeypatch):
     clock = itertools.count(step=60.0)
     slow = type("Slow", (), {"monotonic": staticmethod(clock.__next__)})
     monkeypatch.setattr("clusckpt_proofs.queries.effort.time", slow)
+    # A plain run would refute the claim without the solver.
+    monkeypatch.setattr("clusckpt_proofs.queries.design_attempt.has_plain_runs", lambda *_: False)
     design = DATA / "shop/shop-clash.yaml"
 
     assert check_invariant(query, design=design).verdict == "violated"

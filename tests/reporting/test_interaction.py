@@ -99,7 +99,7 @@ def test_each_selected_step_is_visible(size, opened):
 )
 def test_the_violating_row_has_what_was_seen_and_allowed(trace, seen, allowed, opened):
     driver = opened("check", trace)
-    text = " ".join(find(driver, "tr.violating").get_attribute("textContent").split())
+    text = " ".join(find(driver, "tr.violating + tr").get_attribute("textContent").split())
 
     assert seen in text
     assert allowed in text

@@ -21,6 +21,13 @@ PACEMAKER = "docs/examples/pacemaker/traces"
 SAMPLES = ("docs/examples", "tests/data", "tools/clusckpt/data/incidents")
 
 
+ROW = re.compile(
+    r"(?s)<tr id=[^>]*><th[^>]*>[^<]*<bdi>(?:line \d+ and )?line (\d+)</bdi>"
+    r'(.*?</tr>(?:\s*<tr class="across violating">.*?</tr>)?)'
+)
+"""A row, with the one below it that describes its violation."""
+
+
 def page_of(*arguments):
     return run("check", *arguments, "--format", "html").stdout
 
@@ -41,7 +48,7 @@ def marked_steps(page):
 
 def rows_in(page):
     """Return the line and the markup of each row of a log's table that has one line."""
-    return re.findall(r"(?s)<tr id=[^>]*><th[^>]*>[^<]*<bdi>line (\d+)</bdi>(.*?)</tr>", page)
+    return re.findall(ROW, page)
 
 
 def losses_in(page):
@@ -85,7 +92,9 @@ def assert_timeline_agrees(path):
     rule, line = re.search(r"(?m)^violates (CKPT-\S+) .*:(\d+)\b", report.stdout).groups()
     assert f"Violates {rule} at line {line}" in page, path
     assert (line, "Violates", rule) in steps[:1], path
-    assert rule in re.search(r'(?s)<(li|tr) [^>]*class="violating">.*?</\1>', page)[0], path
+    assert (
+        rule in re.search(r'(?s)<(li|tr)(?: v[^>]*)? class="(across )?violating">.*?</\1>', page)[0]
+    ), path
     return True
 
 

@@ -79,7 +79,8 @@ class DeletesOnePage(Replicator):
 
 @pytest.fixture
 def always_large(monkeypatch):
-    """Start every example with a large tree."""
+    """Start every example with a large tree. The fixed wide key would find some limits first."""
+    monkeypatch.setattr("clusckpt.stateful.fixed_runner.wide_programs", lambda *_: ())
     monkeypatch.setattr(large_trees, "EXAMPLES_PER_LARGE_TREE", 1)
 
 
@@ -105,7 +106,7 @@ def test_a_skipped_subkey_is_found_at_the_defaults():
 
 
 @pytest.mark.gate_cases("CutsValues", "CutsDepth")
-@pytest.mark.usefixtures("always_large")
+@pytest.mark.usefixtures("always_large", "machine_steps")
 @pytest.mark.parametrize("bug", [CutsValues, CutsDepth, CutsData, DeletesOnePage])
 def test_other_limits_are_found(bug):
     """One step from a large tree is enough."""

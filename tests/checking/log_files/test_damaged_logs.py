@@ -224,7 +224,7 @@ def test_each_cut_line_explains_one_write():
 
     assert result(HEADER, RUNNING + "{", n2 + "{", back) == "undecided, cut line, cut line"
     assert result(HEADER, RUNNING + "{", n2, back) == "violates, cut line"
-    assert " f3:1 " in run("check", "f0", "f1", "f2", "f3").stdout.splitlines()[0]
+    assert " f3:1 " in run("check", "f0", "f1", "f2", "f3").stdout.splitlines()[1]
     assert result(HEADER + N1 + LOST + "{") == "violates, cut line"
 
 

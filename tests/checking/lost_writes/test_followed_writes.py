@@ -68,7 +68,7 @@ def test_a_log_passes_only_if_its_read_shows_the_write(name):
 )
 def test_an_old_write_is_dated_by_a_read_that_precedes_the_start(log):
     assert check(log.format(5)).status == 0
-    assert_undecided(check(log.format(1)), "line 4 shows", "undated-death")
+    assert_undecided(check(log.format(1)), "undated-death", "line 4 shows")
 
 
 def test_a_write_during_a_start_does_not_excuse_the_loss_of_a_later_one():
@@ -79,7 +79,7 @@ def test_a_write_during_a_start_does_not_excuse_the_loss_of_a_later_one():
     )
 
     assert check(log.format(6)).status == 0
-    assert_undecided(check(log.format(3)), "line 10 shows", "undated-death")
+    assert_undecided(check(log.format(3)), "undated-death", "line 10 shows")
 
 
 def test_a_value_from_before_the_checkpoint_is_no_survivor_of_a_later_write():
@@ -102,7 +102,7 @@ def test_a_value_from_before_the_checkpoint_is_no_survivor_of_a_later_write():
 )
 def test_a_loss_that_only_skew_allows_is_no_pass(log):
     assert_no_doubt(check(log.format(5), skew=0.5))
-    assert_undecided(check(log.format(1), skew=0.5), "line 3 was lost", "lost-write")
+    assert_undecided(check(log.format(1), skew=0.5), "lost-write", "line 3 was lost")
 
 
 @pytest.mark.parametrize("pending", ["2 online B 0, 3 move H N1", "2 move H N1 0, 3 online B"])

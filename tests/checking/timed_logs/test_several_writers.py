@@ -196,7 +196,8 @@ def test_undecided_report_shows_the_line_where_it_stopped(strict):
     report = clusckpt.check(
         DATA / "recorded/8-threads.bad.jsonl", strict=strict, other_readings=False, budget=0.001
     )
-    text, reason = str(report).splitlines()
+    first, *rest = str(report).splitlines()
+    text = " ".join(" ".join(rest).split())
 
-    assert reason == "  reason   work-budget"
-    assert re.fullmatch(r"undecided .*: the work budget ran out at line \d+; .* --budget", text)
+    assert first.endswith(": work-budget")
+    assert re.fullmatch(r"cause the work budget ran out at line \d+; .* --budget", text)

@@ -178,7 +178,7 @@ def verdict_after(name, advice, changes, **options):
         seen = line.get("observed", {}) | fields.get("observed", {})
         lines[number] = line | fields | ({"observed": seen} if seen else {})
 
-    assert advice in run("check", *files(name)).stdout.splitlines()[0]
+    assert advice in unwrapped(run("check", *files(name)).stdout).partition(" rules tested")[0]
     return clusckpt.check(trace_of(lines), other_readings=False, **options).traces[0].verdict
 
 

@@ -22,9 +22,13 @@ from clusckpt.files.errors import UnusableInput
 from tests.support.design.fleet.cases import cluster, colliding, sound, written
 from tests.support.messages import assert_facts
 
-REFUSED = (
-    "allowed: a new folder or the results folder of one fleet, not in use by another run; "
+IN_USE = (
+    "allowed: a folder that no other run is using; "
     "next: wait for the other run, or choose another --output"
+)
+REFUSED = (
+    "allowed: a new folder or the results folder of one fleet, with room to write; "
+    "next: fix that cause, or choose another --output"
 )
 
 
@@ -116,7 +120,7 @@ def test_concurrent_run_on_same_results_is_rejected(tmp_path: Path) -> None:
         assert len(results.fingerprints()) == 2
     assert str(refusal.value) == (
         f"{tmp_path / DATABASE_NAME}: got results that cannot be written or resumed "
-        f"(database is locked); {REFUSED}"
+        f"(database is locked); {IN_USE}"
     )
 
 

@@ -104,7 +104,7 @@ def whole_cluster(name):
     [
         ("unseen-disks", 2, "names", ["share no node", "Disk P", "Disk S allows only {HV1, HV2}"]),
         ("unseen-disks", 1, "owners", ["share no node", "Disk P", "Disk S"]),
-        ("last-node", 2, "owners", ["Scanning would keep fewer than two nodes", "Disk S"]),
+        ("last-node", 2, "owners", ["Posting would keep fewer than two nodes", "Disk P"]),
     ],
     ids=["unseen-disks", "design-alone", "last-node"],
 )

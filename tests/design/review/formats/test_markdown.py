@@ -13,6 +13,8 @@ WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 
 **▲ This design can lose data after one node fails**
 
+The review fails.
+
 - ▲ `SQL Server (A)`, `SQL Server (B)` share `SOFTWARE\Microsoft\SQL Server Cryptographic Provider`: can lose data after one node fails.
   Rule CKPT-INSTANCES, fingerprint `5decdab214d7`.
   Witness: `at step 5, restoring SOFTWARE\Microsoft\SQL Server Cryptographic Provider for SQL Server (B) on N1 overwrote the data of SQL Server (A), which was online there; step 5 also captured the wrong data into the stored copy of SQL Server (A). LeftBy is an example value to which each resource writes its own name`

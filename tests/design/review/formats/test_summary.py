@@ -86,5 +86,8 @@ def test_accepted_findings_do_not_count() -> None:
     accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01", "now")}
 
     assert summary_of(reviewed(*resources, accepted=accepted).document) == Summary(
-        "accepted", "Every key collision is accepted", (), "The review passes."
+        "accepted",
+        "Every key collision is accepted",
+        (),
+        "The review passes because of --baseline.",
     )
