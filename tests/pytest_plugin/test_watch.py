@@ -155,7 +155,12 @@ def test_a_pass_says_if_subkeys_were_not_checked(oracle):
     oracle.watch(PlainCluster)
     oracle.watch(type("Bare", (PlainCluster,), {"list_subkeys": None}))
 
-    assert oracle.notes == ["Bare: extra subkeys were not checked: add list_subkeys(node, key)"]
+    late = "not seen: a restore that comes after the start, but before online() returns"
+    assert oracle.notes == [
+        f"PlainCluster: {late}",
+        "Bare: extra subkeys were not checked: add list_subkeys(node, key)",
+        f"Bare: {late}",
+    ]
 
 
 def test_the_object_of_an_earlier_trace_is_not_ignored_in_silence(oracle, system):

@@ -7,7 +7,7 @@
    such parts are searched, then two of them with one more resource, then a small design as a whole.
    A run of a part is completed with the moves of group members and the starts of dependencies.
 3. If that finds no short run at once, `plain_runs` tries those that need no search. For a
-   formula about keys, they come first.
+   formula about data, they come first.
 4. The slow proof names every resource and root, if there are at most 64 of each. A claim that some
    resource exists needs this.
 
@@ -233,17 +233,23 @@ class DesignAttempt(Attempt):
 
     def _run(self) -> QueryResult | None:
         """Search for a short run, then try the plain runs, and then search with more effort."""
-        if has_plain_runs(self.design, self.task):
-            is_about_keys = "Key" in quantified_sorts(self.task.formula)
-            # The search for a formula about keys is slow, and resumes badly.
-            if not is_about_keys and (short := self._violation(_SHARE_FOR_SHORT_RUN)) is not None:
-                return short
-            if (plain := self._plain_run()) is not None:
-                return plain
-            if not (is_about_keys or self._has_timed_out):
-                return None
-            self._has_timed_out = False
+        if not has_plain_runs(self.design, self.task):
+            return self._violation(_SHARE_FOR_SEARCH)
+        if "Key" in quantified_sorts(self.task.formula):
+            return self._run_about_keys()
+        if (short := self._violation(_SHARE_FOR_SHORT_RUN)) is not None:
+            return short
+        if (plain := self._plain_run()) is not None or not self._has_timed_out:
+            return plain
+        self._has_timed_out = False
         return self._violation(_SHARE_FOR_SEARCH)
+
+    def _run_about_keys(self) -> QueryResult | None:
+        """Search once, because this search resumes badly. For data it is slow, and comes last."""
+        attempts = [lambda: self._violation(_SHARE_FOR_SEARCH), self._plain_run]
+        if any(SYMBOLS[name].range == "data" for name in state_symbols(self.task.formula)):
+            attempts.reverse()
+        return next((found for attempt in attempts if (found := attempt()) is not None), None)
 
     def _plain_run(self) -> QueryResult | None:
         run = plain_run(self.design, self.task, self._excluded)
