@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt import WINDOWS_OBSERVED_RULES
+from clusckpt import WINDOWS_OBSERVED_RULES, check
 from clusckpt.oracle.conclusion import TrackedLines
 from clusckpt.oracle.following.factored.layout import Cell
 from clusckpt.oracle.following.factored.projection import _covered
@@ -12,6 +12,7 @@ from clusckpt_model.logs.moments import moments_of
 from clusckpt_spec.formats.events import QuorumChange
 from clusckpt_spec.formats.trace import TraceLine
 from tests.support.oracle.histories.tiny_logs import tiny_log
+from tests.support.samples import TEST_DATA
 
 
 @pytest.mark.parametrize(
@@ -37,3 +38,18 @@ def test_a_cell_has_only_the_open_keys_below_its_roots():
     below, other = ("SOFTWARE", "ACME", "SUB"), ("SOFTWARE", "OTHER")
 
     assert _covered(frozenset({below, other}), Cell(roots=frozenset({below[:2]}))) == {below}
+
+
+@pytest.mark.parametrize(
+    ("name", "outcome", "inferences"),
+    [
+        ("gaps/v06-backup-fails.bad", "violates", 0),
+        ("pacemaker-moves-and-crashes/move-offline-pending", "nothing-tested", 0),
+        ("starts-and-deaths/documented/75-rule6-start-dies-no-poll.ok", "conforms", 0),
+        ("failures-and-slow-clusters/polled/start-fails-polled.ok", "conforms", 1),
+    ],
+)
+def test_a_log_needs_no_more_excuses_than_its_lines_show(name, outcome, inferences):
+    (trace,) = check(TEST_DATA / f"traces/{name}.jsonl", other_readings=False).traces
+
+    assert (trace.reason or trace.verdict, len(trace.inferred)) == (outcome, inferences)

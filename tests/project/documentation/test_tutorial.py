@@ -40,7 +40,10 @@ def edit(path, diff):
 def execute(command):
     _, program, *words = (sys.executable if w == "python" else w for w in shlex.split(command))
     if program == "clusckpt":
-        return run(*words)
+        done = run(*words)
+        for file in Path().glob("*.py"):  # The reader's next command imports an edited file anew.
+            sys.modules.pop(file.stem, None)
+        return done
     Path("conftest.py").write_text("import tests.conftest  # seeds Hypothesis", encoding="utf-8")
     arguments = [sys.executable, "-B", "-m", program, *words]
     return subprocess.run(arguments, capture_output=True, encoding="utf-8", check=False)  # noqa: S603
