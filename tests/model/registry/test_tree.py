@@ -4,6 +4,7 @@ import pickle
 from random import Random
 
 import pytest
+from msgspec.structs import force_setattr
 
 from clusckpt_model.registry import (
     EMPTY_KEY,
@@ -109,3 +110,24 @@ def test_a_pickled_key_does_not_keep_its_hash() -> None:
     copy = pickle.loads(pickle.dumps(tree))  # noqa: S301 - our own data
 
     assert (copy.known_hash, copy) == (None, tree)
+
+
+def wide_tree(last_name: str, levels: int) -> RegistryKey:
+    """Return a tree that has more subkeys on each level than are compared one by one."""
+    siblings = EMPTY_KEY
+    for number in range(40):
+        siblings = put_key(siblings, (f"K{number}",), EMPTY_KEY)
+    tree = put_key(siblings, (last_name,), EMPTY_KEY)
+    for _ in range(levels):
+        tree = put_key(siblings, ("Next",), tree)
+    return tree
+
+
+@pytest.mark.parametrize("levels", [0, 510])
+def test_wide_trees_are_compared_by_their_contents(levels: int) -> None:
+    """The spelling of a name counts, and equal hashes prove nothing."""
+    tree, same, other = (wide_tree(name, levels) for name in ("Last", "Last", "LAST"))
+    force_setattr(other, "known_hash", hash(tree))
+
+    assert tree == same
+    assert tree != other
