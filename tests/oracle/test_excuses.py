@@ -53,3 +53,10 @@ def test_a_log_needs_no_more_excuses_than_its_lines_show(name, outcome, inferenc
     (trace,) = check(TEST_DATA / f"traces/{name}.jsonl", other_readings=False).traces
 
     assert (trace.reason or trace.verdict, len(trace.inferred)) == (outcome, inferences)
+
+
+def test_the_stop_of_a_failed_resource_is_carried_out_although_it_returns_an_error():
+    failure = "1 Started A N1 1", "2 set N1 5", "90 FailClusterResource A", "95 poll A Failed N1"
+    stop = "100-102 offline A 5038", "105 poll A Offline N1"
+
+    assert check(tiny_log(*failure, *stop, "110 Started A N2 5"), other_readings=False).passed
