@@ -18,7 +18,8 @@ FIRST_VIOLATION = {
     "recorded/cached.bad": 29,
     "recorded/deaf-10s.bad": 27,
     "recorded/merge.bad": 28,
-    "recorded/no-save-skew.bad": 410,
+    # Its times go back between two joined logs, so each group is checked alone, and A is first.
+    "recorded/no-save-skew.bad": 367,
     "recorded/prune.bad": None,
     "recorded/torn.bad": 90,
     "recorded/8-threads.ok": None,
