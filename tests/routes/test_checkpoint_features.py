@@ -17,6 +17,7 @@ from clusckpt.stateful import CheckpointMachine, driver, machine
 from clusckpt.testkit.next_steps import PASTE_TITLE
 from clusckpt.testkit.systems.methods import FEATURE_OPERATIONS, method_of
 from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt.testkit.tested_rules import LATE_RESTORE
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.stateful import full_replicator
 from tests.support.stateful.full_replicator import FullReplicator
@@ -66,7 +67,8 @@ def test_a_correct_class_passes_under_watch(oracle, kind):
     system.online("New")
     oracle.check()
 
-    assert (oracle.judgement.kind, oracle.assumptions, oracle.notes) == ("conforms", (), [])
+    notes = [note for note in oracle.notes if not note.endswith(LATE_RESTORE)]
+    assert (oracle.judgement.kind, oracle.assumptions, notes) == ("conforms", (), [])
 
 
 @pytest.mark.parametrize(

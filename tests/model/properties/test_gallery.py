@@ -100,6 +100,7 @@ QUICK_SEEDS = {
     "keep a deleted crypto checkpoint on the list": 0,
     "leave the copy of a deleted crypto checkpoint": 0,
     "case-sensitive duplicate check": 0,
+    "list roots for containers": 0,
 }
 """For the rare bugs, a seed whose first runs show them. Any other seed only takes longer."""
 
