@@ -38,7 +38,12 @@ def formula(query):
 
 
 @pytest.mark.gate_cases(
-    "cache.ok", "sibling.ok", "guard_decorator.ok", "itertools_pairs.ok", "set_of_terms.ok"
+    "cache.ok",
+    "dataclass_rules.ok",
+    "sibling.ok",
+    "guard_decorator.ok",
+    "itertools_pairs.ok",
+    "set_of_terms.ok",
 )
 @pytest.mark.parametrize("path", VALID, ids=lambda path: path.stem)
 def test_valid_python_is_proved(path):
