@@ -82,7 +82,7 @@ def machine_steps(monkeypatch):
 
 @pytest.fixture
 def no_awkward_data():
-    """Leave out the catalogue of awkward data, which takes most of the time of a short run."""
+    """Leave out the awkward data and the large programs, which take most of a short run."""
     from tests.support.stateful.machine_runs import without_catalogue  # noqa: PLC0415 - slow
 
     with without_catalogue():

@@ -67,8 +67,8 @@ def test_a_correct_class_passes_under_watch(oracle, kind):
     system.online("New")
     oracle.check()
 
-    notes = [note for note in oracle.notes if not note.endswith(LATE_RESTORE)]
-    assert (oracle.judgement.kind, oracle.assumptions, notes) == ("conforms", (), [])
+    notes = [] if kind is ReferenceCluster else [f"{kind.__name__}: {LATE_RESTORE}"]
+    assert (oracle.judgement.kind, oracle.assumptions, oracle.notes) == ("conforms", (), notes)
 
 
 @pytest.mark.parametrize(

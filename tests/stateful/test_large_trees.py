@@ -78,12 +78,6 @@ class DeletesOnePage(Replicator):
 
 
 @pytest.fixture
-def without_wide_key(monkeypatch):
-    """Leave out the fixed program that would find some limits before a drawn tree does."""
-    monkeypatch.setattr("clusckpt.stateful.fixed_runner.wide_programs", lambda *_: ())
-
-
-@pytest.fixture
 def always_large(monkeypatch):
     """Start every example with a large tree."""
     monkeypatch.setattr(large_trees, "EXAMPLES_PER_LARGE_TREE", 1)
@@ -95,7 +89,7 @@ def search(machine, examples=100, steps=50):
     run_state_machine_as_test(machine, settings=how)
 
 
-@pytest.mark.usefixtures("machine_steps", "without_wide_key")
+@pytest.mark.usefixtures("machine_steps", "no_awkward_data")
 @pytest.mark.repeated
 def test_a_skipped_subkey_is_found_at_the_defaults():
     """The printed steps name the sizes of the tree, and reproduce the failure."""
@@ -111,7 +105,7 @@ def test_a_skipped_subkey_is_found_at_the_defaults():
 
 
 @pytest.mark.gate_cases("CutsValues", "CutsDepth")
-@pytest.mark.usefixtures("always_large", "machine_steps", "without_wide_key")
+@pytest.mark.usefixtures("always_large", "machine_steps", "no_awkward_data")
 @pytest.mark.parametrize("bug", [CutsValues, CutsDepth, CutsData, DeletesOnePage])
 def test_other_limits_are_found(bug):
     """One step from a large tree is enough."""
