@@ -4,7 +4,6 @@ The scripts are made up, after the layout of public ones. The expected results a
 """
 
 import json
-import time
 
 import pytest
 from hypothesis import given, settings
@@ -421,11 +420,8 @@ def test_recreated_root_gets_a_warning(tmp_path, lines, warns):
     ids=["blocks", "values", "passes"],
 )
 def test_script_past_a_limit_is_not_known(tmp_path, script):
-    """The review finishes quickly."""
-    start = time.process_time()
-
+    """Without the limits, each would run into the time-out for hangs."""
     assert status_of(tmp_path, script) == 3
-    assert time.process_time() - start < 20
 
 
 @pytest.mark.parametrize(

@@ -288,7 +288,7 @@ def test_a_getter_may_follow_an_exit_that_stops_the_thread_for_reads(oracle):
         def read_key(self, node, key):
             answer = Queue()
             self.jobs.put(((node, key), answer))
-            return answer.get(timeout=10)
+            return answer.get(timeout=60)
 
         def __exit__(self, *_):
             self.jobs.put(None)

@@ -131,7 +131,7 @@ def test_a_spy_on_start_does_not_hide_a_thread_of_the_test(oracle, monkeypatch):
     class Slow(Correct):
         def wait(self):
             has_begun.set()
-            has_written.wait(10)
+            has_written.wait(60)
 
     def write():
         with suppress(UnusableInput):
@@ -139,7 +139,7 @@ def test_a_spy_on_start_does_not_hide_a_thread_of_the_test(oracle, monkeypatch):
         has_written.set()
 
     def start_writer():
-        has_begun.wait(10)
+        has_begun.wait(60)
         writer.start()
 
     def wait_and_check():

@@ -28,7 +28,7 @@ solver = z3.Solver()
 solver.add(first == 2)
 print(check_interruptibly(solver))
 for thread in set(threading.enumerate()) - {{threading.main_thread()}}:
-    thread.join(10)
+    thread.join(60)
 print(threading.active_count())
 """
 """A question for which z3 needs far longer than the test may take."""

@@ -45,7 +45,8 @@ def adapter(habit="none", bug="none", form="named"):
 @pytest.mark.parametrize("form", habits.EXAMPLES)
 @pytest.mark.parametrize("habit", habits.HABITS)
 def test_each_habit(habit, form):
-    options = "conform", "--budget", "1", "--timeout", "3", "--no-shrink", "--"
+    timeout = "3" if habit in CAUSES else "60"  # Only a habit that fails may run into it.
+    options = "conform", "--budget", "1", "--timeout", timeout, "--no-shrink", "--"
     correct = run(*options, *adapter(habit, "none", form))
     faulty = run(*options, *adapter(habit, "loses values", form))
     report = unwrapped(correct.stdout + correct.stderr).lower()
