@@ -1,12 +1,15 @@
 """Generated tests find a limit on captures, values or subkeys."""
 
+from importlib import import_module
+
 import pytest
 
 import clusckpt
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.stateful import CheckpointMachine
-from clusckpt.testkit.conformance.generators.awkward_data import long_programs
+from clusckpt.testkit.conformance.generators.large_programs import long_programs
 from clusckpt.testkit.conformance.generators.program_builder import plain_start
+from tests.support.messages import assert_facts
+from tests.support.stateful.machine_runs import machine_summary
 from tests.support.stateful.many_writes import Correct
 
 
@@ -29,22 +32,56 @@ class Keeps500Subkeys(Correct):
         return dict([*self.read_tree(node, root).items()][:501])
 
 
-@pytest.mark.parametrize(("exclude", "verdict"), [([], "violates"), (["large-trees"], "conforms")])
-def test_conform_finds_a_full_table_of_versions(exclude, verdict):
-    class Short(Keeps256Versions):
-        excluded_inputs = exclude
+class Holds1000Keys(Correct):
+    """Raises an error for a larger tree."""
 
-    assert clusckpt.conform(Short, budget=20, shrink=False).verdict == verdict
+    def capture(self, node, root):
+        """Return the whole tree, or raise."""
+        tree = self.read_tree(node, root)
+        if len(tree) > 1000:
+            raise MemoryError
+        return tree
 
 
-@pytest.mark.parametrize("kind", [Keeps256Versions, Keeps500Subkeys])
-def test_the_machine_finds_both_limits(kind):
-    class Machine(CheckpointMachine):
-        create_system = kind
-        max_shrinks = 0
+@pytest.fixture(autouse=True)
+def only_large_programs(monkeypatch):
+    for module in "stateful.fixed_runner", "testkit.conformance.suites.run":
+        monkeypatch.setattr(import_module(f"clusckpt.{module}"), "update_programs", lambda *_: ())
 
-    with pytest.raises(RuleBroken):
-        Machine.TestCase().runTest()
+
+LIMITS = [
+    (Keeps256Versions, RuleBroken, "300 captured changes"),
+    (Keeps500Subkeys, RuleBroken, "1,100 subkeys"),
+    (Holds1000Keys, MemoryError, "1,100 subkeys"),
+]
+
+
+@pytest.mark.gate_cases("Keeps256Versions*", "Holds1000Keys*")
+@pytest.mark.parametrize(("kind", "error", "size"), LIMITS)
+def test_conform_finds_a_limit_and_names_the_size(kind, error, size):
+    report = clusckpt.conform(kind, budget=10, shrink=False)
+
+    assert not report.passed
+    assert (report.verdict == "violates") == (error is RuleBroken)
+    assert_facts(str(report), size, 'exclude "large-trees"')
+
+
+def test_the_named_exclusion_gets_past_a_limit():
+    assert clusckpt.conform(Keeps256Versions, budget=10, exclude=["large-trees"]).passed
+
+
+@pytest.mark.parametrize(("kind", "error", "size"), LIMITS)
+def test_the_machine_finds_a_limit_and_names_the_size(kind, error, size):
+    with pytest.raises(error) as raised:
+        machine_summary(create_system=kind)
+
+    assert_facts(" ".join(raised.value.__notes__), size, 'exclude "large-trees"')
+
+
+def test_the_machine_sends_the_windows_adapter_no_large_program():
+    named = type("Windows failover cluster", (Keeps500Subkeys,), {})
+
+    assert machine_summary(create_system=named)
 
 
 def test_without_wait_a_history_is_made_of_stops_and_starts():

@@ -7,7 +7,8 @@ import pytest
 
 from clusckpt.testkit import conformance
 from clusckpt.testkit.conformance import Budget, Plan, execute, run
-from clusckpt.testkit.conformance.generators.awkward_data import catalogue_programs, wide_programs
+from clusckpt.testkit.conformance.generators.awkward_data import catalogue_programs
+from clusckpt.testkit.conformance.generators.large_programs import wide_programs
 from clusckpt.testkit.conformance.generators.program_builder import plain_start
 from clusckpt.testkit.conformance.generators.rule_programs import unread_programs
 from clusckpt.testkit.damaged_values import in_report_order

@@ -245,3 +245,24 @@ def test_the_machine_reports_an_exit_as_a_failure_of_the_class():
 
     with pytest.raises(RuntimeError, match="raised SystemExit"):
         Machine.TestCase().runTest()
+
+
+def test_the_signal_of_a_time_out_cancels_a_call_that_holds_a_lock():
+    """pytest-timeout raises an exception in a signal handler, and `close` then needs the lock."""
+    lock = asyncio.Lock()
+
+    async def hangs():
+        async with lock:
+            asyncio.get_running_loop().call_later(0.05, signal.pthread_kill, main, signal.SIGINT)
+            await asyncio.Event().wait()
+
+    main = threading.main_thread().ident
+    previous = signal.signal(signal.SIGINT, lambda *_: pytest.fail("Timeout"))
+    try:
+        with closing(EventLoop()) as loop:
+            with pytest.raises(pytest.fail.Exception):
+                loop.run(hangs)
+
+            assert not lock.locked()
+    finally:
+        signal.signal(signal.SIGINT, previous)

@@ -1,6 +1,6 @@
 """The state machine: Hypothesis draws the steps of a walk, and the oracle checks each result."""
 
-from typing import Final
+from typing import Any, Final
 
 import hypothesis
 from hypothesis import strategies as st
@@ -312,3 +312,17 @@ class CheckpointMachine(Ending, FixedRunner, PrintingMachine):
         coverage.notes = list(unused_settings(self, CheckpointMachine))
         capabilities = self._capabilities
         coverage.lists_subkeys = capabilities.whole_trees or LIST_SUBKEYS in capabilities.calls
+
+
+def _drop_default_deadline(self: Any) -> None:  # noqa: ANN401 - Hypothesis does not name the type
+    """Keep `TestMachine.settings = settings(max_examples=20)` from bringing back 200 ms.
+
+    One example can run all the fixed programs, which takes seconds.
+    """
+    # A deadline that the user chose is another object, even if it is equal.
+    if self.settings.deadline is hypothesis.settings.get_profile("default").deadline:
+        self.settings = hypothesis.settings(self.settings, deadline=None)
+
+
+# The `TestCase` of each subclass inherits from this one.
+CheckpointMachine.TestCase.setUp = _drop_default_deadline  # type: ignore[method-assign]

@@ -71,8 +71,8 @@ class Shrinking:
     resets: int = 0
     best: Failure | None = None
     is_reported: bool = False
-    damage_notes: Sequence[str] = ()
-    """The values that the awkward data lost before it was shrunk."""
+    fixed_program_notes: Sequence[str] = ()
+    """What shrinking hides of a fixed program that failed: its size, or the values that it lost."""
     _can_replay: bool = False
     _is_cut_short: bool = False
     _reset_error: Exception | None = None
@@ -294,7 +294,7 @@ class Shrinking:
             hypothesis.note(line)
         if failure is not None:
             self.is_reported = True
-            notes = *self.damage_notes, *self.artifacts.trace_notes(failure.trace)
+            notes = *self.fixed_program_notes, *self.artifacts.trace_notes(failure.trace)
             for note in (*notes, *self.limit_notes(), *advice):
                 failure.error.add_note(note)
 

@@ -14,8 +14,9 @@ from clusckpt.files.keys.key_checks import CONTROL_CHARACTER
 from clusckpt.messages.text import quoted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_model.names import SEPARATOR, Folded, fold, is_under
-from clusckpt_model.registry import MAX_KEY_NAME_LENGTH
+from clusckpt_model.registry import MAX_KEY_NAME_LENGTH, value_of
 from clusckpt_spec.formats.adapter import Capabilities, NamedValues, ObserveParams
+from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
 
 VALUES_NOT_CHECKED: Final = "extra values were not checked: declare whole_trees in initialize"
@@ -26,6 +27,14 @@ _NULL_ADVICE: Final = "send {} for a key without values, because null means that
 def null_key_notes(keys: Sequence[str]) -> list[str]:
     """Return the note for a violation whose last answer had null for some keys."""
     return [f"the last answer had null for {quoted(key)}; {_NULL_ADVICE}" for key in keys[:1]]
+
+
+def has_value(system: SystemUnderTest, capabilities: Capabilities, write: RegSetValueEx) -> bool:
+    """Read one value, and return whether it has the data of a write."""
+    asked = ObserveParams(registry={write.node: {write.key: (write.name,)}})
+    tree = observe(system, capabilities, asked).registry.get(write.node, {})
+    found = (tree.get(write.key) or {}).get(write.name)
+    return found is not None and value_of("", found) == value_of("", write.value)
 
 
 def observe(

@@ -8,7 +8,8 @@ three.
 
 `rule_programs` has the programs with which `conform` begins. `duty_programs` has the next ones,
 which check each duty in each of the `shapes`. `configuration_programs` has longer histories of
-checkpoints, containers, deletion and backups.
+checkpoints, containers, deletion and backups. `awkward_data` has unusual names and data, which
+`updates` changes and deletes. `large_programs` looks for limits on sizes.
 
 These rare bugs can pass; ../../README.md has the commoner ones:
 

@@ -34,7 +34,7 @@ def _binary_value(content: bytes) -> RawValue:
     return raw(RegistryType.REG_BINARY, content)
 
 
-def _multi_sz_bytes(*texts: str) -> bytes:
+def multi_sz_bytes(*texts: str) -> bytes:
     """Encode NUL-terminated strings for REG_MULTI_SZ, without the final list terminator."""
     return "".join(text + "\0" for text in texts).encode("utf-16-le")
 
@@ -53,8 +53,8 @@ _SAMPLE_TREE: Final[dict[str, WrittenKey]] = {
         "Most": 0xFFFFFFFF,
         "Highest bit": 0x80000000,
         "Long": _long_text(1025),
-        "Path": raw(RegistryType.REG_EXPAND_SZ, _multi_sz_bytes("%SystemRoot%\\App")),
-        "Servers": raw(RegistryType.REG_MULTI_SZ, _multi_sz_bytes("one", "", "three") + b"\0\0"),
+        "Path": raw(RegistryType.REG_EXPAND_SZ, multi_sz_bytes("%SystemRoot%\\App")),
+        "Servers": raw(RegistryType.REG_MULTI_SZ, multi_sz_bytes("one", "", "three") + b"\0\0"),
         "No servers": raw(RegistryType.REG_MULTI_SZ, b"\0\0"),
         "Key": raw(RegistryType.REG_BINARY, bytes((0x00, 0xFF, 0x0D, 0x0A, 0x00, 0x1A, 0x80))),
         "No bytes": raw(RegistryType.REG_BINARY, b""),
@@ -102,9 +102,9 @@ VALUE_POOL: Final[tuple[WrittenValue, ...]] = (
     _long_text(256),
     _long_text(33_000),
     raw(RegistryType.REG_BINARY, bytes(range(256)) * 8),
-    raw(RegistryType.REG_MULTI_SZ, _multi_sz_bytes(*map(str, range(300))) + b"\0\0"),
+    raw(RegistryType.REG_MULTI_SZ, multi_sz_bytes(*map(str, range(300))) + b"\0\0"),
     raw(RegistryType.REG_QWORD, b"\xff" * 8),
-    raw(RegistryType.REG_LINK, _multi_sz_bytes("\\Registry\\Machine")),
+    raw(RegistryType.REG_LINK, multi_sz_bytes("\\Registry\\Machine")),
     raw(RegistryType.REG_FULL_RESOURCE_DESCRIPTOR, b"\0" * 16),
 )
 NAME_POOL: Final = (*VALUE_NAMES, "V", *(*key for key in _SAMPLE_TREE.values()))
