@@ -43,7 +43,7 @@ def test_a_cell_has_only_the_open_keys_below_its_roots():
 @pytest.mark.parametrize(
     ("name", "outcome", "inferences"),
     [
-        ("gaps/v06-backup-fails.bad", "violates", 0),
+        ("gaps/backup-fails.bad", "violates", 0),
         ("pacemaker-moves-and-crashes/move-offline-pending", "nothing-tested", 0),
         ("starts-and-deaths/documented/75-rule6-start-dies-no-poll.ok", "conforms", 0),
         ("failures-and-slow-clusters/polled/start-fails-polled.ok", "conforms", 1),

@@ -57,7 +57,9 @@ def test_check_and_replay_give_the_code(code):
     replayed = clusckpt.replay(log.header, log.lines, clusckpt.WINDOWS_OBSERVED_RULES)
 
     assert (report.traces[0].reason, replayed.reason.code) == (code, code)
-    assert replayed.decisive == report.traces[0].decisive
+    assert report.traces[0].decisive.startswith(replayed.reason.problem)
+    assert replayed.reason.remedy.check
+    assert "--" not in replayed.decisive
     assert str(report).splitlines()[0] == f"undecided <trace 1>: {code}"
 
 

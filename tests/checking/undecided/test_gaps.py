@@ -23,14 +23,14 @@ DATA = TEST_DATA / "traces/gaps"
 
 HIDDEN_FAULTS = {
     "offline-edit.bad": "slow-stop",
-    "p01-undated-death.bad": "undated-death",
-    "p02-read-before-started.bad": "lost-write",
-    "p04-one-node.bad": "nothing-tested",
-    "p10-online-after-failure.bad": "lost-write",
-    "p12-write-never-returned.bad": "lost-write",
-    "p17-write-before-addition.bad": "undated-death",
-    "p18-loss-in-stored.bad": "undated-death",
-    "p23-read-before-move-only.bad": "nothing-tested",
+    "undated-death.bad": "undated-death",
+    "read-before-started.bad": "lost-write",
+    "one-node.bad": "nothing-tested",
+    "online-after-failure.bad": "lost-write",
+    "write-never-returned.bad": "lost-write",
+    "write-before-addition.bad": "undated-death",
+    "loss-in-stored.bad": "undated-death",
+    "read-before-move-only.bad": "nothing-tested",
     "read-ignored": "undated-death",
     "terminated": "stop-or-death",
 }
@@ -65,7 +65,7 @@ def test_its_correct_twin_passes(path):
 
 @pytest.mark.parametrize("path", matching(DATA, "v*.ok.jsonl"), ids=lambda path: path.stem)
 def test_an_unexpected_line_is_no_violation_and_hides_none(path):
-    expected = "" if path.name.startswith(("v01", "v15")) else "unexpected-line"
+    expected = "" if path.name.startswith(("no-done", "ordinary-event")) else "unexpected-line"
     correct, faulty = report_on(path), report_on(path.stem.replace(".ok", ".bad"))
 
     assert (correct.verdict, correct.reason) == ("undecided" if expected else "conforms", expected)
@@ -73,7 +73,7 @@ def test_an_unexpected_line_is_no_violation_and_hides_none(path):
 
 
 def test_strict_mode_decides_an_unexpected_line():
-    assert report_on("v10-rotated-log.ok", strict=True).verdict == "violates"
+    assert report_on("rotated-log.ok", strict=True).verdict == "violates"
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@
 Start with `attempts`, which gets the verdict under the policy in `CheckOptions`. `check_trace` in
 `trace_check` calls it, and adds the advice and the slice. `document_of` converts its results to a
 `CheckReport`, from which `text`, `junit` and `html` render every output. `diagnosis` adds a lost
-setting afterwards, for the outputs that show it. `api` has the public `clusckpt.check`.
+setting afterwards, for the outputs that show it. `api` and `replay` have the public functions.
 """
 
 from clusckpt.checking.document import document_of

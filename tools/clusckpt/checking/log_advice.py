@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from clusckpt.checking.options import CheckOptions
+from clusckpt.files.traces.digests import HOW_TO_SHOW, SHORT_DIGEST
 from clusckpt.files.traces.trace_file import TraceFile
 from clusckpt.oracle import Violation
 from clusckpt.oracle.common import is_from_system
@@ -103,6 +104,14 @@ def unlogged_edit_advice(
     is_of_key = violation.mismatch is not None and violation.mismatch.part is Part.REGISTRY
     if is_log and is_of_key and not options.strict and trace.times().are_present:
         return ["an unlogged deletion, or an unlogged write of an old value, would look the same"]
+    return []
+
+
+def digest_advice(violations: Iterable[Violation]) -> list[str]:
+    """Return how to see the data, if a violation shows a value that a logger has hidden."""
+    texts = (text for violation in violations for text in (violation.got, *violation.allowed))
+    if any(map(SHORT_DIGEST.search, texts)):
+        return [f"a digest stands for a value that the logger has hidden; {HOW_TO_SHOW}"]
     return []
 
 

@@ -12,7 +12,7 @@ from clusckpt.oracle.common.budget import (
     default_budget,
     work_budget,
 )
-from clusckpt.oracle.common.calls import input_text, may_be_pending
+from clusckpt.oracle.common.calls import input_text, may_be_pending, polled_owners, polled_state
 from clusckpt.oracle.common.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.common.policy import (
     Policy,
@@ -45,6 +45,8 @@ __all__ = [
     "is_from_system",
     "is_planned",
     "may_be_pending",
+    "polled_owners",
+    "polled_state",
     "precedes",
     "rulebook_for",
     "source_of",

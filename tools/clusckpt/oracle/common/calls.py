@@ -65,6 +65,20 @@ def may_be_pending(line: TraceLine) -> bool:
     return returned == UNKNOWN or status_number(returned) == Status.ERROR_IO_PENDING
 
 
+def polled_state(line: TraceLine, resource: Folded, group: Folded | None) -> str | None:
+    """Return the state that a line shows of a resource, or else of its group."""
+    seen = line.observed or Observation()
+    own = (state for name, state in seen.states.items() if fold(name) == resource)
+    of_group = (state for name, state in seen.groups.items() if fold(name) == group)
+    return next(own, None) or next(of_group, None)
+
+
+def polled_owners(line: TraceLine, group: Folded | None) -> set[Folded]:
+    """Return the owner that a line shows of a group, or an empty set."""
+    polled = line.observed.owners.items() if line.observed else ()
+    return {fold(node) for name, node in polled if fold(name) == group}
+
+
 def checkpoint_events(seen: Observation | None) -> list[LoggedEvent]:
     """Return the entries of the event log that concern a checkpoint. All others are ignored."""
     entries = (seen and seen.logged) or ()

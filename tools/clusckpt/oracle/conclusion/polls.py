@@ -36,12 +36,8 @@ def between_polls(case: TraceCase) -> Reason | None:
         f"line {first.line} shows {first.got}, which violates {first.rule} unless a failure, a "
         "request or a delay fell between two polls"
     )
-    remedy = Remedy.spelled(
-        lambda spelling: (
-            f"to decide, log Started and Stopped for group {groups[0]}, or use "
-            f"{spelling.strict} if nothing happened unseen"
-        )
-    )
+    advice = f"to decide, log Started and Stopped for group {groups[0]}"
+    remedy = Remedy.spelled(lambda spelling: spelling.or_strict(advice, "nothing happened unseen"))
     return Reason(ReasonCode.BETWEEN_POLLS, problem, remedy)
 
 

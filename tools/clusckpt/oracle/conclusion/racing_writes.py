@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from math import inf
 
-from clusckpt_model.logs.moments import Moment
+from clusckpt_model.logs.moments import Moment, precedes
 from clusckpt_model.logs.times import PENDING_SECONDS
 from clusckpt_model.names import Folded, fold, overlap
 from clusckpt_model.registry import key_path
@@ -42,6 +42,9 @@ class _Series:
         earlier = bisect_left(self.places, place)
         if earlier and self.reach[earlier - 1] >= write.begin:
             return True
+        tied = bisect_left(self.writes, write.begin, hi=earlier, key=lambda own: own.begin)
+        if tied < earlier and not precedes(self.writes[tied], write):
+            return True  # Equal times have no order across files or clocks.
         later = bisect_right(self.places, place)
         has_length = write.begin < end_of(write)
         return has_length and later < len(self.writes) and self.writes[later].begin <= end_of(write)

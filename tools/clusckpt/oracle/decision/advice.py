@@ -176,9 +176,10 @@ class Gaps:
         if has_late_captures and header.capture_delay is not None and header.skew is not None:
             yield "a CaptureDelayPasses line wherever every change must have been captured"
         if self._has_hindrance:
-            yield (
-                f'event {" or ".join(map(str, RESTORE_FAILED))} ("logged") for any failed restore '
-                f"that lacks it (a log may be filtered, so if none failed, use {spelling.strict})"
+            ids = " or ".join(map(str, RESTORE_FAILED))
+            otherwise = f" (a log may be filtered, so if none failed, use {spelling.strict})"
+            yield f'event {ids} ("logged") for any failed restore that lacks it' + (
+                otherwise if spelling.strict else ""
             )
 
 

@@ -26,6 +26,7 @@ from clusckpt.oracle.following.factory import (
     Position,
     follow_watched,
     follower_for,
+    is_standard,
 )
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
 from clusckpt.oracle.following.key_differences import EXCERPT
@@ -43,4 +44,5 @@ __all__ = [
     "copy_of",
     "follow_watched",
     "follower_for",
+    "is_standard",
 ]
