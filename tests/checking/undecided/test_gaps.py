@@ -58,12 +58,29 @@ def test_a_fault_that_a_gap_can_hide_is_undecided(name, reason, strict):
     assert (report.verdict, report.reason) == ("undecided", reason)
 
 
-@pytest.mark.parametrize("path", matching(DATA, "p*.ok.jsonl"), ids=lambda path: path.stem)
+WITH_UNEXPECTED_LINE = matching(
+    DATA,
+    *(
+        f"{name}.ok.jsonl"
+        for name in (
+            "no-done",
+            "backup-fails",
+            "recreated-overlap",
+            "rotated-log",
+            "slow-crash-detection",
+            "ordinary-event",
+        )
+    ),
+)
+TWINS = [path for path in matching(DATA, "*.ok.jsonl") if path not in WITH_UNEXPECTED_LINE]
+
+
+@pytest.mark.parametrize("path", TWINS, ids=lambda path: path.stem)
 def test_its_correct_twin_passes(path):
     assert report_on(path).verdict == "conforms"
 
 
-@pytest.mark.parametrize("path", matching(DATA, "v*.ok.jsonl"), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", WITH_UNEXPECTED_LINE, ids=lambda path: path.stem)
 def test_an_unexpected_line_is_no_violation_and_hides_none(path):
     expected = "" if path.name.startswith(("no-done", "ordinary-event")) else "unexpected-line"
     correct, faulty = report_on(path), report_on(path.stem.replace(".ok", ".bad"))

@@ -41,6 +41,13 @@ def test_no_excluded_data_is_written(kind):
     assert not any(is_excluded([kind], write.key, write.name, write.value) for write in writes)
 
 
+def test_no_key_is_emptied_if_the_numbered_names_are_excluded_too():
+    made = calls(["empty-keys", lambda _key, name, _value: name.isdecimal()])
+
+    assert made
+    assert not any(isinstance(call, RegDeleteValue | RegDeleteTree) for call in made)
+
+
 def test_the_first_program_has_only_data_that_no_kind_excludes():
     first = next(update_programs(START, ["move"], ()))
     writes = [call for call in first.events if isinstance(call, RegSetValueEx)]
