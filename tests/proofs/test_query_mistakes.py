@@ -419,3 +419,22 @@ def test_only_queries_imported_by_name_are_checked(tmp_path, monkeypatch):
     queries = load_queries(write(tmp_path, "from shared_queries import a\nalias = a"))
 
     assert [query.name for query in queries] == ["a"]
+
+
+@pytest.mark.parametrize(("base", "verdict"), [("Enum", "proved"), ("StrEnum", "unknown")])
+def test_is_with_a_member_of_an_enumeration(base, verdict, tmp_path):
+    """A member of a `StrEnum` may be meant as the name of a resource, which needs `==`."""
+    text = f"""
+from enum import {base}
+class Mode({base}):
+    WEAK = "weak"
+def claim(s, r, p, mode):
+    if mode is Mode.WEAK:
+        return Implies(s.stored(r, p), s.status(r) != DELETED)
+    return s.stored(r, p)
+@invariant(r="resource", p="key")
+def mine(s, r, p):
+    return claim(s, r, p, Mode.WEAK)
+"""
+
+    assert check_invariant(load_queries(write(tmp_path, text))[0]).verdict == verdict

@@ -219,3 +219,18 @@ def test_a_run_names_and_observes_a_root_that_the_search_left_out():
 
     assert "3. restore Software\\Site of Site" in str(result)
     assert keys == [["Software\\Site"]] * 4
+
+
+def test_a_query_may_name_its_resource_by_a_comparison(tmp_path):
+    path = tmp_path / "named.py"
+    lines = (
+        "from z3 import And",
+        "from clusckpt_proofs.queries import reachable",
+        "@reachable(r='resource')",
+        "def billing_runs_on_n1(s, r):",
+        "    return And(r == 'Billing', s.online(r), s.owner(r) == 'N1')",
+    )
+    path.write_text("\n".join(lines), "utf-8")
+    design = TEST_DATA.parents[1] / "docs/examples/cluster.yaml"
+
+    assert check_invariant(load_queries(path)[0], design=design).verdict == "reachable"
