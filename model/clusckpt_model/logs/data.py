@@ -85,6 +85,24 @@ class _Excuses(NamedTuple):
 _NO_EXCUSES: Final = _Excuses()
 
 
+def _ways_to_write(
+    write: Moment, sign: Action, effect: Action, deleted: Var | None
+) -> list[Action]:
+    """Return the actions that the status of a write allows: its `effect`, or only a `sign` of life.
+
+    The status of a deletion also shows whether the `deleted` value or key existed.
+    """
+    status = status_of(write.line)
+    if deleted is not None and status == Status.ERROR_FILE_NOT_FOUND:
+        return [sign.includes(finds(deleted.is_unset))]
+    if deleted is not None and status == Status.ERROR_SUCCESS:
+        effect.includes(finds(deleted.is_set))
+    if status is None or status == Status.ERROR_SUCCESS:
+        return [effect]
+    refused = Action().includes(sign)
+    return [refused, effect] if status == UNKNOWN else [refused]
+
+
 class Accesses:
     """The actions for the writes and reads of one log."""
 
@@ -199,7 +217,6 @@ class Accesses:
         """
         log = self._log
         node = moment.node
-        status = status_of(moment.line)
         (path, name), data = written = self._written[moment]
         change = self._change(node, path, type(event))
         target = log.item(node, path, name)
@@ -243,13 +260,8 @@ class Accesses:
         if moment.is_open:
             return [sign], None, self._leave_open(moment, change, sign, effect)
         effect.guards[:0] = sign.guards
-        if data is None and status == Status.ERROR_FILE_NOT_FOUND:
-            return [sign.includes(finds(target.is_unset))], returns, None
-        if data is None and status == Status.ERROR_SUCCESS:
-            effect.includes(finds(target.is_set))
-        if status is None or status == Status.ERROR_SUCCESS:
-            return [effect], returns, None
-        return [Action().includes(sign), *([effect] if status == UNKNOWN else [])], returns, None
+        deleted = target if data is None else None
+        return _ways_to_write(moment, sign, effect, deleted), returns, None
 
     def _before_late_failures(self, write: Moment, checkpoints: list[Checkpoint]) -> Action:
         action = Action()

@@ -238,10 +238,7 @@ class GroupHistory:
         """
         self._moves = [move for move in self._moves if self._may_show(move, moment)]
         is_requested = any(move.node in {"", owner} for move in self._moves)
-        recent = (m for m in self._moves if self._is_moving or self._log.is_near(m, moment))
-        is_on_its_way = owner == self._polled_owner and any(
-            not _has_succeeded_before(move, moment) for move in recent
-        )
+        is_on_its_way = owner == self._polled_owner and self._may_be_leaving(moment)
         may_be_anywhere = self._owner is None or self._owner in self._crashed or self._down_at
         is_explained = owner == self._owner or is_requested or is_on_its_way or may_be_anywhere
         if move := self._contradicted_move(moment, owner):
@@ -261,6 +258,14 @@ class GroupHistory:
         self._owner_poll = moment
         self._polls_without_owner.clear()
         self._may_have_returned = False
+
+    def _may_be_leaving(self, poll: Moment) -> bool:
+        """Return whether a recent move may be in progress, so that a poll shows the old owner.
+
+        That is so in `1 move G N2 997`, `2 poll G N1`, but not if the move has returned 0.
+        """
+        recent = (move for move in self._moves if self._is_moving or self._log.is_near(move, poll))
+        return any(not _has_succeeded_before(move, poll) for move in recent)
 
     def _has_come_back(self, poll: Poll) -> bool:
         """Return whether a group starts on the node that it was seen leaving, after a pending move.
@@ -329,35 +334,51 @@ class GroupHistory:
         join = join_between(self._log, self._state_poll, moment)
         for member in self._group.members:
             label = poll.label_of(member)
-            failure = self._failures.get(member)
-            if member not in poll.states:  # The label of the group can be about any member.
-                failure = failure or next(iter(self._failures.values()), None)
-            if label == FAILED and failure:
-                self.news[moment].still_failed[member] = failure
-            elif label in {None, ONLINE, FAILED} or self._has_cause(moment, member, label):
-                continue
-            elif label == STARTING:
-                restarted.add(member)
-            elif label == PENDING and join is None:
-                restarted.add(member)
-                stopped.add(member)
-            elif label == PENDING or self._is_new_stop(moment, member, label):
-                stopped.add(member)
+            if label == FAILED:
+                if failure := self._known_failure(poll, member):
+                    self.news[moment].still_failed[member] = failure
+            elif label not in {None, ONLINE} and not self._has_cause(moment, member, label):
+                if label == STARTING or (label == PENDING and join is None):
+                    restarted.add(member)
+                if label != STARTING and (
+                    label == PENDING or self._is_new_stop(moment, member, label)
+                ):
+                    stopped.add(member)
+        if restarted or stopped:
+            self._add_unrequested_change(moment, poll, restarted, stopped, join)
+
+    def _known_failure(self, poll: Poll, member: Resource) -> Moment | None:
+        """Return the earlier line that explains why a poll shows a member as failed, if any."""
+        failure = self._failures.get(member)
+        if member in poll.states:
+            return failure
+        # The label of the group can be about any member.
+        return failure or next(iter(self._failures.values()), None)
+
+    def _add_unrequested_change(
+        self,
+        moment: Moment,
+        poll: Poll,
+        restarted: set[Resource],
+        stopped: set[Resource],
+        join: Moment | None,
+    ) -> None:
+        """Record restarts and stops as one change, which is abrupt if it may have saved nothing."""
         # Without an owner, a group that is suddenly Offline may also have lost its node.
         is_gone = poll.owner is None and not poll.shows(ONLINE, PARTLY_ONLINE, STOPPING)
         # A start after a polled stop is the rest of that orderly restart or move.
         is_abrupt = bool(restarted or is_gone) and not self._is_stopping
-        change = ABRUPT if is_abrupt else ORDERLY
-        if (restarted or stopped) and self._add_change(moment, change):
-            news = self.news[moment]
-            news.restarted = restarted if is_abrupt else set()
-            news.stopped = stopped
-            news.join = None if is_abrupt or self._is_stopping else join
-            # A stop can be the beginning of a move. The later polls of that move are no news.
-            may_have_left = bool(stopped) or poll.owner is None
-            news.may_move = may_have_left and not self._is_stopping
-            if is_abrupt and poll.owner is None:  # With an owner, `_compare_owner` decides that.
-                self._add_crash(None, self._state_poll, moment)
+        if not self._add_change(moment, ABRUPT if is_abrupt else ORDERLY):
+            return
+        news = self.news[moment]
+        news.restarted = restarted if is_abrupt else set()
+        news.stopped = stopped
+        news.join = None if is_abrupt or self._is_stopping else join
+        # A stop can be the beginning of a move. The later polls of that move are no news.
+        may_have_left = bool(stopped) or poll.owner is None
+        news.may_move = may_have_left and not self._is_stopping
+        if is_abrupt and poll.owner is None:  # With an owner, `_compare_owner` decides that.
+            self._add_crash(None, self._state_poll, moment)
 
     def _is_working_on_request(self, poll: Moment) -> bool:
         """Return whether a start or a stop may still be in progress at a poll."""
@@ -432,41 +453,47 @@ class GroupHistory:
         return None
 
     def _expect_states(self, moment: Moment, poll: Poll) -> None:
-        """Update what the next poll is compared with.
-
-        A member that is Online while the group is at rest has used up its causes, so the next
-        change of its state is news. A new failure is itself a cause for every member, because the
-        cluster may restart or move them all.
-        """
+        """Update what the next poll is compared with."""
         is_at_rest = not poll.shows(STARTING, STOPPING, PENDING)
-        labels = {member: poll.label_of(member) for member in self._group.members}
-        news = self.news[moment]
+        polled = ((member, poll.label_of(member)) for member in self._group.members)
+        labels = {member: label for member, label in polled if label}
         if is_at_rest:
             self._requests = [line for line in self._requests if not precedes(line, moment)]
-        is_new_failure = any(
-            label == FAILED and member not in news.still_failed for member, label in labels.items()
-        )
+        self._update_causes(moment, labels, is_at_rest=is_at_rest)
         for member, label in labels.items():
-            causes = self._causes[member]
-            has_settled = label == ONLINE and is_at_rest and not is_new_failure
-            is_disturbed = is_new_failure or (news.change == ABRUPT and label != ONLINE)
-            if has_settled:
-                self._seen_online.add(member)
-                causes[:] = [c for c in causes if c is not moment and not precedes(c, moment)]
-            elif is_disturbed:
-                causes.append(moment)
             if label == FAILED:
                 self._failures[member] = moment
-            elif label:
+            else:
                 self._failures.pop(member, None)
-        self._labels |= {member: label for member, label in labels.items() if label}
+        self._labels |= labels
         self._expect_failover(moment, poll)
-        stopped = (member for member, label in labels.items() if label == OFFLINE)
-        is_over = is_at_rest and all(self._has_cause(moment, r, OFFLINE) for r in stopped)
-        self._is_stopping = news.change == ORDERLY or (self._is_stopping and not is_over)
+        offline = (member for member, label in labels.items() if label == OFFLINE)
+        is_stop_over = is_at_rest and all(self._has_cause(moment, r, OFFLINE) for r in offline)
+        begins_stop = self.news[moment].change == ORDERLY
+        self._is_stopping = begins_stop or (self._is_stopping and not is_stop_over)
         self._has_arrived &= self._is_stopping
         self._is_moving = poll.shows(STOPPING, PENDING)
         self._state_poll = moment
+
+    def _update_causes(
+        self, poll: Moment, labels: dict[Resource, str], *, is_at_rest: bool
+    ) -> None:
+        """Update the lines that may explain the next change of each member's state.
+
+        A member that is Online while the group is at rest has used up its causes. So after
+        `1 online A`, `2 poll A Online`, a poll of OnlinePending is news. A new failure is itself a
+        cause for every member, because the cluster may restart or move them all.
+        """
+        news = self.news[poll]
+        failed = {member for member, label in labels.items() if label == FAILED}
+        is_new_failure = not failed.issubset(news.still_failed)
+        for member, causes in self._causes.items():
+            is_online = labels.get(member) == ONLINE
+            if is_online and is_at_rest and not is_new_failure:
+                self._seen_online.add(member)
+                causes[:] = [c for c in causes if c is not poll and not precedes(c, poll)]
+            elif is_new_failure or (news.change == ABRUPT and not is_online):
+                causes.append(poll)
 
     def _expect_failover(self, moment: Moment, poll: Poll) -> None:
         """Record whether a failure would explain a new owner at the next poll.

@@ -231,9 +231,6 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
     `1 Started A N1`, `2 poll A OnlinePending`, `3 poll A Online`, `4 Stopped A N1` conforms,
     because the cluster learns of a start late. With the two polls exchanged, it violates.
     """
-    state = resource.state
-    group = resource.group
-    is_logging = resource.is_logging
     if label == PENDING:
         return [
             *_may_show(log, moment, resource, STARTING),
@@ -247,6 +244,21 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
             if other.is_logging and label in {OFFLINE, STARTING}
         )
         return [[other.state.is_not(ONLINE, STOPPING) for other in users]]
+    ways = _shows_present_state(log, moment, resource, label)
+    if label in RUNNING:
+        ways += _shows_state_before_end(log, moment, resource, label)
+    return ways
+
+
+def _shows_present_state(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
+    """Return the states of a resource that a label can stand for.
+
+    In `1 Started A N1`, `2 poll A OfflinePending`, `3 Stopped A N1`, the application is still
+    online at the poll, because the cluster learns of a stop first.
+    """
+    state = resource.state
+    group = resource.group
+    is_logging = resource.is_logging
     is_online = state.is_(ONLINE)
     has_ended = state.is_(OFFLINE, FAILED)
     # The cluster shows a resource that has failed in any of three states while it cleans up.
@@ -272,16 +284,25 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
         ways += [is_online, is_outlived or resource.must_stop.is_(TERMINATED)], may_have_failed
     else:
         ways.append([log.allows_failures, has_ended])
-    if label not in RUNNING:
-        return ways
-    # The cluster has not yet noticed an end, whether or not a line logs it.
+    return ways
+
+
+def _shows_state_before_end(
+    log: Log, moment: Moment, resource: Resource, label: str
+) -> list[Option]:
+    """Return the conditions under which the cluster has not yet noticed that a lifetime is over.
+
+    In `1 Started A N1`, `2 Died A`, `3 poll A Online`, the poll is about the dead lifetime.
+    """
+    is_logging = resource.is_logging
+    ways: list[Option] = []
     earlier = [*RUNNING] if is_logging else [label]
     if is_logging and label == STOPPING:  # It may clean up after a poll of Failed.
         earlier.append(FAILED)
     was_running = resource.state_before_end.is_(*earlier)
     for node in log.nodes:
         is_fresh = log.is_just_after(moment, events.NodeCrash, node, log.detection_time)
-        ways.append([is_fresh, was_running, group.owner.is_(node)])
+        ways.append([is_fresh, was_running, resource.group.owner.is_(node)])
     kinds = events.Died, events.FailClusterResource
     is_fresh = any(log.is_just_after(moment, kind, resource, log.detection_time) for kind in kinds)
     # What a call observes itself comes after its effect.

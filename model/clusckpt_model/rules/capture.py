@@ -31,7 +31,7 @@ SAVE_FAILED = 1080
 IsChanged = Callable[[Checkpoint], bool]
 """A predicate: did the tree or container of this checkpoint change?"""
 
-ChangeHandler = Callable[[Transition, Folded, IsChanged], Transition]
+type ChangeHandler = Callable[[Transition, Folded, IsChanged], Transition]
 """A clause that applies the consequences of a change on a node."""
 
 IsWatched = Callable[[Resource, CheckpointName], bool]

@@ -16,13 +16,13 @@ from clusckpt_model.state import (
 )
 from clusckpt_spec.register.record import RuleID
 
-Deletion = Callable[[ClusterState, Folded], ClusterState]
+type Deletion = Callable[[ClusterState, Folded], ClusterState]
 """A clause that returns the state after a resource is deleted."""
 
-BackUp = Callable[[ClusterState], Backup]
+type BackUp = Callable[[ClusterState], Backup]
 """A clause that creates a backup of the cluster database."""
 
-Comparison = Callable[[str], Folded]
+type Comparison = Callable[[str], Folded]
 """A clause that normalizes a checkpoint name for comparison."""
 
 

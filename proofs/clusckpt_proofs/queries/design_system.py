@@ -432,7 +432,7 @@ class SearchFacts(DesignTerms):
             if any(
                 lies_under(folded_path(key), folded_path(root))
                 for member in self.design.members
-                if fold(member.owner or node) == node
+                if not member.owner or fold(member.owner) == node
                 for root in member.roots
             ):
                 yield exists(s, n, k)

@@ -224,12 +224,6 @@ class _Completions:
             copy or {root: None} for own in seen.stored.values() for root, copy in own.items()
         ]
         shown = [*tree.items() for tree in (*seen.registry.values(), *copies)]
-        known = [*tree.items() for tree in self._trace.header.registry.values()]
-        places = {(key, name) for key, values in known for name in (*values, None)}
-        writes = (
-            line.event for line in self._lines if isinstance(line.event, events.RegistryWrite)
-        )
-        places |= {(write.key, getattr(write, "name", None)) for write in writes}
         present = {
             (key, name) for key, own in shown for name in own or () if own and own[name] is not None
         }
@@ -239,12 +233,27 @@ class _Completions:
             yield {"call": "RegCreateKeyEx", "key": key}
             for name, value in msgspec.to_builtins(values or {}).items():
                 yield {"call": "RegSetValueEx", "key": key, "name": name, "value": value}
-        for key, name in sorted(places, key=str):
-            if any(is_under(root, key) for root, _ in shown) or len(self._views) > 1:
-                if name is not None and (key, name) not in present:
-                    yield {"call": "RegDeleteValue", "key": key, "name": name}
-                for parent in accumulate(key.split("\\"), "{}\\{}".format):
-                    yield {"call": "RegDeleteTree", "key": parent}
+        for key, name in self._written_places():
+            if len(self._views) > 1 or any(is_under(root, key) for root, _ in shown):
+                is_missing = (key, name) not in present
+                yield from _deletions(key, name if is_missing else None)
         for containers in seen.containers.values():
             for name, keys in containers.items():
                 yield {"call": "CryptGenKey", "container": name, "keys": keys}
+
+    def _written_places(self) -> list[tuple[str, str | None]]:
+        """Return each key and value name of the header and the writes. None stands for the key."""
+        known = [*tree.items() for tree in self._trace.header.registry.values()]
+        places = {(key, name) for key, values in known for name in (*values, None)}
+        calls = (line.event for line in self._lines)
+        writes = (event for event in calls if isinstance(event, events.RegistryWrite))
+        places |= {(write.key, getattr(write, "name", None)) for write in writes}
+        return sorted(places, key=str)
+
+
+def _deletions(key: str, name: str | None) -> Iterator[_Fields]:
+    """Yield the deletion of a value, if one is named, and those of its key and each key above."""
+    if name is not None:
+        yield {"call": "RegDeleteValue", "key": key, "name": name}
+    for parent in accumulate(key.split("\\"), "{}\\{}".format):
+        yield {"call": "RegDeleteTree", "key": parent}

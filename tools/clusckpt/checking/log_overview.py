@@ -33,58 +33,85 @@ class Lane:
     named: dict[int, float] = field(default_factory=dict)
 
 
-def overview(  # noqa: C901 - one pass over the lines
+def overview(
     cluster: Cluster, lines: Sequence[TraceLine], named: Collection[int]
 ) -> dict[str, Lane]:
     """Return the lane of each node, and of "" for requests and polls. Each line has a time."""
     first = lines[0].at or 0
     length = (lines[-1].at or 0) - first or 1
     nodes = {fold(node): node for node in cluster.nodes}
-    groups = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
-    starts = (line.event for line in lines if isinstance(line.event, events.Started))
-    logging = {groups.get(fold(start.resource)) for start in starts}
     lanes = {node: Lane() for node in (*cluster.nodes, "")}
-    roots = {
-        fold(resource.name): [
-            key_path(root.key, root.view, cluster.platform)
-            for root in resource.registry_checkpoints
-        ]
-        for resource in cluster.resources
-    }
-    running: dict[tuple[Folded, str], Bar] = {}
-    latest: dict[Folded, str] = {}
-    polled: dict[str, tuple[str, Bar]] = {}
+    logged = _LoggedRuns(cluster, lanes)
+    polled = _PolledRuns(cluster, lanes, lines)
     for line in lines:
         place = round(100 * ((line.at or 0) - first) / length, _PLACES)
-        event = line.event
         node = node_of(line, nodes)
-        if event.traits.is_write:
+        if line.event.traits.is_write:
             lanes[node].writes.add(place)
         if line.number in named:
             lanes[node].named[line.number] = place
+        logged.follow(line, node, place)
+        polled.follow(line, place)
+    return {node: lane for node, lane in lanes.items() if lane != Lane()}
+
+
+class _LoggedRuns:
+    """Draws a bar from each `Started` line to the last line of that run."""
+
+    def __init__(self, cluster: Cluster, lanes: Mapping[str, Lane]) -> None:
+        self._lanes = lanes
+        self._platform = cluster.platform
+        self._roots = {
+            fold(resource.name): [
+                key_path(root.key, root.view, cluster.platform)
+                for root in resource.registry_checkpoints
+            ]
+            for resource in cluster.resources
+        }
+        self._running: dict[tuple[Folded, str], Bar] = {}  # by resource and node
+        self._latest_node: dict[Folded, str] = {}
+
+    def follow(self, line: TraceLine, node: str, place: float) -> None:
+        event = line.event
         if isinstance(event, events.Started):
-            running[fold(event.resource), node] = Bar(event.resource, place, place)
-            lanes[node].bars.append(running[fold(event.resource), node])
-            latest[fold(event.resource)] = node
+            bar = Bar(event.resource, place, place)
+            self._running[fold(event.resource), node] = bar
+            self._lanes[node].bars.append(bar)
+            self._latest_node[fold(event.resource)] = node
         path: FoldedPath = ()
         if isinstance(event, events.RegistryWrite):
-            path = key_path(event.key, event.view, cluster.platform)
-        for own in [own for own in running if _is_of_run(event, path, own, roots, latest)]:
-            running[own].end = place
-            if isinstance(event, events.Stopped | events.Died | events.NodeCrash):
-                del running[own]
-        for resource in _seen_down(line):  # A later write is not one of this run.
-            latest.pop(resource, None)
-        for name, owner in _polled(line, groups, logging):
-            host = nodes.get(fold(owner), "")
-            former, bar = polled.pop(fold(name), ("", Bar(name, place, place)))
-            if host and host != former:
-                bar = Bar(name, place, place)
-                lanes[host].bars.append(bar)
-            if host:
+            path = key_path(event.key, event.view, self._platform)
+        for run, bar in [*self._running.items()]:
+            if _is_of_run(event, path, run, self._roots, self._latest_node):
                 bar.end = place
-                polled[fold(name)] = host, bar
-    return {node: lane for node, lane in lanes.items() if lane != Lane()}
+                if isinstance(event, events.Stopped | events.Died | events.NodeCrash):
+                    del self._running[run]
+        for resource in _seen_down(line):  # A later write is not one of this run.
+            self._latest_node.pop(resource, None)
+
+
+class _PolledRuns:
+    """Draws a bar across the polls that show one owner, for each group without `Started` lines."""
+
+    def __init__(
+        self, cluster: Cluster, lanes: Mapping[str, Lane], lines: Sequence[TraceLine]
+    ) -> None:
+        self._lanes = lanes
+        self._nodes = {fold(node): node for node in cluster.nodes}
+        self._groups = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
+        starts = (line.event for line in lines if isinstance(line.event, events.Started))
+        self._logging = {self._groups.get(fold(start.resource)) for start in starts}
+        self._running: dict[Folded, tuple[str, Bar]] = {}  # each with its node
+
+    def follow(self, line: TraceLine, place: float) -> None:
+        for name, owner in _polled(line, self._groups, self._logging):
+            former, bar = self._running.pop(fold(name), ("", Bar(name, place, place)))
+            if host := self._nodes.get(fold(owner)):
+                if host != former:
+                    bar = Bar(name, place, place)
+                    self._lanes[host].bars.append(bar)
+                bar.end = place
+                self._running[fold(name)] = host, bar
 
 
 def _is_of_run(

@@ -111,7 +111,7 @@ class Question:
         return {"yes": True, "no": False}
 
     def answered(self, facts: Facts, answer: str) -> Facts:
-        """Return the facts with an answer. To say what happened then is to report a loss."""
+        """Return the facts with an answer. An answer to the question `then` also sets `lost`."""
         changes = {self.field: self.answers[answer], "lost": facts.lost or self.field == "then"}
         return replace(facts, **changes)  # type: ignore[arg-type]
 

@@ -182,33 +182,54 @@ def _clauses(text: str) -> Iterator[str]:
 
 
 def _facts(marked: list[tuple[Mark, str]], text: str, *, ordered: bool) -> Facts:
+    """Return the facts that the marked clauses of a description suggest."""
     marks = [mark for mark, _ in marked]
     if Mark.ALTERNATES in marks and re.search(r"other(?: \w+)? (?:breaks|fails)", text):
         return Facts(then=Then.FAILOVER, alternates=True, lost=True)
-    stale = _STALE_PASSIVE.search(text) and Mark.CHANGE in marks
-    changes = [clause for mark, clause in marked if mark is Mark.CHANGE]
-    passive = any(map(_PASSIVE_EDIT.search, changes))
-    moves = [clause for mark, clause in marked if mark is Mark.MOVE]
-    moved = any(re.search("fail|mov|over|ran|run|start", clause) for clause in moves)
-    if stale and not (moved or passive or {Mark.FAILS, Mark.STOP, Mark.WHILE_STOPPED} & {*marks}):
+    if _is_only_passive_node_stale(marked, text):
         return Facts(then=Then.NOTHING, owner_right=True, lost=True)
     if Mark.WRONG not in marks:
         return Facts()
-    end = len(marks) - marks[::-1].index(Mark.WRONG) - 1
-    change = max((at for at in range(end) if marks[at] is Mark.CHANGE), default=-1)
-    between = marks[change + 1 : end]
-    then = Then.FAILOVER if Mark.MOVE in between else None
-    if then is None and {Mark.START, Mark.RESTART} & {*between}:
-        then = Then.START
-    if not moves and not {Mark.START, Mark.RESTART} & {*marks} and _UNMOVED.search(text):
+    if {Mark.MOVE, Mark.START, Mark.RESTART}.isdisjoint(marks) and _UNMOVED.search(text):
         if re.search(rf"\b(?:{_PASSIVE}|other|second|another)\b", text):
             return Facts(lost=True)  # it may be about another node, or another service
         return Facts(then=Then.NOTHING, owner_right=False, kept=False, lost=True)
+    return _facts_of_loss(marked, ordered=ordered)
+
+
+def _is_only_passive_node_stale(marked: list[tuple[Mark, str]], text: str) -> bool:
+    """Return whether a passive node lacks a change of the owner, and nothing else has happened."""
+    marks = {mark for mark, _ in marked}
+    if not (Mark.CHANGE in marks and _STALE_PASSIVE.search(text)):
+        return False
+    moves = (clause for mark, clause in marked if mark is Mark.MOVE)
+    has_moved = any(re.search("fail|mov|over|ran|run|start", clause) for clause in moves)
+    changes = (clause for mark, clause in marked if mark is Mark.CHANGE)
+    was_down = not marks.isdisjoint({Mark.FAILS, Mark.STOP, Mark.WHILE_STOPPED})
+    return not (has_moved or was_down or any(map(_PASSIVE_EDIT.search, changes)))
+
+
+def _facts_of_loss(marked: list[tuple[Mark, str]], *, ordered: bool) -> Facts:
+    """Return what happened between the last wrong value and the change before it.
+
+    In "I changed the port, we failed over, and the old port is back", that is a failover.
+    """
+    marks = [mark for mark, _ in marked]
+    end = len(marks) - marks[::-1].index(Mark.WRONG) - 1
+    change = max((at for at in range(end) if marks[at] is Mark.CHANGE), default=-1)
+    between = marks[change + 1 : end]
+    then = None
+    if Mark.MOVE in between:
+        then = Then.FAILOVER
+    elif Mark.START in between or Mark.RESTART in between:
+        then = Then.START
+    changes = [clause for mark, clause in marked if mark is Mark.CHANGE]
+    is_passive_edit = len(changes) == 1 and _PASSIVE_EDIT.search(changes[0])
     started = between.index(Mark.START) if Mark.START in between else len(between)
     return Facts(
         then=then,
         online=_online(marked, change, end, ordered=ordered) if change >= 0 and then else None,
-        on_owner=False if passive and len(changes) == 1 and then else None,
+        on_owner=False if is_passive_edit and then else None,
         starts=False if Mark.FAILS in marks and Mark.MOVE not in marks else None,
         started_outside=Mark.OUTSIDE in between or None,
         worked=Mark.WORKS in between[started:] or None,

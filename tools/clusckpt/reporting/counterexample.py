@@ -33,6 +33,7 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.events import Observe
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Trace, TraceLine
+from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.register import rule
 
 MAX_LINES: Final = 38
@@ -224,25 +225,29 @@ def _setup(start: ResetParams, focus: Focus | None) -> Iterator[_Sentence]:
             rank = _RELATED if ("group", fold(group.name)) in related else 0
             yield _Sentence(f"Group {group.name} prefers ", group.preferred_owners, rank)
     for node, tree in start.registry.items():
-        entries = [(key, name, value) for key in tree for name, value in tree[key].items()]
-        items = [
-            f"{key}\\{describe_name(name)} = {describe_value(value)}"
-            for key, name, value in entries
-        ]
-        ranks = [focus.initial_rank(*entry) if focus else 0 for entry in entries]
-        for key in (key for key in tree if not tree[key]):
-            items.append(key)
-            ranks.append(focus.initial_rank(key, "", None) if focus else 0)
-        by_rank = sorted(zip(ranks, items, strict=True), key=lambda pair: -pair[0])
-        if items:
-            rank = (0, _RELATED, _ORIGIN)[max(ranks)]
-            yield _Sentence(f"On {node}: ", items, rank, [item for rank, item in by_rank if rank])
+        if tree:
+            yield _registry_sentence(node, tree, focus)
     has_containers = focus is not None and any(kind == "container" for kind, _ in focus.subjects)
     for node, contents in start.containers.items():
         if contents:
             yield _Sentence(
                 f"Key containers on {node}: ", [*contents], _RELATED if has_containers else 0
             )
+
+
+def _registry_sentence(node: str, tree: WrittenTree, focus: Focus | None) -> _Sentence:
+    """List a node's values and then its empty keys, ranked by how much the violation needs each."""
+    entries = [(key, name, value) for key in tree for name, value in tree[key].items()]
+    items = [
+        f"{key}\\{describe_name(name)} = {describe_value(value)}" for key, name, value in entries
+    ]
+    ranks = [focus.initial_rank(*entry) if focus else 0 for entry in entries]
+    for key in (key for key in tree if not tree[key]):
+        items.append(key)
+        ranks.append(focus.initial_rank(key, "", None) if focus else 0)
+    by_rank = sorted(zip(ranks, items, strict=True), key=lambda pair: -pair[0])
+    needed = [item for rank, item in by_rank if rank]
+    return _Sentence(f"On {node}: ", items, (0, _RELATED, _ORIGIN)[max(ranks)], needed)
 
 
 def _resource_sentence(resource: Resource, owner: str, focus: Focus | None) -> _Sentence:

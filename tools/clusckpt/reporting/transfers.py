@@ -108,13 +108,8 @@ class Transfers:
                 contents.update(map(self._copy, self._before if is_captured else done))
             if done and len(done) == len(states):
                 del self._awaited[node]
-                if awaited.is_unproved:
-                    return
-                is_changed = None in contents or event.traits.is_write
-                if len(contents) > 1 and not (is_changed or any(map(self._is_shared, done))):
-                    contents &= {self._tree(state, node) for state in done}  # A read has decided.
-                if len(contents) == 1 and (copy := contents.pop()) is not None:
-                    yield self._restored(node, copy)
+                if not awaited.is_unproved:
+                    yield from self._certain_restore(event, node, contents, states)
                 return
             if len(contents) > 1 and event.traits.is_write:
                 awaited.is_unproved = True  # The tree no longer shows which copy was restored.
@@ -123,6 +118,20 @@ class Transfers:
                 contents.update(map(self._copy, waiting))
         if not event.traits.is_write:
             yield from self._restart(states)
+
+    def _certain_restore(
+        self,
+        event: AnyEvent,
+        node: Folded,
+        copies: set[Copy | None],
+        states: Sequence[ClusterState],
+    ) -> Iterator[DataMove]:
+        """Yield the restore that every state has made on a node, if only one copy fits it."""
+        is_changed = None in copies or event.traits.is_write
+        if len(copies) > 1 and not (is_changed or any(map(self._is_shared, states))):
+            copies = copies & {self._tree(state, node) for state in states}  # A read has decided.
+        if len(copies) == 1 and (copy := next(iter(copies))) is not None:
+            yield self._restored(node, copy)
 
     def _restart(self, states: Sequence[ClusterState]) -> Iterator[DataMove]:
         """Yield the restore of a resource that stopped and started again within one step."""

@@ -19,7 +19,7 @@ from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenTree, Wr
 Predicate = Callable[[str, str, WrittenValue], object]
 """Given a key, a value name and a value, returns true if tests must not write that value."""
 
-Exclusion = str | Predicate
+type Exclusion = str | Predicate
 
 BY_PREDICATE: Final = "values that match a predicate"
 MAX_NAME_LENGTH: Final = 64

@@ -341,7 +341,10 @@ def _similar_top_level_key(component: str) -> str:
 
 
 def _in_views(prefix: list[str], path: tuple[str, ...]) -> Iterator[str]:
-    """Yield a path, and first its 32-bit form if the prefix is an installer's HKLM32."""
+    r"""For an installer's `HKLM32\Software\X`, yield `Software\Wow6432Node\X`, then `Software\X`.
+
+    With any other prefix, yield only the path.
+    """
     if path[0] == "Software" and any(component.endswith("32") for component in prefix):
         yield SEPARATOR.join((path[0], "Wow6432Node", *path[1:]))
     yield SEPARATOR.join(path)

@@ -251,46 +251,51 @@ class _FactsBuilder:
             self._unapplied = {part: lists for part, lists in outdated if lists}
 
     def _apply_changes(self, *, shown: bool) -> None:
-        """Apply the commands' edits. If `shown`, the output lists checkpoints.
-
-        Any other change is reported, until the lists that it can affect are shown again.
-        """
-        line = self._output.line
-        text = self._output.command.strip()
-        if names := self._unapplied_commands(text):
-            self._changed = True
-            effect = max(names.values())
-            outdated = set[ObjectKind | None]().union(*map(_lists_outdated_by, names))
-            lists = "resources, their owners and their checkpoints"
-            if outdated == {"dependencies"}:
-                lists = "dependencies of all resources"
-            step = f"list the {lists} again after the command"
-            unread = Unread(line, text, NOT_KNOWN[effect], effect=effect, next_step=step)
-            edits = dependency_edits_in(text) if effect is Effect.DEPENDENCIES else ()
-            self._unapplied[replace(unread, dependency_edits=edits)] = outdated
+        """Apply the commands' edits. If `shown`, the output lists checkpoints."""
+        self._note_unapplied_commands()
         adds = [command.edit for command in self._commands if command.edit and command.edit.adds]
         printed = [c for c in self._commands if c.kind == "checkpoint" and c.changes and c.prints]
         shown &= len(printed) >= len(adds)
         for command in self._commands:
             self._changed |= command.changes
-            edit = command.edit
-            # The output never replaces a command that names its checkpoint: it may be cut.
-            if edit is None or (edit.adds and shown and edit.checkpoint is None):
-                continue
-            if not (checkpoints := self._edited(edit)):
-                self._report_uncertain_edit(edit, "but the file does not show which one")
-            elif (self._output.failed and not (edit.adds and shown)) or (
-                not edit.adds and (edit.skippable or self._output.in_script)
-            ):
-                self._report_uncertain_edit(edit, "but its output does not show that it succeeded")
-            elif edit.adds:
-                self._platform = "x64"
-                self._inventory.checkpoints.add(edit.resource, *checkpoints)
-                self._uncertain_edits.pop(_subject(edit), None)
-            elif not all(self._inventory.checkpoints.remove(edit.resource, c) for c in checkpoints):
-                self._report_uncertain_edit(
-                    edit, "but the file does not list that checkpoint earlier"
-                )
+            if command.edit is not None:
+                self._apply_edit(command.edit, is_confirmed=command.edit.adds and shown)
+
+    def _note_unapplied_commands(self) -> None:
+        """Report any other change, until the lists that it can affect are shown again."""
+        text = self._output.command.strip()
+        names = self._unapplied_commands(text)
+        if not names:
+            return
+        self._changed = True
+        effect = max(names.values())
+        outdated = set[ObjectKind | None]().union(*map(_lists_outdated_by, names))
+        lists = "resources, their owners and their checkpoints"
+        if outdated == {"dependencies"}:
+            lists = "dependencies of all resources"
+        step = f"list the {lists} again after the command"
+        unread = Unread(self._output.line, text, NOT_KNOWN[effect], effect=effect, next_step=step)
+        edits = dependency_edits_in(text) if effect is Effect.DEPENDENCIES else ()
+        self._unapplied[replace(unread, dependency_edits=edits)] = outdated
+
+    def _apply_edit(self, edit: CheckpointEdit, *, is_confirmed: bool) -> None:
+        """Add or remove a checkpoint. An addition `is_confirmed` if the output lists its result."""
+        # The output never replaces a command that names its checkpoint: it may be cut.
+        if is_confirmed and edit.checkpoint is None:
+            return
+        checkpoints = self._edited(edit)
+        may_have_failed = self._output.failed and not is_confirmed
+        may_be_skipped = not edit.adds and (edit.skippable or self._output.in_script)
+        if not checkpoints:
+            self._report_uncertain_edit(edit, "but the file does not show which one")
+        elif may_have_failed or may_be_skipped:
+            self._report_uncertain_edit(edit, "but its output does not show that it succeeded")
+        elif edit.adds:
+            self._platform = "x64"
+            self._inventory.checkpoints.add(edit.resource, *checkpoints)
+            self._uncertain_edits.pop(_subject(edit), None)
+        elif not all(self._inventory.checkpoints.remove(edit.resource, c) for c in checkpoints):
+            self._report_uncertain_edit(edit, "but the file does not list that checkpoint earlier")
 
     def _unapplied_commands(self, text: str) -> dict[str, Effect]:
         names = unapplied_commands(text, is_command=self._output.prompted)

@@ -4,7 +4,7 @@ from bisect import bisect
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import chain, product
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -47,39 +47,7 @@ def relevant_steps(
     claims = _claims(cluster, last, violation)
     if not 0 < len(claims) <= _MAX_CLAIMS:
         return
-    writes = [
-        (index, key_path(event.key, event.view, cluster.platform), event)
-        for index, step in enumerate(earlier)
-        if isinstance(event := step.event, events.RegistryWrite)
-        and step.returned in SUCCESS_OR_OMITTED
-    ]
-    near = set[int]()
-    by_claim = list[list[int]]()
-    origin = 0
-    essential: set[int] = set()
-    for (path, name), seen in claims.items():
-        effects = ((index, _effect(event, key, path, name)) for index, key, event in writes)
-        changes = [(index, data) for index, data in effects if data is not _UNCHANGED]
-        same = [n for n, (_, data) in enumerate(changes) if _agrees(data, seen)]
-        around = changes[same[-1] : same[-1] + 2] if same else (changes[:1] if seen is None else [])
-        near.update(index for index, _ in (*around, *changes[-1:]))
-        essential.update(index for index, _ in (*around[:1], *changes[-1:]))
-        by_claim.append([index for index, _ in changes])
-        origin = max(origin, changes[same[-1]][0] if same and seen not in (None, _EXISTS) else 0)
-    # In a mixture of versions, it matters what the other values were when the newest was written.
-    for indexes in by_claim:
-        near.update(indexes[: bisect(indexes, origin)][-1:])
-    shown = {index for index, _, _ in writes if earlier[index] in needed}
-    near |= shown
-    essential = essential | shown if len(claims) == 1 else near
-    # Which rule is named can depend on whether the key changed at all.
-    nearby = [
-        n
-        for n, key, event in writes
-        if isinstance(event, events.RegSetValueEx)
-        and any(lies_under(path, key) for path, _ in claims)
-    ][-1:]
-    all_writes = {*chain(nearby, shown, *by_claim)}
+    writes = _relevant_writes(cluster, earlier, claims, needed)
     others = _unrelated_names(cluster, claims)
     controls = {
         index
@@ -87,16 +55,91 @@ def relevant_steps(
         if not (step.event.traits.is_write or _subject(step) in others)
     }
     starts = sorted(index for index in controls if _is_arrival(earlier[index]))
-    oldest = min([*near, *starts[-2:]], default=0)
+    oldest = min([*writes.near, *starts[-2:]], default=0)
     recent = max((index for index in starts if index <= oldest), default=0)
+
+    def subsequence(indexes: set[int], kept_claims: _Claims, first: int = 0) -> list[TraceLine]:
+        return [*(_reduced(earlier[n], kept_claims) for n in sorted(indexes) if n >= first), last]
+
     # Lifetimes without a kept write usually pass the tree on unchanged.
-    used = {bisect(starts, index) for index in (*essential, *starts[-2:])}
+    used = {bisect(starts, index) for index in (*writes.essential, *starts[-2:])}
     own_runs = {index for index in controls if bisect(starts, index) in used}
-    yield [*(_reduced(earlier[n], {}) for n in sorted(own_runs | essential)), last]
-    for first, kept in product(dict.fromkeys([recent, 0]), [near, {*near, *nearby}, all_writes]):
-        yield [*(_reduced(earlier[n], {}) for n in sorted(controls | kept) if n >= first), last]
+    yield subsequence(own_runs | writes.essential, {})
+    choices = writes.near, writes.near | writes.last_in_key, writes.every
+    for first, kept in product(dict.fromkeys([recent, 0]), choices):
+        yield subsequence(controls | kept, {}, first)
     # An earlier observation can be what rules out the old version.
-    yield [*(_reduced(earlier[n], claims) for n in sorted(controls | all_writes)), last]
+    yield subsequence(controls | writes.every, claims)
+
+
+class _RelevantWrites(NamedTuple):
+    """Positions of writes. `last_in_key` has the last write of any value in the wrong keys."""
+
+    essential: set[int]
+    near: set[int]
+    last_in_key: set[int]
+    every: set[int]
+
+
+def _relevant_writes(
+    cluster: Cluster, steps: Sequence[TraceLine], claims: _Claims, needed: Sequence[TraceLine]
+) -> _RelevantWrites:
+    writes = [
+        (index, key_path(event.key, event.view, cluster.platform), event)
+        for index, step in enumerate(steps)
+        if isinstance(event := step.event, events.RegistryWrite)
+        and step.returned in SUCCESS_OR_OMITTED
+    ]
+    histories = [_history(writes, path, name, seen) for (path, name), seen in claims.items()]
+    shown = {index for index, _, _ in writes if steps[index] in needed}
+    newest = max(history.origin for history in histories)
+    near = {*shown}
+    for changes, around, _ in histories:
+        near.update(around, changes[-1:])
+        # In a mixture of versions, it matters what each value was when the newest was written.
+        near.update(changes[: bisect(changes, newest)][-1:])
+    changes, around, _ = histories[0]
+    essential = {*shown, *around[:1], *changes[-1:]} if len(histories) == 1 else near
+    # Which rule is named can depend on whether the key changed at all.
+    in_key = [
+        index
+        for index, key, event in writes
+        if isinstance(event, events.RegSetValueEx)
+        and any(lies_under(path, key) for path, _ in claims)
+    ]
+    every = {*chain(in_key[-1:], shown, *(history.changes for history in histories))}
+    return _RelevantWrites(essential, near, {*in_key[-1:]}, every)
+
+
+class _History(NamedTuple):
+    """The positions of the writes of one value or key.
+
+    Attributes:
+        changes: all of them.
+        around: the last that gives it what was seen, and the next. If it was seen as missing and no
+            write deletes it, this has only the first.
+        origin: the write of the data that was seen, or 0 if there is none.
+    """
+
+    changes: list[int]
+    around: list[int]
+    origin: int
+
+
+def _history(
+    writes: Sequence[tuple[int, FoldedPath, events.RegistryWrite]],
+    path: FoldedPath,
+    name: Folded | None,
+    seen: object,
+) -> _History:
+    effects = ((index, _effect(event, key, path, name)) for index, key, event in writes)
+    data_at = {index: data for index, data in effects if data is not _UNCHANGED}
+    changes = [*data_at]
+    same = [place for place, index in enumerate(changes) if _agrees(data_at[index], seen)]
+    if not same:
+        return _History(changes, changes[:1] if seen is None else [], 0)
+    around = changes[same[-1] : same[-1] + 2]
+    return _History(changes, around, 0 if seen in (None, _EXISTS) else around[0])
 
 
 def _claims(cluster: Cluster, line: TraceLine, violation: Violation) -> _Claims:

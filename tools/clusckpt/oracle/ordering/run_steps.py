@@ -49,7 +49,7 @@ from clusckpt_model.logs.evidence import has_restore
 from clusckpt_model.logs.moments import LinePart, Moment
 from clusckpt_model.logs.requests import REQUESTS, reports_failure
 from clusckpt_model.logs.statuses import ACCEPTED, status_of
-from clusckpt_model.names import fold, overlap
+from clusckpt_model.names import FoldedPath, fold, overlap
 from clusckpt_model.registry import key_path
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -301,33 +301,47 @@ class RunSteps:
         self._at_once[resource] = len(self._run)
         return False
 
-    def _concerns(self, taken: Taken, resources: Sequence[Resource]) -> bool:
-        """Return whether an action can see how far the work on some resources of a group is."""
+    def _may_leave_work(self, moment: Moment, group: Group) -> bool:
+        """Return whether a moment is of an accepted request, whose work may go on after it."""
+        line = moment.line
+        is_accepted = type(line.event) in REQUESTS and status_of(line) in ACCEPTED
+        return is_accepted and (group in self._stepwise or moment.part is LinePart.RETURN)
+
+    def _paths_used(self, taken: Taken, resources: Sequence[Resource]) -> list[FoldedPath]:
+        """Return the keys that an action reads or writes, or copies for another resource."""
         (moment, action, state, _) = taken
-        log = self._log
         group = resources[0].group
         event, seen = (moment.line.event, moment.line.observed) if moment else (action.event, None)
         paths = [key_path(key) for tree in seen.registry.values() for key in tree] if seen else []
         if isinstance(event, Write):
             if fold(event.node) == group.owner.value(state) or group not in self._stepwise:
                 paths.append(self._definition.accesses.path_of(event))
-        elif moment is None:
-            other = log.resource_of(event)
-            if other and other not in resources and isinstance(event, _Transfer):
+        elif moment is None and isinstance(event, _Transfer):
+            other = self._log.resource_of(event)
+            if other and other not in resources:
                 paths += (checkpoint.path for checkpoint in other.checkpoints)
-        elif isinstance(action.subject, Group):
-            return False
-        elif log.group_of(event) in {None, group} and not isinstance(event, events.Observe):
-            is_accepted = type(event) in REQUESTS and status_of(moment.line) in ACCEPTED
-            if not (is_accepted and (group in self._stepwise or moment.part is LinePart.RETURN)):
-                return True
-            if moment.part is not LinePart.OBSERVATION:  # That part is a poll like any other.
+        return paths
+
+    def _concerns(self, taken: Taken, resources: Sequence[Resource]) -> bool:
+        """Return whether an action can see how far the work on some resources of a group is."""
+        (moment, action, _, _) = taken
+        log = self._log
+        group = resources[0].group
+        event, seen = (moment.line.event, moment.line.observed) if moment else (action.event, None)
+        if moment and not isinstance(event, Write):
+            if isinstance(action.subject, Group):
                 return False
+            if log.group_of(event) in {None, group} and not isinstance(event, events.Observe):
+                if not self._may_leave_work(moment, group):
+                    return True
+                if moment.part is not LinePart.OBSERVATION:  # That part is a poll like any other.
+                    return False
         is_poll = seen and any(
             (seen.states, seen.owners, seen.groups, seen.stored, seen.containers)
         )
         if is_poll and not isinstance(event, events.RunEvent):
             return True
+        paths = self._paths_used(taken, resources)
         return any(
             overlap(c.path, path) for r in resources for c in r.checkpoints for path in paths
         )

@@ -27,19 +27,9 @@ def reduced_to_read(
     trace: PreparedTrace, log: Log, read: Moment, node: str, key: str
 ) -> PreparedTrace | None:
     """Return a trace in which only one key is read, or None if another choice may affect that."""
-    path = key_path(key)
-    covering = [checkpoint for checkpoint in log.checkpoints if overlap(checkpoint.path, path)]
-    if trace.history is None or len(covering) != 1 or is_left_out(log, path):
+    root = _independent_root(log, read.line, node, key)
+    if trace.history is None or root is None:
         return None
-    root = covering[0].path
-    # Through an overlapping root, or a restore of all roots or none, others could reach the key.
-    is_alone = sum(overlap(checkpoint.path, root) for checkpoint in log.checkpoints) == 1
-    if not is_alone or trace.rules.reading.restores_all_or_nothing:
-        return None
-    excluded = fold_paths(log.reading.product.exclude_keys)
-    is_above_excluded = path != root and any(lies_under(path, below) for below in excluded)
-    if is_above_excluded and not _shows_value(read.line, node, key):
-        return None  # A restore keeps such a key, but none of its values.
     later = {moment.line.number for moment in log.moments if precedes(read, moment)}
     later -= {moment.line.number for moment in log.moments if not precedes(read, moment)}
     lines = []
@@ -49,21 +39,48 @@ def reduced_to_read(
             seen = _only_key(line.observed, node, key)
         elif _is_unrelated(line, root, is_later=line.number in later):
             continue
-        event = line.event
-        if isinstance(event, events.RegistryWrite) and is_left_out(log, _path(log, event)):
-            if not isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx):
-                continue
-            # The write also creates the keys above it, and the read may show those.
-            parent = _kept_part(log, event.key, event.view)
-            event = events.RegCreateKeyEx(event.node, parent, view=event.view)
-        lines.append(structs.replace(line, event=event, observed=seen))
-    registry: dict[str, WrittenTree] = {
-        name: {_kept_part(log, text): {} for text in tree}
-        | {text: tree[text] for text in tree if not is_left_out(log, key_path(text))}
-        for name, tree in trace.header.registry.items()
-    }
+        if (event := _kept_effect(log, line.event)) is not None:
+            lines.append(structs.replace(line, event=event, observed=seen))
+    registry = {name: _kept_tree(log, tree) for name, tree in trace.header.registry.items()}
     reduced = prepare(structs.replace(trace.header, registry=registry), lines, trace.rules)
     return replace(reduced, exceptions=trace.exceptions, allows_failures=trace.allows_failures)
+
+
+def _independent_root(log: Log, read: TraceLine, node: str, key: str) -> FoldedPath | None:
+    """Return the root that covers a key, if no other root or choice can affect a read of it."""
+    path = key_path(key)
+    covering = [checkpoint for checkpoint in log.checkpoints if overlap(checkpoint.path, path)]
+    if len(covering) != 1 or is_left_out(log, path):
+        return None
+    root = covering[0].path
+    # Through an overlapping root, or a restore of all roots or none, others could reach the key.
+    is_alone = sum(overlap(checkpoint.path, root) for checkpoint in log.checkpoints) == 1
+    if not is_alone or log.reading.restores_all_or_nothing:
+        return None
+    excluded = fold_paths(log.reading.product.exclude_keys)
+    is_above_excluded = path != root and any(lies_under(path, below) for below in excluded)
+    if is_above_excluded and not _shows_value(read, node, key):
+        return None  # A restore keeps such a key, but none of its values.
+    return root
+
+
+def _kept_effect(log: Log, event: events.AnyEvent) -> events.AnyEvent | None:
+    r"""Return an event without its effect on the keys that are left out, or None if that is all.
+
+    If `App\Cache` is left out, a write to `App\Cache\Old` still creates `App`.
+    """
+    if not (isinstance(event, events.RegistryWrite) and is_left_out(log, _path(log, event))):
+        return event
+    if not isinstance(event, events.RegSetValueEx | events.RegCreateKeyEx):
+        return None
+    return events.RegCreateKeyEx(
+        event.node, _kept_part(log, event.key, event.view), view=event.view
+    )
+
+
+def _kept_tree(log: Log, tree: WrittenTree) -> WrittenTree:
+    parents: WrittenTree = {_kept_part(log, key): {} for key in tree}
+    return parents | {key: tree[key] for key in tree if not is_left_out(log, key_path(key))}
 
 
 def _shows_value(line: TraceLine, node: str, key: str) -> bool:

@@ -4,7 +4,7 @@ The result keeps the order and spelling of the output, so that complete output g
 with a design as without one.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Final, Literal, NamedTuple
 
@@ -55,6 +55,12 @@ class DesignFact(NamedTuple):
     subject: str
 
 
+def _not_designed(nodes: Sequence[str], files: Collection[Facts]) -> list[str]:
+    """Return the nodes that no design has, or none if no design lists any."""
+    designed = {fold(node) for facts in files if facts.is_design for node in facts.nodes or ()}
+    return [node for node in nodes if designed and fold(node) not in designed]
+
+
 class RealCluster:
     """Builds `cluster`, and lists in `from_design` what it took from the design.
 
@@ -76,17 +82,11 @@ class RealCluster:
         self._shows_all_checkpoints = shows_all_checkpoints(outputs.values())
         self.shown = shown = self._output.design()
         merged = merger.design()
-        is_claimed = any(facts.is_design and facts.every_resource for facts in files.values())
-        is_shown = any(map(lists_every_resource, outputs.values()))
-        if is_claimed and not is_shown and "resources" not in merged.not_known:
-            self._take("resources", "")
-        if is_claimed and not is_shown:
-            for role in empty_roles(files.values()):
-                self._take("members", role)
+        if not any(map(lists_every_resource, outputs.values())):
+            self._take_claim_of_every_resource(files.values(), merged)
         nodes = self._nodes(shown, merged)
         self._node_names = {fold(node): node for node in nodes}
-        designed = {fold(n) for f in files.values() if f.is_design for n in f.nodes or ()}
-        self.new_nodes = [node for node in shown.nodes if designed and fold(node) not in designed]
+        self.new_nodes = _not_designed(shown.nodes, files.values())
         resources = with_valid_dependencies([*self._resources(shown, merged)])
         cluster = replace(
             merged,
@@ -100,6 +100,14 @@ class RealCluster:
             not_known=tuple(part for part in shown.not_known if part in merged.not_known),
         )
         self.cluster = self._with_open_owners(cluster) if self.new_nodes else cluster
+
+    def _take_claim_of_every_resource(self, files: Collection[Facts], merged: Cluster) -> None:
+        """Record that only a design says that there is no further resource, if one does."""
+        if any(facts.is_design and facts.every_resource for facts in files):
+            if "resources" not in merged.not_known:
+                self._take("resources", "")
+            for role in empty_roles(files):
+                self._take("members", role)
 
     def _take(self, kind: FactKind, subject: str) -> None:
         self.from_design.append(DesignFact(kind, subject))

@@ -28,36 +28,9 @@ NAMELESS = ""
 
 def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, frozenset[str]]:
     """Return the groups that some damaged rows leave possible, for each resource without one."""
-    groups = {group.name: _without_spaces(group.name) for group in cluster.groups}
+    cells = _GroupCells(cluster, rows)
     resources = {fold(resource.name) for resource in cluster.resources}
-
-    @cache
-    def beginning_with(start: str) -> frozenset[str]:
-        matching = [name for name, text in groups.items() if text.startswith(start)]
-        return frozenset(matching or groups)
-
     owner_rows = [row for row in rows if row.shows == "owners"]
-    names = filter(_visible, [*resources, *(row.name for row in owner_rows)])
-    known = _CellsByName((name, "") for name in names)
-    whole = defaultdict[Folded, set[str]](set)
-    cut = []
-    of_new_resources = set()
-    for row in (row for row in rows if row.shows == "group"):
-        group = _visible(row.cells[0].partition(NEXT_COLUMN)[2])
-        if fold(row.name) in resources:
-            whole[fold(row.name)].add(group)
-        elif known.about(row.name):
-            cut.append((row.name, group))
-        else:  # It may be two rows, and show the group of only one.
-            cut.append(("", ""))
-            of_new_resources |= {group} if _is_cut(row.name) else set()
-    group_cells = _CellsByName([*cut, *((name, cell) for name in whole for cell in whole[name])])
-    of_any = {group for _, group in cut}
-
-    def groups_of(name: str) -> frozenset[str]:
-        starts = whole.get(fold(name)) or group_cells.about(name) or of_any
-        return frozenset[str]().union(*map(beginning_with, starts))
-
     limiting = {fold(row.name) for row in owner_rows if _may_limit(row, cluster)}
     owner_cells = _CellsByName((row.name, "") for row in owner_rows if _visible(row.name))
 
@@ -69,11 +42,53 @@ def possible_groups(cluster: Cluster, rows: Sequence[DamagedRow]) -> dict[str, f
         return not owner_cells.about(resource.name)
 
     lost = (r for r in cluster.resources if r.group.startswith(UNKNOWN_GROUP) and matters(r))
-    possible = {resource.name: groups_of(resource.name) for resource in lost}
-    possible[NAMELESS] = frozenset[str]().union(
-        *map(groups_of, limiting - resources), *map(beginning_with, of_new_resources)
+    possible = {resource.name: cells.groups_of(resource.name) for resource in lost}
+    possible[NAMELESS] = cells.groups_of_new_resources().union(
+        *map(cells.groups_of, limiting - resources)
     )
     return {name: candidates for name, candidates in possible.items() if candidates}
+
+
+class _GroupCells:
+    """What the damaged rows of resources still show of their groups.
+
+    For example, the row `Disk 1   SQL...` leaves each group possible whose name begins with SQL.
+    """
+
+    def __init__(self, cluster: Cluster, rows: Sequence[DamagedRow]) -> None:
+        self._groups = {group.name: _without_spaces(group.name) for group in cluster.groups}
+        self._beginning_with = cache(self._find_groups)
+        resources = {fold(resource.name) for resource in cluster.resources}
+        with_owners = (row.name for row in rows if row.shows == "owners")
+        known = _CellsByName((name, "") for name in filter(_visible, [*resources, *with_owners]))
+        self._by_whole_name = defaultdict[Folded, set[str]](set)
+        self._of_new_resources = set[str]()
+        with_cut_name = []
+        for row in (row for row in rows if row.shows == "group"):
+            group = _visible(row.cells[0].partition(NEXT_COLUMN)[2])
+            if fold(row.name) in resources:
+                self._by_whole_name[fold(row.name)].add(group)
+            elif known.about(row.name):
+                with_cut_name.append((row.name, group))
+            else:  # It may be two rows, and show the group of only one.
+                with_cut_name.append(("", ""))
+                self._of_new_resources |= {group} if _is_cut(row.name) else set()
+        whole = ((name, cell) for name, own in self._by_whole_name.items() for cell in own)
+        self._by_any_name = _CellsByName([*with_cut_name, *whole])
+        self._of_any_resource = {group for _, group in with_cut_name}
+
+    def groups_of(self, name: str) -> frozenset[str]:
+        """Return the groups that a resource may be in, by the rows that fit its name best."""
+        cells = self._by_whole_name.get(fold(name)) or self._by_any_name.about(name)
+        return frozenset[str]().union(*map(self._beginning_with, cells or self._of_any_resource))
+
+    def groups_of_new_resources(self) -> frozenset[str]:
+        """Return the groups of the rows whose cut name fits no known resource."""
+        return frozenset[str]().union(*map(self._beginning_with, self._of_new_resources))
+
+    def _find_groups(self, cell: str) -> frozenset[str]:
+        matching = [name for name, text in self._groups.items() if text.startswith(cell)]
+        return frozenset(matching or self._groups)
 
 
 class _CellsByName:

@@ -17,7 +17,7 @@ Due steps that share no data are taken in one order only, since all orders lead 
 """
 
 from collections import defaultdict, deque
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cache, partial
@@ -333,39 +333,59 @@ class _StepChooser:
                 if successor.control.state != state or urgency(event) is _Urgency.OPTIONAL
             ]
 
-        # Partial-order reduction: a step that shares no data with others can come first.
-        for event in sorted(possible, key=lambda event: not isinstance(event, _OwnerChange)):
-            if (
-                urgency(event) is _Urgency.DUE
-                and (component.is_sample or self._is_independent(event, state))
-                and after(event)
-            ):
-                subject = _subject(event)
-                same_subject = (other for other in possible if _subject(other) == subject)
-                allowed = (
-                    other for other in same_subject if urgency(other) is not _Urgency.FORBIDDEN
-                )
-                reached = [*after(other) for other in allowed]
-                if len(reached) == 1 and not isinstance(event, _OwnerChange):
-                    further = self._with_plain_steps(reached[0].product, possible)
-                    reached = [reached[0]._replace(product=further)]
-                return reached, False
+        if reached := self._after_independent_step(state, possible, urgency, after):
+            return reached, False
         if component.is_sample:
             return [], True
         urgencies = {
             event: urgency(event) for event in possible if urgency(event) is not _Urgency.FORBIDDEN
         }
-        due = [event for event in urgencies if urgency(event) is _Urgency.DUE]
+        return self._after_every_step(state, urgencies, after)
+
+    def _after_independent_step(
+        self,
+        state: ClusterState,
+        possible: Sequence[InternalEvent],
+        urgency: Callable[[InternalEvent], _Urgency],
+        after: Callable[[InternalEvent], list[_Successor]],
+    ) -> list[_Successor]:
+        """Return the states after the steps of one resource or group, if those can come first.
+
+        This is a partial-order reduction. If the starts of A and B are due and share no data, both
+        orders lead to the same states, so only A's steps are taken now.
+        """
+        for event in sorted(possible, key=lambda event: not isinstance(event, _OwnerChange)):
+            if urgency(event) is not _Urgency.DUE:
+                continue
+            if (self._component.is_sample or self._is_independent(event, state)) and after(event):
+                subject = _subject(event)
+                own = (other for other in possible if _subject(other) == subject)
+                reached = [
+                    *after(other) for other in own if urgency(other) is not _Urgency.FORBIDDEN
+                ]
+                if len(reached) == 1 and not isinstance(event, _OwnerChange):
+                    further = self._with_plain_steps(reached[0].product, possible)
+                    return [reached[0]._replace(product=further)]
+                return reached
+        return []
+
+    def _after_every_step(
+        self,
+        state: ClusterState,
+        urgencies: Mapping[InternalEvent, _Urgency],
+        after: Callable[[InternalEvent], list[_Successor]],
+    ) -> tuple[list[_Successor], bool]:
+        """Return the states after each step that is not postponed, and whether no step is due."""
+        due = [event for event, urgency in urgencies.items() if urgency is _Urgency.DUE]
         postponed, enabling = self._postponed(state, urgencies)
         is_finished = not any(map(after, due))
-        return [
-            successor._replace(is_redundant=True)
-            if is_finished and event in enabling
-            else successor
-            for event in urgencies
-            if event not in postponed or event in enabling
-            for successor in after(event)
-        ], is_finished
+        reached = []
+        for event in urgencies:
+            if is_finished and event in enabling:
+                reached += [successor._replace(is_redundant=True) for successor in after(event)]
+            elif event in enabling or event not in postponed:
+                reached += after(event)
+        return reached, is_finished
 
     def _with_plain_steps(self, product: Product, steps: Sequence[InternalEvent]) -> Product:
         """Also take each of the given steps that is due and has a single outcome.
@@ -438,23 +458,27 @@ class _StepChooser:
         return _Urgency.DUE if is_due else _Urgency.OPTIONAL
 
     def _of_owner_change(self, event: _OwnerChange, state: ClusterState) -> _Urgency:
-        """Return the urgency of a step that gives a group another owner."""
+        """Return the urgency of a step that gives a group another owner.
+
+        Without a requested move, a line that shows the owner decides. If it shows N2, a failover to
+        N2 is due, and one to N3 is forbidden. If no line does, a group leaves a crashed node at
+        once, and stays on a node that is up.
+        """
         group = fold(event.group)
-        if state.groups[group].target is not None:
+        is_being_moved = state.groups[group].target is not None
+        if is_being_moved:
             return _Urgency.FORBIDDEN if self._stays(group, state) else self._of_move(group, state)
         owner = state.groups[group].owner
-        shown = self._shown_owner(group)
-        if shown == owner or (shown and fold(getattr(event, "node", shown)) != shown):
-            return _Urgency.FORBIDDEN
-        if shown:
-            return _Urgency.DUE
-        if group in self._unfinished.busy and isinstance(event, events.FailoverClusterGroup):
+        if shown := self._shown_owner(group):
+            leads_there = shown != owner and fold(getattr(event, "node", shown)) == shown
+            return _Urgency.DUE if leads_there else _Urgency.FORBIDDEN
+        is_failover = isinstance(event, events.FailoverClusterGroup)
+        if is_failover and group in self._unfinished.busy:
             return _Urgency.OPTIONAL
         if state.nodes[owner].up:
             return _Urgency.OPTIONAL if self._pace.is_spontaneous else _Urgency.FORBIDDEN
-        may_wait = group in self._unfinished.failovers or not self._pace.slow.isdisjoint(
-            state.members(group)
-        )
+        has_slow_member = not self._pace.slow.isdisjoint(state.members(group))
+        may_wait = group in self._unfinished.failovers or has_slow_member
         return _Urgency.OPTIONAL if may_wait else _Urgency.DUE
 
     def _stays(self, group: Folded, state: ClusterState) -> bool:
@@ -504,45 +528,62 @@ class _StepChooser:
         """Return the urgency of a resource's next change of state, other than a stop for a move.
 
         A resource stays in the state that the trace shows. Otherwise its work is due, unless the
-        trace shows its group to be slow. But one that has failed or is kept offline needs a reason
-        to start: a new owner, or a line that shows it started.
-
-        For example, after a restore of the database at second 30, a resource may restart within
-        that line. If it does not, a poll of Online at second 60 starts it. One at second 1500 does
-        not, because that restart would overwrite all the writes in between.
+        trace shows its group to be slow, or the resource has no reason to start.
         """
         resource = state.resources[name]
-        group = resource.group
-        owner = state.owner_of(name)
         shown = self._shown_state(name, state)
         if shown == state_label(resource.state):
             return _Urgency.FORBIDDEN
-        is_failed = resource.state is ResourceState.FAILED
+        is_offline = resource.state is ResourceState.OFFLINE
         is_forming = self._pace.restores_database and self._moment is not PointInLine.BEFORE_EVENT
-        if is_forming and resource.state is ResourceState.OFFLINE:
+        needs_reason = resource.state is ResourceState.FAILED or (
+            is_offline and name in self._kept_offline
+        )
+        if is_offline and is_forming:
             # A sample takes no optional step, so it restarts whatever is not seen offline.
             may_stay = not self._component.is_sample or self._seen_state(name, state) == _OFFLINE
             if may_stay and shown not in _STARTED:
                 return _Urgency.OPTIONAL
-        elif is_failed or (resource.state is ResourceState.OFFLINE and name in self._kept_offline):
-            if is_failed and self._shown_owner(group) not in {None, owner}:
-                return _Urgency.FORBIDDEN  # it fails over first
-            has_moved = owner != self._start.groups[group].owner
-            may_restart, is_too_late = self._restart_timing(name, state)
-            if is_too_late and not (is_failed or has_moved):
-                return _Urgency.OPTIONAL if self._pace.is_spontaneous else _Urgency.FORBIDDEN
-            if shown not in _STARTED and not has_moved:
-                may_start = self._pace.is_spontaneous or not (is_failed or self._kept_offline[name])
-                may_start |= may_restart or (is_failed and group in self._unfinished.busy)
-                return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN
-        may_wait = (
+        elif needs_reason and (urgency := self._without_reason_to_start(name, state, shown)):
+            return urgency
+        is_needed = shown in _STARTED and self._moment is PointInLine.BEFORE_OBSERVATION
+        return _Urgency.OPTIONAL if self._is_slow(name, state) and not is_needed else _Urgency.DUE
+
+    def _without_reason_to_start(
+        self, name: Folded, state: ClusterState, shown: str | None
+    ) -> _Urgency | None:
+        """Return the urgency of starting a failed or offline resource, or None if it has a reason.
+
+        A reason is a new owner, or a line that shows the resource started. For example, after a
+        restore of the database at second 30, a poll of Online at second 60 starts it. One at second
+        1500 does not, because that restart would overwrite all the writes in between.
+        """
+        group = state.resources[name].group
+        owner = state.owner_of(name)
+        is_failed = state.resources[name].state is ResourceState.FAILED
+        must_fail_over_first = is_failed and self._shown_owner(group) not in {None, owner}
+        if must_fail_over_first:
+            return _Urgency.FORBIDDEN
+        if owner != self._start.groups[group].owner:
+            return None
+        may_restart, is_too_late = self._restart_timing(name, state)
+        if is_too_late and not is_failed:
+            return _Urgency.OPTIONAL if self._pace.is_spontaneous else _Urgency.FORBIDDEN
+        if shown in _STARTED:
+            return None
+        may_start = group in self._unfinished.busy if is_failed else not self._kept_offline[name]
+        may_start |= self._pace.is_spontaneous or may_restart
+        return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN
+
+    def _is_slow(self, name: Folded, state: ClusterState) -> bool:
+        """Return whether the trace shows that the work on a resource or its group may lag."""
+        group = state.resources[name].group
+        return (
             self._may_stay_behind(name, state)
             or group in self._unfinished.groups
             or self._groups.get(group) == GROUP_PENDING
             or name in self._pace.slow
         )
-        is_needed = shown in _STARTED and self._moment is PointInLine.BEFORE_OBSERVATION
-        return _Urgency.OPTIONAL if may_wait and not is_needed else _Urgency.DUE
 
     def _may_stay_behind(self, name: Folded, state: ClusterState) -> bool:
         """Return whether work that was left unfinished may go on.

@@ -149,18 +149,25 @@ class _Reader:
             work.moves,
         )
 
-    def slow_moves(self, later: _Moves, line: TraceLine, before: _Moves) -> _Moves:
-        """Return `Unfinished.moves` before a line, given its later value and the moves begun."""
-        event = line.event
-        seen = line.observed or Observation()
+    def _with_moves_shown(
+        self, later: _Moves, seen: Observation, owners: Mapping[Folded, Folded]
+    ) -> dict[Folded, Folded | None]:
+        """Add what a poll shows: a pending member holds up any move, and an owner one from it."""
         found = dict(later)
-        owners = {fold(group): fold(node) for group, node in seen.owners.items()}
         for name, label in seen.states.items():
             if label in _PENDING and fold(name) in self.groups:
                 found[self.groups[fold(name)]] = None
         for group, node in owners.items():
             if found.get(group, node) is not None:
                 found[group] = node
+        return found
+
+    def slow_moves(self, later: _Moves, line: TraceLine, before: _Moves) -> _Moves:
+        """Return `Unfinished.moves` before a line, given its later value and the moves begun."""
+        event = line.event
+        seen = line.observed or Observation()
+        owners = {fold(group): fold(node) for group, node in seen.owners.items()}
+        found = self._with_moves_shown(later, seen, owners)
         name = resource_of(event)
         subject = fold(getattr(event, "group", "")) or self.groups.get(name, name)
         if isinstance(event, _MoveStep) and subject in before:
@@ -171,12 +178,7 @@ class _Reader:
             if event.traits.can_change("owners"):
                 found.pop(subject, None)
             elif event.traits.can_change("states"):
-                # The event may be why a resource is pending. Only an owner still shows the move.
-                shown = {
-                    group: owners.get(group) for group in found if not subject or group == subject
-                }
-                found |= {group: node for group, node in shown.items() if node}
-                found = {group: node for group, node in found.items() if node or group not in shown}
+                found = _shown_by_owners(found, owners, subject)
         return {
             group: node
             for group, node in found.items()
@@ -250,3 +252,19 @@ class _Reader:
             if other not in ended or not (is_restart or value[0] in labels)
         }
         return Unfinished(states, work.groups - {group}, failovers, work.moves)
+
+
+def _shown_by_owners(
+    moves: _Moves, owners: Mapping[Folded, Folded], subject: Folded
+) -> dict[Folded, Folded | None]:
+    """Return the slow moves before an event that changes states in one group, or in all.
+
+    The event may be why a resource is pending, so there only an owner still shows a slow move.
+    """
+    kept = {}
+    for group, node in moves.items():
+        if subject and group != subject:
+            kept[group] = node
+        elif owner := owners.get(group) or node:
+            kept[group] = owner
+    return kept
