@@ -81,6 +81,13 @@ def test_a_stop_without_a_start_excuses_no_earlier_write(first, expected, left_o
     assert edit_and_start(tmp_path, *first, write(5, "N1", 5), STOP, left_out=left_out) == expected
 
 
+def test_a_script_stops_the_resource_within_the_skew(tmp_path):
+    start = request(51.01, "OnlineClusterResource", resource="A")
+    lines = write(49.99, "N1", 5), STOP, start, read(52.02, "N1", Port=1)
+
+    assert in_every_order(tmp_path, [line | {"clock": "N1"} for line in lines]) == "lost-write"
+
+
 @pytest.mark.parametrize("stop", [STOP | {"returned": "unknown"}, STOP | {"returned": 1722}, MOVE])
 def test_any_request_that_may_stop_the_resource_counts(stop, tmp_path):
     node = stop.get("node", "N1")

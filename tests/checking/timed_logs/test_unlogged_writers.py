@@ -61,14 +61,16 @@ def test_the_report_names_the_unlogged_edit_as_a_cause(tmp_path):
     [
         ({}, {"Port": 80}, True),
         ({"N2": {}}, {"Port": 80}, False),
-        ({}, {"Port": 1, "Other": 5}, False),
+        ({}, {"Port": 80, "Other": 5}, True),
+        ({}, {"Port": 80, "Other": "text"}, False),
     ],
 )
 def test_a_node_that_the_header_omits_may_have_kept_its_own_data(
     others, values, is_named, tmp_path
 ):
     header = HEADER | {"registry": {"N1": {KEY: {"Port": 1}}} | others}
-    run = [started(1, "N1", Port=1), write(2, "N1", 5), stopped(5, "N1")]
+    writes = write(2, "N1", "text"), write(3, "N1", 5)
+    run = [started(1, "N1", Port=1), *writes, stopped(5, "N1")]
     files = write_files(header, [[*run, started(10, "N2", **values)]], tmp_path / "log")
     report = unwrapped(str(clusckpt.check(files)))
 

@@ -7,7 +7,8 @@ read counts only if it shows one of the latest writes.
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from math import inf
 from typing import NamedTuple
 
 from clusckpt.files.traces.digests import HOW_TO_SHOW, MANY_DIGESTS, is_hidden
@@ -20,9 +21,12 @@ from clusckpt_model.registry import key_path
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
+type _Place = tuple[float, float]
+"""A time, and the number of a line for equal times."""
+
 
 class _Write(NamedTuple):
-    begin: float
+    begin: _Place
     digest: object
 
 
@@ -30,17 +34,13 @@ def busy_digest(case: TraceCase) -> Reason | None:
     """Apply if a read shows a hidden value with many writes, but none of the latest."""
     if not isinstance(case.lines, Sequence):  # A file that has a digest is never streamed.
         return None
-    header = case.decision.deciding.trace.header
-    lines = case.lines
-    has_times = all(line.at is not None for line in lines)
-    busy = _busy_values(header, lines, has_times=has_times)
-    for line in lines if busy else ():
-        begin = _begin_of(line, has_times=has_times)
-        end = (line.done or begin) + (header.skew or 0) if has_times else begin
+    busy = _busy_values(case.decision.deciding.trace.header, case.lines)
+    for begin, line in _placed(case.lines if busy else ()):
+        # The read may also show a write that begins while it runs.
+        end = max(begin, (line.done or -inf, 0))
         for key, name, digest in _hidden_values(line.observed or Observation()):
             writes = busy.get((key_path(key), fold(name)), [])
             earlier = bisect_left(writes, begin, key=lambda write: write.begin)
-            # The read may also show a write that overlaps it.
             latest = bisect_right(writes, end, key=lambda write: write.begin)
             recent = (write.digest for write in writes[earlier - MANY_DIGESTS : latest])
             if earlier > MANY_DIGESTS and digest not in recent:
@@ -54,21 +54,23 @@ def busy_digest(case: TraceCase) -> Reason | None:
     return None
 
 
-def _begin_of(line: TraceLine, *, has_times: bool) -> float:
-    """Unless every line has a time, the lines are taken in the order of their numbers."""
-    return (line.at or 0) if has_times else line.number
+def _placed(lines: Iterable[TraceLine]) -> Iterator[tuple[_Place, TraceLine]]:
+    """Yield each line with its beginning. One without `at` has the time of the line before it."""
+    time = -inf
+    for line in lines:
+        time = time if line.at is None else line.at
+        yield (time, line.number), line
 
 
 def _busy_values(
-    header: Header, lines: Sequence[TraceLine], *, has_times: bool
+    header: Header, lines: Iterable[TraceLine]
 ) -> dict[tuple[FoldedPath, Folded], list[_Write]]:
     """Return the writes, in order, of each hidden value that has many, by its key and name."""
     writes = defaultdict[tuple[FoldedPath, Folded], list[_Write]](list)
-    for line in lines:
+    for begin, line in _placed(lines):
         event = line.event
         if isinstance(event, RegSetValueEx) and is_hidden(event.value) and not call_failed(line):
             path = key_path(event.key, event.view, header.cluster.platform)
-            begin = _begin_of(line, has_times=has_times)
             writes[path, fold(event.name)].append(_Write(begin, event.value))
     return {
         place: sorted(own, key=lambda write: write.begin)
