@@ -146,11 +146,37 @@ def _simplified(
 
 def _with_fewer_calls(program: Program, fails: _Attempts) -> Program:
     start = program.start
-    calls = program.events
+    calls = _with_fewer_writes(program, fails).events
     fails.wasted = 0
     return Program(
         start, minimal_subsequence(calls, lambda c: bool(c) and fails(Program(start, c)))
     )
+
+
+def is_mostly_writes(calls: Sequence[AnyEvent]) -> bool:
+    """Return whether there are over 20 writes for each other call.
+
+    A timer can capture during so long a series of writes. If a move were removed first, the
+    failure would depend on that timer, and the writes could no longer be removed.
+    """
+    writes = sum(call.traits.is_write for call in calls)
+    return writes > 20 * (len(calls) - writes)
+
+
+def _with_fewer_writes(program: Program, fails: _Attempts) -> Program:
+    """Remove writes from a program that has little else, and keep every other call."""
+    calls = program.events
+    if not is_mostly_writes(calls):
+        return program
+    writes = [index for index, call in enumerate(calls) if call.traits.is_write]
+    others = set(range(len(calls))).difference(writes)
+
+    def with_only(kept: Iterable[int]) -> Program:
+        return Program(program.start, tuple(calls[index] for index in sorted(others.union(kept))))
+
+    fails.wasted = 0
+    needed = minimal_subsequence(writes, lambda kept: bool(kept) and fails(with_only(kept)))
+    return with_only(needed)
 
 
 def _with_fewer_items(program: Program, fails: _Attempts) -> Program:

@@ -14,7 +14,7 @@ from clusckpt.oracle.blame import CAPTURE_RULES
 from clusckpt.oracle.minimization import coarse_subtraces
 from clusckpt.testkit.conformance.execution.checked_run import Execution, calls_of
 from clusckpt.testkit.conformance.programs.program import Program
-from clusckpt.testkit.conformance.programs.reduction import shrink_program
+from clusckpt.testkit.conformance.programs.reduction import is_mostly_writes, shrink_program
 from clusckpt.testkit.conformance.suites.result import Finding
 from clusckpt.testkit.conformance.suites.session import RecordedFault, SystemLost, broken_rule
 from clusckpt.testkit.progress import progress_lines
@@ -180,7 +180,8 @@ def _related_programs(finding: Finding) -> Iterator[Program]:
     is_by_timer = is_in_copy and trace.lines[-1].event.traits.is_write
     ending = (wait,) if is_by_timer and wait in finding.execution.program.events else ()
     for header, lines in coarse_subtraces(trace.header, trace.lines, violation, trace.lines):
-        if len(lines) not in seen:
+        calls = calls_of(lines)
+        if len(lines) not in seen and not is_mostly_writes(calls):
             seen.add(len(lines))
             start = ResetParams(header.cluster, header.registry, header.containers)
-            yield Program(start, (*calls_of(lines), *ending))
+            yield Program(start, (*calls, *ending))
