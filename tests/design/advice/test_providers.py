@@ -7,7 +7,7 @@ from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from tests.support.importers.reviews import review
 from tests.support.samples import TEST_DATA
 
-SAMPLE = TEST_DATA / "scripts/autostart-and-foreach/two-rsa-providers.yaml"
+SAMPLE = TEST_DATA / "designs/built-in-resources/two-rsa-providers.yaml"
 BOTH = ("N1", "N2")
 STRONG = r"1\Microsoft Strong Cryptographic Provider\Seal"
 ENHANCED = r"1\Microsoft Enhanced Cryptographic Provider v1.0\Seal"

@@ -7,6 +7,7 @@ from tests.support.samples import TEST_DATA
 
 EVIDENCE = TEST_DATA / "cluster-output/events-and-logs"
 DESIGN = EVIDENCE / "design.yaml"
+TWO_SERVICES = TEST_DATA / "cluster-output/cut-after-a-change/two-services.yaml"
 FAILED_RESTORE = 'The key "SOFTWARE\\Acme" of "App Service" could not be restored'
 MESSAGE = (
     "The registry checkpoint for cluster resource 'App Service' could not be restored to registry "
@@ -30,3 +31,9 @@ def saved(folder, text, encoding="utf-8", name="input.txt"):
     path = folder / name
     path.write_bytes(text.encode(encoding))
     return path
+
+
+def reviewed(folder, text, name="a.ps1"):
+    """Review a script with `TWO_SERVICES`. Return the status and the lines that are not known."""
+    status, _, unreadable = review(TWO_SERVICES, saved(folder, f"{text}\n", name=name))
+    return status, [part["line"] for part in unreadable]

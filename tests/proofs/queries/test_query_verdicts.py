@@ -22,7 +22,7 @@ from clusckpt_proofs.queries import (
 from tests.support.samples import TEST_DATA
 
 DATA = TEST_DATA / "queries/true-and-false-claims"
-DESIGN = Path(__file__).parents[2] / "docs/examples/cluster-repaired.yaml"
+DESIGN = Path(__file__).parents[3] / "docs/examples/cluster-repaired.yaml"
 UNUSED_TERM, DIRTY = load_queries(DATA / "premise.py")
 NEEDS_A_LEMMA = {"foreign_data_in_copy_needs_a_shared_node"}
 

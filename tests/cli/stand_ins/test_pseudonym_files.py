@@ -11,7 +11,7 @@ from tests.support.cli.private_inputs import SQL
 from tests.support.commands import run
 from tests.support.messages import assert_facts
 
-EXAMPLES = Path(__file__).parents[2] / "docs" / "examples"
+EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
 LOST = EXAMPLES / "lost-change.jsonl"
 
 

@@ -101,7 +101,7 @@ def test_saved_copy_alone_requires_the_key_option(tmp_path: Path) -> None:
 
 
 def test_trace_is_explained_without_a_description() -> None:
-    trace = Path(__file__).parents[2] / "tools/clusckpt/data/incidents/rc01-service-root-key.jsonl"
+    trace = Path(__file__).parents[3] / "tools/clusckpt/data/incidents/rc01-service-root-key.jsonl"
     result = ran("--file", trace)
 
     assert result.exit_code == 0

@@ -16,7 +16,7 @@ from tests.support.design.runs import observe, random_design
 from tests.support.proofs.design_queries import WRITES, not_overwritten
 from tests.support.suite.selection import sampled
 
-(OWN_DATA,) = load_queries(Path(__file__).parents[2] / "docs/examples/own_data.py")
+(OWN_DATA,) = load_queries(Path(__file__).parents[3] / "docs/examples/own_data.py")
 
 
 @pytest.fixture(autouse=True)

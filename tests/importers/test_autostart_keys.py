@@ -1,12 +1,11 @@
-"""Autostart keys in any position, and names given to ForEach. The samples are model-labelled."""
+"""Autostart keys in any position. The samples are model-labelled."""
 
 import pytest
 
-from tests.support.importers.reviews import review, saved
+from tests.support.importers.reviews import TWO_SERVICES, review, reviewed
 from tests.support.samples import TEST_DATA
 
-DATA = TEST_DATA / "scripts/autostart-and-foreach"
-DESIGN = TEST_DATA / "cluster-output/cut-after-a-change/two-services.yaml"
+DATA = TEST_DATA / "scripts/autostart"
 PARENT = r"HKLM:\Software\Microsoft\Windows\CurrentVersion"
 RUN = rf"{PARENT}\Run"
 NATIVE = RUN.replace(":", "")
@@ -14,17 +13,11 @@ WINLOGON = r"HKLM:\Software\Microsoft\Windows NT\CurrentVersion\Winlogon"
 SAVE = "function Save($Key, $Entry) { New-ItemProperty -Path $Key -Name $Entry -Value 1 }"
 
 
-def reviewed(folder, text, name="a.ps1"):
-    """Return the status and the lines that are not known."""
-    status, _, unreadable = review(DESIGN, saved(folder, f"{text}\n", name=name))
-    return status, [part["line"] for part in unreadable]
-
-
 @pytest.mark.parametrize(
     ("name", "status"), [("run-once-as-argument.ps1", 3), ("property-name.ps1", 0)]
 )
 def test_sample(name, status):
-    assert review(DESIGN, DATA / name)[0] == status
+    assert review(TWO_SERVICES, DATA / name)[0] == status
 
 
 @pytest.mark.parametrize(
@@ -135,51 +128,9 @@ def test_only_the_code_of_a_guide_counts(tmp_path):
     assert reviewed(tmp_path, guide.replace("KEY", RUN), "a.md") == (3, [7])
 
 
-@pytest.mark.parametrize(
-    "form",
-    [
-        "(Get-ClusterGroup).ForEach('NAME')",
-        '$all = Get-ClusterGroup\n$some = $all.foreach( "NAME" )',
-        "@(Get-ClusterResource).ForEach('OwnerGroup').ForEach('NAME')",
-        "(Get-ClusterGroup).Where({ $_.State -eq 'Online' }).ForEach('NAME') | Sort-Object",
-        "Write-Host \"Owners: $((Get-ClusterGroup).ForEach('NAME'))\"",
-        "Get-ClusterGroup | ForEach-Object NAME",
-        "Get-ClusterGroup | % -Member:'NAME'",
-    ],
-)
-def test_foreach_may_read_a_property_but_not_call_a_method(tmp_path, form):
-    names = "OwnerNode", "FailoverThreshold", "Delete", "Unheard"
-
-    assert [reviewed(tmp_path, form.replace("NAME", name))[0] for name in names] == [0, 0, 3, 3]
-
-
-@pytest.mark.parametrize(
-    "call",
-    [
-        "ForEach('Name', 'Other')",
-        "ForEach('Name' + 'Change')",
-        "ForEach($name)",
-        'ForEach("Name$more")',
-        "ForEach('OwnerGroup').ForEach('Delete')",
-        "ForEach('Delete').ForEach('Name')",
-        "ForEach('OwnerGroup').Delete()",
-        "Rename('Name')",
-    ],
-)
-def test_other_calls_are_not_known(tmp_path, call):
-    assert reviewed(tmp_path, f"(Get-ClusterResource).{call}")[0] == 3
-
-
-def test_foreach_calls_a_method_on_the_items_of_a_list(tmp_path):
-    code = "$all = New-Object Collections.ArrayList\n$all.Add((Get-ClusterResource Fax))\n$all."
-    calls = "ForEach('Name')", "ForEach('ToString')", "ForEach('Delete')"
-
-    assert [reviewed(tmp_path, code + call)[0] for call in calls] == [0, 0, 3]
-
-
 @pytest.mark.parametrize("end", ["\r", "\r\n"], ids=["cr", "crlf"])
 def test_other_line_ends(tmp_path, end):
     path = tmp_path / "a.ps1"
     path.write_bytes(end.join([SAVE, "# The next step", f"Save {RUN}", ""]).encode("utf-16"))
 
-    assert review(DESIGN, path)[0] == 3
+    assert review(TWO_SERVICES, path)[0] == 3

@@ -41,7 +41,7 @@ from tests.support.proofs.page_runs import OBSERVABLE, satisfies_the_page
 from tests.support.proofs.unseen_clusters import UNSEEN
 from tests.support.samples import TEST_DATA
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 DATA = TEST_DATA / "queries"
 
 

@@ -14,7 +14,7 @@ from clusckpt_proofs.queries import (
     step_property,
 )
 
-DESIGN = Path(__file__).parents[2] / "docs/examples/cluster.yaml"
+DESIGN = Path(__file__).parents[3] / "docs/examples/cluster.yaml"
 TWO_RESOURCES = Bounds(nodes=1, resources=2, keys=1, steps=2)
 
 

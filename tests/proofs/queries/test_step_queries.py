@@ -26,7 +26,7 @@ from clusckpt_spec.system.symbols import Role
 from tests.support.suite.selection import sampled
 
 SMALL = Bounds(1, 1, 1, 3)
-HOW_TO = Path(__file__).parents[2] / "docs/how-to/query-invariants.md"
+HOW_TO = Path(__file__).parents[3] / "docs/how-to/query-invariants.md"
 
 
 def test_a_violation_ends_in_the_violating_step():

@@ -34,7 +34,7 @@ from tests.support.proofs.design_queries import WRITES, not_overwritten
 from tests.support.samples import TEST_DATA
 from tests.support.suite.selection import case, sizes
 
-EXAMPLES = Path(__file__).parents[2] / "docs/examples"
+EXAMPLES = Path(__file__).parents[3] / "docs/examples"
 GROUPED = TEST_DATA / "queries/group-prevents-collision.yaml"
 COLLIDING = EXAMPLES / "cluster.yaml"
 (OWN_DATA,) = load_queries(EXAMPLES / "own_data.py")

@@ -23,7 +23,7 @@ from tests.support.commands import run
 from tests.support.samples import TEST_DATA
 from tests.support.testkit.conformance.limited_systems import NoRestore, Replicator
 
-TESTS = Path(__file__).parents[1]
+TESTS = Path(__file__).parents[2]
 CORRECT = (TESTS.parent / "docs" / "examples" / "adapter.py").read_text(encoding="utf-8")
 NO_CAPTURE = CORRECT.replace("] = value\n        self.capture(self.running)\n", "] = value\n")
 NO_RESTORE = CORRECT.replace("others | deepcopy(self.copies[resource, root])", "self.keys[node]")

@@ -13,7 +13,7 @@ from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import Replicator, machine_for
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
-EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
+EXAMPLES = Path(__file__).parents[4] / "docs" / "examples"
 
 
 class Raises(Replicator):

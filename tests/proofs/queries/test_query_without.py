@@ -10,7 +10,7 @@ from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import ONLINE, ONLINE_PENDING, Bounds, load_queries, step_property
 from tests.support.commands import run
 
-EXAMPLE = Path(__file__).parents[2] / "docs/examples/without_faults.py"
+EXAMPLE = Path(__file__).parents[3] / "docs/examples/without_faults.py"
 HAS_COPY, RULE_3 = load_queries(EXAMPLE)
 
 

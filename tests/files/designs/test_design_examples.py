@@ -10,7 +10,7 @@ from clusckpt.files.errors import UnusableInput
 from tests.support.samples import TEST_DATA
 
 DESIGNS = TEST_DATA / "designs/spellings-and-mistakes"
-TEMPLATE = (Path(__file__).parents[2] / "docs" / "examples" / "template.yaml").read_text("utf-8")
+TEMPLATE = (Path(__file__).parents[3] / "docs" / "examples" / "template.yaml").read_text("utf-8")
 
 KEY = r"- key: Software\Acme\Payroll"
 OWNERS = "possible_owners: [N1, N2]"

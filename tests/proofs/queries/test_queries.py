@@ -15,7 +15,7 @@ from clusckpt_proofs.queries import DELETED, ONLINE, Bounds, invariant, load_que
 from clusckpt_spec.readings import READINGS
 from tests.support.commands import run
 
-DOCS = Path(__file__).parents[2] / "docs"
+DOCS = Path(__file__).parents[3] / "docs"
 QUESTIONS = {query.name: query for query in load_queries(DOCS / "examples/questions.py")}
 SHORT = Bounds(steps=2)
 HEAD = (
