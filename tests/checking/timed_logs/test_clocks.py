@@ -17,6 +17,7 @@ DATA = TEST_DATA / "traces/clocks"
 EXPECTED = {
     "at-only-order.bad": "between-polls",
     "at-only-unsorted.ok": "no-end-times",
+    "busy-digest-within-skew.ok": "conforms",
     "clock-step.ok": "unexpected-line",
     "death-and-start-at-one-time.bad": "violates",
     "death-and-start-at-one-time.ok": "conforms",

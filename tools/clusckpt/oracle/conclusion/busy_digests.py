@@ -34,10 +34,11 @@ def busy_digest(case: TraceCase) -> Reason | None:
     """Apply if a read shows a hidden value with many writes, but none of the latest."""
     if not isinstance(case.lines, Sequence):  # A file that has a digest is never streamed.
         return None
-    busy = _busy_values(case.decision.deciding.trace.header, case.lines)
+    header = case.decision.deciding.trace.header
+    busy = _busy_values(header, case.lines)
     for begin, line in _placed(case.lines if busy else ()):
-        # The read may also show a write that begins while it runs.
-        end = max(begin, (line.done or -inf, 0))
+        # The read may also show a write that begins while it runs, or has another clock's time.
+        end = max(begin, ((line.done or begin[0]) + (header.skew or 0), 0))
         for key, name, digest in _hidden_values(line.observed or Observation()):
             writes = busy.get((key_path(key), fold(name)), [])
             earlier = bisect_left(writes, begin, key=lambda write: write.begin)
