@@ -237,12 +237,11 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
             *_may_show(log, moment, resource, STOPPING),
         ]
     if log.allows_failures and resource.has_no_log_or_checkpoint:
-        # It can fail and restart at any time. That affects no data unless a dependent stops too.
-        users = (
-            other
-            for other in resource.dependents
-            if other.is_logging and label in {OFFLINE, STARTING}
-        )
+        # It can fail and restart at any time, but it is down only while no logging dependent runs.
+        if label not in {OFFLINE, STARTING}:
+            always: Option = []
+            return [always]
+        users = (other for other in resource.dependents if other.is_logging)
         return [[other.state.is_not(ONLINE, STOPPING) for other in users]]
     ways = _shows_present_state(log, moment, resource, label)
     if label in RUNNING:
@@ -251,7 +250,7 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
 
 
 def _shows_present_state(log: Log, moment: Moment, resource: Resource, label: str) -> list[Option]:
-    """Return the states of a resource that a label can stand for.
+    """Return the conditions, any one of which lets a label describe the resource's present state.
 
     In `1 Started A N1`, `2 poll A OfflinePending`, `3 Stopped A N1`, the application is still
     online at the poll, because the cluster learns of a stop first.
@@ -261,7 +260,7 @@ def _shows_present_state(log: Log, moment: Moment, resource: Resource, label: st
     is_logging = resource.is_logging
     is_online = state.is_(ONLINE)
     has_ended = state.is_(OFFLINE, FAILED)
-    # The cluster shows a resource that has failed in any of three states while it cleans up.
+    # While it cleans up, the cluster shows a failed resource as OfflinePending, Failed or Offline.
     may_have_failed = [
         log.allows_failures,
         group.is_logging or resource.state_before_end.is_set,

@@ -98,24 +98,24 @@ class Transfers:
     def _restore(
         self, event: AnyEvent, states: Sequence[ClusterState], captures: Sequence[DataMove]
     ) -> Iterator[DataMove]:
+        """Yield the restore that all states have made. Until then, note the copies it may use."""
         for node, awaited in [*self._awaited.items()]:
-            contents = awaited.copies
             done = [state for state in states if self._has_restored(state, node)]
             awaited.is_unproved |= any(self._may_have_failed(state, node) for state in done)
-            if not contents and done:
+            if not awaited.copies and done:
                 # A capture on this node follows the restore, and one on another precedes it.
                 is_captured = event.traits.is_write or any(move.node == node for move in captures)
-                contents.update(map(self._copy, self._before if is_captured else done))
+                awaited.copies.update(map(self._copy, self._before if is_captured else done))
             if done and len(done) == len(states):
                 del self._awaited[node]
                 if not awaited.is_unproved:
-                    yield from self._certain_restore(event, node, contents, states)
-                return
-            if len(contents) > 1 and event.traits.is_write:
+                    yield from self._certain_restore(event, node, awaited.copies, states)
+                return  # One step shows at most one restore.
+            if len(awaited.copies) > 1 and event.traits.is_write:
                 awaited.is_unproved = True  # The tree no longer shows which copy was restored.
-            if contents:
+            if awaited.copies:
                 waiting = (s for s in states if self._owner(s) == node and s not in done)
-                contents.update(map(self._copy, waiting))
+                awaited.copies.update(map(self._copy, waiting))
         if not event.traits.is_write:
             yield from self._restart(states)
 

@@ -314,6 +314,7 @@ class RunSteps:
         event, seen = (moment.line.event, moment.line.observed) if moment else (action.event, None)
         paths = [key_path(key) for tree in seen.registry.values() for key in tree] if seen else []
         if isinstance(event, Write):
+            # If the group's starts and stops are spelled out, only a write on its owner counts.
             if fold(event.node) == group.owner.value(state) or group not in self._stepwise:
                 paths.append(self._definition.accesses.path_of(event))
         elif moment is None and isinstance(event, _Transfer):

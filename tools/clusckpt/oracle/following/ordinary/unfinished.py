@@ -152,7 +152,11 @@ class _Reader:
     def _with_moves_shown(
         self, later: _Moves, seen: Observation, owners: Mapping[Folded, Folded]
     ) -> dict[Folded, Folded | None]:
-        """Add what a poll shows: a pending member holds up any move, and an owner one from it."""
+        """Add what a poll shows about each group.
+
+        A group with a pending member gets None: its move is unfinished. Any other group gets its
+        polled owner: its move is unfinished unless that is the node that the call named.
+        """
         found = dict(later)
         for name, label in seen.states.items():
             if label in _PENDING and fold(name) in self.groups:
@@ -163,7 +167,13 @@ class _Reader:
         return found
 
     def slow_moves(self, later: _Moves, line: TraceLine, before: _Moves) -> _Moves:
-        """Return `Unfinished.moves` before a line, given its later value and the moves begun."""
+        """Return `Unfinished.moves` as it is before a line.
+
+        Args:
+            later: its value after the line, since the log is read backwards.
+            line: the line.
+            before: the moves that were requested before the line, each with its target.
+        """
         event = line.event
         seen = line.observed or Observation()
         owners = {fold(group): fold(node) for group, node in seen.owners.items()}
