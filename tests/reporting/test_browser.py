@@ -184,3 +184,39 @@ def test_lanes_of_nodes_with_similar_names_can_be_told_apart(open_report, tmp_pa
     )
 
     assert [title[:3] + title[-3:] for title in titles[:2]] == ["PRD-01", "PRD-02"]
+
+
+OVERFLOW = (
+    "return [...document.querySelectorAll('.scroller')].map(e => e.scrollWidth - e.clientWidth)"
+)
+
+
+@pytest.mark.parametrize(
+    ("name", "width", "has_lanes"),
+    [
+        ("eight-nodes", 1280, False),
+        ("two-lost-writes", 1280, True),
+        ("two-lost-writes", 375, False),
+    ],
+)
+def test_a_log_needs_no_sideways_scrolling(open_report, name, width, has_lanes):
+    driver = open_report(width, TEST_DATA / f"traces/timelines/{name}.jsonl")
+
+    assert {*driver.execute_script(OVERFLOW)} == {0}
+    assert driver.find_element(By.CSS_SELECTOR, ".log thead").is_displayed() is has_lanes
+
+
+def test_a_line_that_is_not_judged_names_the_reading_that_it_violates(open_report):
+    driver = open_report(1280, TEST_DATA / "traces/timelines/two-lost-writes.jsonl")
+    text = driver.find_element(By.CSS_SELECTOR, ".log").text
+
+    assert "not judged under windows-observed" in text
+    assert "violates CKPT-RESTORE-BEFORE-ONLINE under ms-cmrp" in text
+
+
+def test_a_pass_names_the_tested_rules_in_words(open_report):
+    driver = open_report(1280, TEST_DATA / "traces/clocks/busy-digest-within-skew.ok.jsonl")
+    text = driver.find_element(By.CSS_SELECTOR, "main").text
+
+    assert "Restore before online CKPT-RESTORE-BEFORE-ONLINE" in text
+    assert "Microsoft's rules not tested: capture (rule 1), offline change (rule 2)" in text

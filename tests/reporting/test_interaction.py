@@ -236,3 +236,10 @@ def test_each_kind_of_page_works_in_firefox(fleet, tmp_path):
             driver.get(file.as_uri())
 
             assert driver.execute_script(script), arguments
+
+
+def test_a_phone_shows_the_result_of_each_checkpoint(opened):
+    driver = opened("review", EXAMPLES / "cluster.yaml", size=(375, 700))
+    result = find(driver, '.checkpoints [data-label="Result"]').rect
+
+    assert result["x"] + result["width"] <= 375

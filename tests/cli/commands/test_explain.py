@@ -108,6 +108,16 @@ def test_trace_is_explained_without_a_description() -> None:
     assert "The affected setting is Start." in result.stdout
 
 
+def test_a_header_with_its_log_is_sent_to_check(tmp_path: Path) -> None:
+    header, *lines = (TEST_DATA / "traces/timelines/two-lost-writes.jsonl").read_text().splitlines()
+    (tmp_path / "header.jsonl").write_text(header)
+    (tmp_path / "N1.jsonl").write_text("\n".join(lines))
+
+    result = ran("--file", tmp_path / "header.jsonl", "--file", tmp_path / "N1.jsonl")
+
+    assert "clusckpt check --diagnose" in str(result.exception)
+
+
 def test_a_key_is_not_called_a_setting() -> None:
     """Without a setting, the answer names the key and says that it is one."""
     found = json.loads(ran("it is gone", "--key", r"Software\Acme", "--format", "json").stdout)

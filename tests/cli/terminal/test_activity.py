@@ -8,6 +8,8 @@ import pytest
 
 from clusckpt.cli import progress
 
+HIDE_CURSOR = "\x1b[?25l"
+
 
 @pytest.mark.parametrize(
     ("is_terminal", "seconds", "is_shown"), [(True, 0, True), (True, 60, False), (False, 0, False)]
@@ -27,3 +29,4 @@ def test_activity_is_shown_only_late_and_on_a_terminal(is_terminal, seconds, is_
 
     assert ("checking" in stream.getvalue()) is is_shown
     assert is_shown or not stream.getvalue()
+    assert HIDE_CURSOR not in stream.getvalue()

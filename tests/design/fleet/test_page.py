@@ -219,3 +219,10 @@ def test_a_phone_shows_the_result_of_a_cluster_without_scrolling(browser, name, 
 
     assert result.text == "failed"
     assert cell["x"] + cell["width"] <= frame["x"] + frame["width"] <= phone["width"]
+
+
+def test_a_finding_has_its_nodes_and_an_undecided_pair_its_names(tmp_path):
+    page = html(tmp_path, lossy=colliding(), unknown=colliding(owners=None))
+
+    assert "<dt>nodes</dt><dd><bdi>N1</bdi>, <bdi>N2</bdi>" in page
+    assert f"A and B may collide at {KEY}: " in page

@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Final
 
-from rich.console import Console
 from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 
 from clusckpt.cli.output import stderr_console
+from clusckpt.reporting.console import CursorConsole
 
 LOG_INTERVAL: Final = 10.0
 """The minimum number of seconds between two progress lines in a log."""
@@ -23,7 +23,7 @@ QUIET_SECONDS: Final = 2.0
 def progress(unit: str, total: int | None) -> Iterator[Callable[[int], None]]:
     """Yield a function that takes the number of finished units."""
     if sys.stderr.isatty():
-        with Progress(console=Console(stderr=True)) as bar:
+        with Progress(console=CursorConsole(stderr=True)) as bar:
             task = bar.add_task(unit, total=total)
             yield lambda done: bar.update(task, completed=done)
         return
@@ -47,7 +47,7 @@ def transient_bar(label: str, total: int | None = None) -> Iterator[Callable[[in
     Yields:
         A function that takes the number of newly finished units and the total.
     """
-    terminal = Console(stderr=True)
+    terminal = CursorConsole(stderr=True)
     with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as bar:
         task = bar.add_task(label, total=total)
         yield lambda finished, total: bar.update(task, advance=finished, total=total)
@@ -60,7 +60,9 @@ def activity(first: str) -> Iterator[Callable[[str], None]]:
         yield lambda _: None
         return
     columns = SpinnerColumn(), TextColumn("{task.description}"), TimeElapsedColumn()
-    line = Progress(*columns, console=Console(stderr=True), transient=True, redirect_stdout=False)
+    line = Progress(
+        *columns, console=CursorConsole(stderr=True), transient=True, redirect_stdout=False
+    )
     task = line.add_task(first, total=None)
     timer = threading.Timer(QUIET_SECONDS, line.start)
     timer.start()

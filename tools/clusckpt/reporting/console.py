@@ -22,7 +22,15 @@ _VERBATIM = re.compile(
 _SINGLE_SPACE = re.compile(r"(?<=[^\s=]) (?=[^\s=])")
 
 
-class PlainConsole(Console):
+class CursorConsole(Console):
+    """A console that never hides the cursor, because SIGTERM would leave it hidden."""
+
+    def show_cursor(self, show: bool = True) -> bool:  # noqa: ARG002, FBT001, FBT002 - rich's signature
+        """Do nothing, and return that nothing was done."""
+        return False
+
+
+class PlainConsole(CursorConsole):
     """A console that escapes control characters, so that input cannot manipulate the terminal."""
 
     def render_str(self, text: str, **options: Any) -> Text:  # noqa: ANN401 - as rich has them

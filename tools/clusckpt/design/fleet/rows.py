@@ -125,7 +125,9 @@ def _unreadable(review: ReviewDocument) -> Iterator[str]:
 
 
 def _undecided(review: ReviewDocument) -> Iterator[str]:
-    yield from (pair.reason for pair in review.undecided)
+    for pair in review.undecided:
+        first, second = pair.roots
+        yield f"{first.resource} and {second.resource} may collide at {pair.key}: {pair.reason}"
     yield from (f"missing: {entry.missing}" for entry in review.not_known)
     yield from (*move.unknown for move in review.failovers)
 

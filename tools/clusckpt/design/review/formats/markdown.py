@@ -184,8 +184,8 @@ def _lines(review: ReviewDocument, cluster: Cluster | None) -> Iterator[str]:
     record = Record(review)
     free = []
     for name, remark in free_resources(review):
-        titles = "; ".join(record.warnings(name))
-        warning = f" (warning: {titles})" if titles else ""
+        titles = "; ".join(record.labelled_warnings(name))
+        warning = f" ({titles})" if titles else ""
         free.append(code(name) + remark + warning)
     yield from _section(NO_COLLISION, free)
     yield from _section(MAY_READ, map(code, possible_readers(review, cluster)))
