@@ -1,11 +1,10 @@
 """Every page works by mouse, keyboard and touch, and says what the text report says."""
 
-import time
-
 import pytest
 from selenium.webdriver import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.wait import WebDriverWait
 
 from tests.support.commands import run
 from tests.support.pages.browsing import chromium, firefox
@@ -137,9 +136,10 @@ def test_a_resource_can_be_selected_in_the_only_finding(has_touch, opened):
         for kind in ("mouseMoved", "mousePressed", "mouseReleased"):
             event = {"type": kind, "x": x, "y": y, "button": "left", "clickCount": 1}
             driver.execute_cdp_cmd("Input.dispatchMouseEvent", event)
-    time.sleep(0.3)  # The library waits for a second tap.
+    chosen = f"return {MAP}.nodes('.resource.chosen').length"
 
-    assert driver.execute_script(f"return {MAP}.nodes('.resource.chosen').length") == 1
+    # The library first waits for a second tap.
+    assert WebDriverWait(driver, 60, 0.05).until(lambda _: driver.execute_script(chosen)) == 1
     assert ", on N" in find(driver, ".selected").text
 
 
@@ -161,9 +161,10 @@ def test_a_swipe_over_the_map_scrolls_the_page(opened):
     for kind, up in ("touchStart", 0), ("touchMove", 40), ("touchMove", 120), ("touchEnd", None):
         points = [] if up is None else [{"x": x, "y": y - up}]
         driver.execute_cdp_cmd("Input.dispatchTouchEvent", {"type": kind, "touchPoints": points})
-    time.sleep(0.3)
 
-    assert driver.execute_script(state)[0] > scrolled
+    assert WebDriverWait(driver, 60, 0.05).until(
+        lambda _: driver.execute_script(state)[0] > scrolled
+    )
     assert driver.execute_script(state)[1] == panned
 
 

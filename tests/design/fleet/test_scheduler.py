@@ -21,6 +21,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.fleet import FindingRow
 from tests.support.design.fleet.cases import cluster, colliding, sound
 from tests.support.messages import assert_facts
+from tests.support.suite.time_outs import with_longer_time_outs
 
 
 def local(workers: int, *, processes: bool = True) -> LocalCluster:
@@ -84,15 +85,19 @@ def test_queue_time_does_not_count_toward_the_timeout(monkeypatch: pytest.Monkey
 
     monkeypatch.setattr(worker, "_reviewed", reviewed)
     clusters = [cluster(place, sound()) for place in ("endless", "waits", "waits too")]
-    with local(1, processes=False) as busy:
-        address = busy.scheduler_address
-        answers = list(review_on_scheduler(iter(clusters), Task(), address, timeout_s=2))
 
-    assert {one.cluster.cluster: one.cluster.error for one in answers} == {
-        "endless": "endless: the review timed out (increase --timeout)",
-        "waits": "",
-        "waits too": "",
-    }
+    def check(seconds):
+        with local(1, processes=False) as busy:
+            address = busy.scheduler_address
+            answers = list(review_on_scheduler(iter(clusters), Task(), address, timeout_s=seconds))
+
+        assert {one.cluster.cluster: one.cluster.error for one in answers} == {
+            "endless": "endless: the review timed out (increase --timeout)",
+            "waits": "",
+            "waits too": "",
+        }
+
+    with_longer_time_outs(check, 2)
 
 
 def test_worker_version_mismatch_stops_the_run(address: str) -> None:

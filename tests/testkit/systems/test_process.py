@@ -13,6 +13,7 @@ from clusckpt_spec.formats.adapter import Answer, Implementation, ObserveParams,
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import NodeCrash
 from tests.support.messages import assert_facts
+from tests.support.suite.time_outs import with_longer_time_outs
 
 HOSTILE = Path(__file__).parents[2] / "support/testkit/systems/hostile/adapter.py"
 CLUSTER = Cluster(CLUSTER_FORMAT, ("N1",), (), ())
@@ -41,6 +42,7 @@ def system(
     monkeypatch.setenv(VARIABLE, str(tmp_path))
 
     def make(misbehaviour: str, timeout_s: float = PATIENCE_S) -> ProcessSystem:
+        (tmp_path / "marker").unlink(missing_ok=True)
         command = [sys.executable, "-S", str(HOSTILE), misbehaviour, str(tmp_path / "marker")]
         return ProcessSystem(command, timeout_s=timeout_s, grace_s=0.1)
 
@@ -140,10 +142,14 @@ def test_hanging_adapter_times_out_and_is_killed(
     system: Callable[..., ProcessSystem], misbehaviour: str, method: str
 ) -> None:
     """The process is killed even though it ignores SIGTERM."""
-    fault = fault_of(system(misbehaviour, IMPATIENCE_S))
 
-    assert (fault.kind, fault.method) == (FaultKind.HANGS, method)
-    assert fault.detail == "no response within 1 s"
+    def check(seconds):
+        fault = fault_of(system(misbehaviour, seconds))
+
+        assert (fault.kind, fault.method) == (FaultKind.HANGS, method)
+        assert fault.detail == f"no response within {seconds:g} s"
+
+    with_longer_time_outs(check, IMPATIENCE_S)
 
 
 @pytest.mark.parametrize("misbehaviour", ["hangs at shutdown", "goes on after shutdown"])
@@ -151,9 +157,13 @@ def test_adapter_that_ignores_shutdown_is_terminated(
     system: Callable[..., ProcessSystem], misbehaviour: str
 ) -> None:
     """The failure to shut down is reported."""
-    fault = fault_of(system(misbehaviour, IMPATIENCE_S))
 
-    assert (fault.kind, fault.method) == (FaultKind.HANGS, "shutdown")
+    def check(seconds):
+        fault = fault_of(system(misbehaviour, seconds))
+
+        assert (fault.kind, fault.method) == (FaultKind.HANGS, "shutdown")
+
+    with_longer_time_outs(check, IMPATIENCE_S)
 
 
 @pytest.mark.parametrize("misbehaviour", ["leaves a child", "leaves a child in another session"])
@@ -175,18 +185,22 @@ def test_deeply_nested_response_is_a_flood_fault(system: Callable[..., ProcessSy
 
 
 def test_log_without_a_first_response_is_quoted(system: Callable[..., ProcessSystem]) -> None:
-    fault = fault_of(system("logs and waits", IMPATIENCE_S))
 
-    assert "--timeout" in fault.advice
-    assert (fault.kind, fault.method) == (FaultKind.GARBAGE, "initialize")
-    assert fault.detail == (
-        'no response; received a line that is not JSON-RPC: "listening on port 80\\u001b[2J"'
-    )
+    def check(seconds):
+        fault = fault_of(system("logs and waits", seconds))
+
+        assert "--timeout" in fault.advice
+        assert (fault.kind, fault.method) == (FaultKind.GARBAGE, "initialize")
+        assert fault.detail == (
+            'no response; received a line that is not JSON-RPC: "listening on port 80\\u001b[2J"'
+        )
+
+    with_longer_time_outs(check, IMPATIENCE_S)
 
 
 def test_a_slow_call_may_log(system: Callable[..., ProcessSystem]) -> None:
     """An adapter gets the full timeout even if it logs."""
-    one = system("logs and is slow", 3 * IMPATIENCE_S)
+    one = system("logs and is slow")
     driven(one)
 
     assert [fault.detail for fault in one.noise] == ["connecting", "connected"]

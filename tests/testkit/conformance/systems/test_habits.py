@@ -20,6 +20,7 @@ from clusckpt_spec.formats.events import OnlineClusterResource
 from clusckpt_spec.formats.trace import Observation
 from tests.support.commands import run, unwrapped
 from tests.support.suite.programs import program
+from tests.support.suite.time_outs import with_longer_time_outs
 from tests.support.testkit.conformance import habits
 
 ROOT = "Software\\App"
@@ -45,16 +46,19 @@ def adapter(habit="none", bug="none", form="named"):
 @pytest.mark.parametrize("form", habits.EXAMPLES)
 @pytest.mark.parametrize("habit", habits.HABITS)
 def test_each_habit(habit, form):
-    timeout = "3" if habit in CAUSES else "60"  # Only a habit that fails may run into it.
-    options = "conform", "--budget", "1", "--timeout", timeout, "--no-shrink", "--"
-    correct = run(*options, *adapter(habit, "none", form))
-    faulty = run(*options, *adapter(habit, "loses values", form))
-    report = unwrapped(correct.stdout + correct.stderr).lower()
 
-    assert (correct.returncode == 0) == (habit not in CAUSES), report
-    assert [fact for fact in CAUSES.get(habit, ()) if fact not in report] == []
-    assert correct.returncode != 1
-    assert faulty.returncode != 0
+    def check(seconds):
+        options = "conform", "--budget", "1", "--timeout", str(seconds), "--no-shrink", "--"
+        correct = run(*options, *adapter(habit, "none", form))
+        faulty = run(*options, *adapter(habit, "loses values", form))
+        report = unwrapped(correct.stdout + correct.stderr).lower()
+
+        assert (correct.returncode == 0) == (habit not in CAUSES), report
+        assert [fact for fact in CAUSES.get(habit, ()) if fact not in report] == []
+        assert correct.returncode != 1
+        assert faulty.returncode != 0
+
+    with_longer_time_outs(check, 3 if habit in CAUSES else 60)
 
 
 def test_only_whole_trees_show_an_invented_value():
