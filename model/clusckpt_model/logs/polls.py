@@ -237,7 +237,8 @@ def _may_show(log: Log, moment: Moment, resource: Resource, label: str) -> list[
             *_may_show(log, moment, resource, STOPPING),
         ]
     if log.allows_failures and resource.has_no_log_or_checkpoint:
-        # It can fail and restart at any time, but it is down only while no logging dependent runs.
+        # It can fail and restart at any time. But a poll shows it as Offline or OnlinePending only
+        # while no logging dependent runs.
         if label not in {OFFLINE, STARTING}:
             always: Option = []
             return [always]

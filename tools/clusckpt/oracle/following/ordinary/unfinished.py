@@ -154,8 +154,8 @@ class _Reader:
     ) -> dict[Folded, Folded | None]:
         """Add what a poll shows about each group.
 
-        A group with a pending member gets None: its move is unfinished. Any other group gets its
-        polled owner: its move is unfinished unless that is the node that the call named.
+        A group with a pending member gets None: its move is unfinished. A group that does not have
+        None gets its polled owner: its move is unfinished unless the call named that node.
         """
         found = dict(later)
         for name, label in seen.states.items():
