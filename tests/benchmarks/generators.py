@@ -14,7 +14,7 @@ from clusckpt.oracle import PRODUCT_READINGS
 from clusckpt.testkit.conformance import Plan
 from clusckpt.testkit.conformance.generators.search import DEFAULT_BUDGET
 from clusckpt.testkit.conformance.suites.result import session_for
-from clusckpt.testkit.conformance.suites.run import _SearchLoop
+from clusckpt.testkit.conformance.suites.search_loop import SearchLoop
 from clusckpt.testkit.gallery import GALLERY_CASES, Kind
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.system.workers import in_parallel
@@ -23,7 +23,7 @@ FIRST_ROUND = "simplest scenarios"
 """These are never left out: they are the cheapest programs, and give the clearest failures."""
 
 
-class Loop(_SearchLoop):
+class Loop(SearchLoop):
     """The search of `conform`, which notes the generator of each program and can leave one out."""
 
     generator = left_out = ""

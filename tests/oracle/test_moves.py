@@ -7,7 +7,7 @@ import clusckpt
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.oracle.blame import report_of
 from clusckpt.oracle.following.bounds.follower import FactoredFollower
-from clusckpt.oracle.following.factored.pace import Unfinished
+from clusckpt.oracle.following.factored.line_timing import Unfinished
 from clusckpt.oracle.following.follower import Follower
 from clusckpt.oracle.following.ordinary.follower import OrdinaryFollower
 from clusckpt.oracle.following.ordinary.unfinished import unfinished_work

@@ -56,7 +56,7 @@ def tiny_suites(monkeypatch, tmp_path):
     names = {"move-right-after-a-change", "offline-change-overwritten", "quorum-loss"}
     cases = tuple(case for case in CASES if case.name in names)
     monkeypatch.setattr(import_module(f"{SUITES}.quick"), "CASES", cases)
-    monkeypatch.setattr(import_module(f"{SUITES}.run"), "MAX_CONSECUTIVE_NOT_RUN", 8)
+    monkeypatch.setattr(import_module(f"{SUITES}.search_loop"), "MAX_CONSECUTIVE_NOT_RUN", 8)
     monkeypatch.setattr(import_module(f"{SUITES}.session"), "MAX_CONSECUTIVE_FAULTS", 1)
     monkeypatch.chdir(tmp_path)
 
@@ -161,7 +161,7 @@ def test_a_run_that_gave_up_names_the_refusal_and_blames_nothing_else():
 
 
 def test_refusals_until_the_time_is_up_are_undecided(monkeypatch):
-    loop = import_module(f"{SUITES}.run")._SearchLoop  # noqa: SLF001 - in place of a clock
+    loop = import_module(f"{SUITES}.search_loop").SearchLoop
     monkeypatch.setattr(loop, "_is_late", property(lambda self: self.not_run > 1))
 
     assert conform("refuses later resets", "--budget", "60s").status == 3

@@ -14,7 +14,8 @@ All other guards are our conventions for reading a log, which says less than the
 - `failures`: the deaths, failures and failovers that no line states
 - `unexplained`, `group_history` and `news`: which polls can show those
 - `data`: whose write or read a line is
-- `requests`: the operator's requests, and when their work is over
+- `requests`: the operator's requests
+- `work_in_progress`: when their work is over
 - `polls`: observed states and owners
 - `additions`: on which node a checkpoint was added
 - `restarts`: when a resource may restart after a restore of the database

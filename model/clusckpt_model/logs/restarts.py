@@ -49,8 +49,8 @@ from clusckpt_model.logs.moments import (
     first_not_before,
     precedes,
 )
-from clusckpt_model.logs.requests import settled_by
 from clusckpt_model.logs.statuses import ACCEPTED, status_of
+from clusckpt_model.logs.work_in_progress import settled_by
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.trace import Observation, TraceLine
 

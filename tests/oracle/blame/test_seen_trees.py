@@ -5,7 +5,8 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.oracle.blame.seen_trees import SeenTrees, data_at
+from clusckpt.oracle.blame.seen_trees import SeenTrees
+from clusckpt.oracle.blame.slots import data_at
 from clusckpt.oracle.decision.judgement import replay
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_model.cluster import CallRefused, ModelCluster

@@ -45,7 +45,7 @@ class Holds1000Keys(Correct):
 
 @pytest.fixture(autouse=True)
 def only_large_programs(monkeypatch):
-    for module in "stateful.fixed_runner", "testkit.conformance.suites.run":
+    for module in "stateful.fixed_runner", "testkit.conformance.suites.search_loop":
         monkeypatch.setattr(import_module(f"clusckpt.{module}"), "update_programs", lambda *_: ())
 
 

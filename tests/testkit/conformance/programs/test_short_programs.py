@@ -73,8 +73,12 @@ def run_machine(number=0, phases=(Phase.generate,), examples=3, **members):
 def _at_once(monkeypatch):
     """Leave out the random programs that come before the fixed ones."""
     monkeypatch.setattr("clusckpt.stateful.fixed_programs.BEFORE_HISTORIES", 0)
-    monkeypatch.setattr("clusckpt.testkit.conformance.suites.run._PROGRAMS_BEFORE_HISTORIES", 0)
-    monkeypatch.setattr("clusckpt.testkit.conformance.suites.run.scenarios_for", lambda *_: ())
+    monkeypatch.setattr(
+        "clusckpt.testkit.conformance.suites.search_loop._PROGRAMS_BEFORE_HISTORIES", 0
+    )
+    monkeypatch.setattr(
+        "clusckpt.testkit.conformance.suites.search_loop.scenarios_for", lambda *_: ()
+    )
 
 
 @pytest.mark.parametrize("reading", READINGS)
@@ -179,7 +183,9 @@ def test_excluded_names_are_left_out():
     ],
 )
 def test_both_routes_run_the_fixed_programs(number, system, reading, monkeypatch):
-    monkeypatch.setattr("clusckpt.testkit.conformance.suites.run.Swarm.has_untried_pairs", False)
+    monkeypatch.setattr(
+        "clusckpt.testkit.conformance.suites.search_loop.Swarm.has_untried_pairs", False
+    )
     report = clusckpt.conform(system, readings=[reading], budget=20, seed=number, shrink=False)
     members = {"create_system": staticmethod(system), "cluster": clusters(dependencies=False)}
 

@@ -36,7 +36,7 @@ def test_every_saved_failure_is_replayed(two_failures, kind, status):
 
 
 def test_a_run_without_the_time_for_every_saved_failure_is_undecided(two_failures, monkeypatch):
-    loop = sys.modules[run.__module__]._SearchLoop  # noqa: SLF001 - in place of a clock
+    loop = sys.modules[run.__module__].SearchLoop
     monkeypatch.setattr(loop, "_is_late", True)
 
     assert "saved failure" in conform(FullReplicator, 9, two_failures).undecided_because[0]

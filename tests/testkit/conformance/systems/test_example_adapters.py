@@ -228,7 +228,9 @@ def test_other_refusals_are_faults() -> None:
 def test_adapter_that_supports_nothing_is_undecided(monkeypatch) -> None:
     """No call succeeded, so there is no evidence of conformance."""
     monkeypatch.setattr(
-        import_module("clusckpt.testkit.conformance.suites.run"), "MAX_CONSECUTIVE_NOT_RUN", 10
+        import_module("clusckpt.testkit.conformance.suites.search_loop"),
+        "MAX_CONSECUTIVE_NOT_RUN",
+        10,
     )
     system = NarrowParty(*party_calls())
     result = result_of(system, Plan((MSCS_PAGE,), Budget(4)))

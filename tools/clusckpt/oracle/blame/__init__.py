@@ -23,11 +23,10 @@ from clusckpt.oracle.blame.rules import blame_substitutes, reportable_rules
 from clusckpt.oracle.blame.seen_trees import (
     CheckpointHistory,
     SeenTrees,
-    data_at,
-    node_slots,
     stored_slots,
     versions_after,
 )
+from clusckpt.oracle.blame.slots import data_at, node_slots
 from clusckpt.oracle.blame.violations import report_of
 
 __all__ = [

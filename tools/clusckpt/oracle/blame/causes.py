@@ -9,6 +9,7 @@ from msgspec import structs
 from clusckpt.files.errors import UnusableInput
 from clusckpt.messages.secondary_output import secondary_output
 from clusckpt.oracle.blame.capture_or_restore import CAPTURE_RULES
+from clusckpt.oracle.blame.classified_trees import ClassifiedTree
 from clusckpt.oracle.blame.database_changes import DatabaseChanges, Suspect
 from clusckpt.oracle.blame.failed_calls import FailedCalls
 from clusckpt.oracle.blame.former_owner import right_restore_elsewhere
@@ -33,7 +34,7 @@ from clusckpt.oracle.blame.wording import (
     ROWS,
     Detail,
 )
-from clusckpt.oracle.blame.wrong_trees import ClassifiedTree, WrongTree
+from clusckpt.oracle.blame.wrong_trees import WrongTree
 from clusckpt.oracle.common.calls import resource_of
 from clusckpt.oracle.common.steps import BrokenGuard, Step, source_of
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace

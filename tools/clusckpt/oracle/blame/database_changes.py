@@ -13,18 +13,9 @@ from typing import NamedTuple
 
 from clusckpt.oracle.blame import wording
 from clusckpt.oracle.blame.outdated_copies import Fields
-from clusckpt.oracle.blame.seen_trees import (
-    CheckpointHistory,
-    SeenTrees,
-    Slots,
-    container_root,
-    data_at,
-    matches,
-    node_slots,
-    stored_slots,
-    under_root,
-)
+from clusckpt.oracle.blame.seen_trees import CheckpointHistory, SeenTrees, stored_slots, under_root
 from clusckpt.oracle.blame.shown_copies import ShownCopies
+from clusckpt.oracle.blame.slots import Slots, container_root, data_at, matches, node_slots
 from clusckpt.oracle.common.calls import call_failed, input_text, resource_of
 from clusckpt.oracle.verdict import PossibleCause
 from clusckpt_model.backups import backup_id

@@ -12,14 +12,8 @@ from clusckpt.oracle.blame.database_changes import Suspect
 from clusckpt.oracle.blame.mixed_versions import mixed_versions
 from clusckpt.oracle.blame.observed_start import ObservedStart
 from clusckpt.oracle.blame.outdated_copies import OutdatedCopies
-from clusckpt.oracle.blame.seen_trees import (
-    SeenTrees,
-    Slots,
-    TreeVersion,
-    data_at,
-    matches,
-    versions_after,
-)
+from clusckpt.oracle.blame.seen_trees import SeenTrees, TreeVersion, versions_after
+from clusckpt.oracle.blame.slots import Slots, data_at, matches
 from clusckpt_model.names import FoldedPath, fold
 from clusckpt_spec.formats.trace import TraceLine
 

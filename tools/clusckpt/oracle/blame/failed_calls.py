@@ -9,7 +9,8 @@ from collections.abc import Iterable
 from typing import Final
 
 from clusckpt.oracle.blame.database_changes import Suspect, restored_slots
-from clusckpt.oracle.blame.seen_trees import CheckpointHistory, SeenTrees, matches, stored_slots
+from clusckpt.oracle.blame.seen_trees import CheckpointHistory, SeenTrees, stored_slots
+from clusckpt.oracle.blame.slots import matches
 from clusckpt.oracle.common.calls import call_failed, resource_of
 from clusckpt.oracle.verdict import Mismatch, PossibleCause, Violation
 from clusckpt_model.names import Folded

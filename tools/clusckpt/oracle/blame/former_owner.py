@@ -7,14 +7,8 @@ published rules forbids that. Only our inference does, that a registry keeps wha
 from collections.abc import Sequence
 
 from clusckpt.oracle.blame.outdated_copies import Fields
-from clusckpt.oracle.blame.seen_trees import (
-    CheckpointHistory,
-    SeenTrees,
-    matches,
-    node_slots,
-    stored_slots,
-    under_root,
-)
+from clusckpt.oracle.blame.seen_trees import CheckpointHistory, SeenTrees, stored_slots, under_root
+from clusckpt.oracle.blame.slots import matches, node_slots
 from clusckpt.oracle.verdict import Violation
 from clusckpt_model.names import Folded
 from clusckpt_model.state import ClusterState

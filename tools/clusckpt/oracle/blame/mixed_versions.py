@@ -4,7 +4,8 @@ from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
 from clusckpt.oracle.blame.outdated_copies import Fields
-from clusckpt.oracle.blame.seen_trees import Data, Slot, Slots, TreeVersion, data_at, versions_after
+from clusckpt.oracle.blame.seen_trees import TreeVersion, versions_after
+from clusckpt.oracle.blame.slots import Data, Slot, Slots, data_at
 from clusckpt.oracle.common.steps import source_of
 from clusckpt_model.names import FoldedPath, fold, join_path
 from clusckpt_model.registry import Value, describe_value

@@ -2,7 +2,8 @@
 
 from typing import NamedTuple
 
-from clusckpt.oracle.blame.seen_trees import CheckpointHistory, Slots, TreeVersion, data_at, matches
+from clusckpt.oracle.blame.seen_trees import CheckpointHistory, TreeVersion
+from clusckpt.oracle.blame.slots import Slots, data_at, matches
 from clusckpt.oracle.blame.wording import TreeKind
 from clusckpt_model.registry import RegistryKey, find
 

@@ -9,7 +9,8 @@ from collections.abc import Collection, Sequence
 from itertools import takewhile
 
 from clusckpt.oracle.blame import wording
-from clusckpt.oracle.blame.seen_trees import Slots, TreeVersion, node_slots
+from clusckpt.oracle.blame.seen_trees import TreeVersion
+from clusckpt.oracle.blame.slots import Slots, node_slots
 from clusckpt.oracle.common.steps import source_of
 from clusckpt.oracle.preparation.prepared_trace import PreparedTrace
 from clusckpt.oracle.verdict import PossibleCause, Violation

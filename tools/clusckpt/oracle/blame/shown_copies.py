@@ -11,14 +11,8 @@ from typing import NamedTuple
 from clusckpt.oracle.blame import wording
 from clusckpt.oracle.blame.mixed_versions import describe_slot
 from clusckpt.oracle.blame.outdated_copies import Fields
-from clusckpt.oracle.blame.seen_trees import (
-    CheckpointHistory,
-    Data,
-    Slot,
-    Slots,
-    TreeVersion,
-    data_at,
-)
+from clusckpt.oracle.blame.seen_trees import CheckpointHistory, TreeVersion
+from clusckpt.oracle.blame.slots import Data, Slot, Slots, data_at
 from clusckpt.oracle.blame.wording import TreeKind
 from clusckpt.oracle.verdict import Cause, PossibleCause
 from clusckpt_spec.formats.trace import TraceLine

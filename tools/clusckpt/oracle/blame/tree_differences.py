@@ -2,7 +2,8 @@
 
 from collections.abc import Sequence
 
-from clusckpt.oracle.blame.seen_trees import Slots, TreeVersion, data_at, versions_after
+from clusckpt.oracle.blame.seen_trees import TreeVersion, versions_after
+from clusckpt.oracle.blame.slots import Slots, data_at
 from clusckpt_spec.formats.trace import TraceLine
 
 

@@ -1,9 +1,9 @@
 """What a write stores, and whether some node has ever had the data that a violation shows."""
 
-from clusckpt.oracle.blame.seen_trees import (
+from clusckpt.oracle.blame.seen_trees import SeenTrees
+from clusckpt.oracle.blame.slots import (
     EXISTS,
     Data,
-    SeenTrees,
     Slot,
     Slots,
     container_slots,

@@ -1,6 +1,6 @@
 """Conformance testing: generate programs, run them on a system and check them with the oracle.
 
-Start with `suites.run`, which drives the search. Each package imports only those before it:
+Start with `suites.search_loop`, which drives the search. Each package imports only those before it:
 `programs`, `execution`, `generators`, `suites` and `reports`. `__all__` lists the package API.
 
 >>> from clusckpt.testkit.systems.model import ModelSystem

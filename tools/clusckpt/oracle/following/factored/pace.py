@@ -18,7 +18,6 @@ Due steps that share no data are taken in one order only, since all orders lead 
 
 from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cache, partial
 from typing import Final, NamedTuple
@@ -27,7 +26,6 @@ from clusckpt.oracle.common.budget import spend
 from clusckpt.oracle.common.calls import resource_of
 from clusckpt.oracle.common.candidates import TooManyCandidates, candidate_key
 from clusckpt.oracle.common.partial_order import ONLINE, shares_data
-from clusckpt.oracle.following.explicit.logged_failures import are_logged, failed_restores
 from clusckpt.oracle.following.factored.component import (
     MAX_PRODUCTS,
     MAX_PRODUCTS_PER_CONTROL,
@@ -38,15 +36,15 @@ from clusckpt.oracle.following.factored.component import (
     shared_weight,
 )
 from clusckpt.oracle.following.factored.layout import Cell
+from clusckpt.oracle.following.factored.line_timing import OFFLINE_LABEL, LineTiming, PointInLine
 from clusckpt.oracle.following.factored.postponing import cells_with_changes, enabling_steps
-from clusckpt.oracle.following.factored.restarts import NO_RESTARTS, Restarts
 from clusckpt.oracle.following.factored.transitions import Precision
 from clusckpt_model.names import Folded, fold
 from clusckpt_model.state import ClusterState, group_state
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import InternalEvent
-from clusckpt_spec.formats.trace import LoggedEvent, Observation, TraceLine
+from clusckpt_spec.formats.trace import Observation, TraceLine
 
 PENDING: Final = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
 GROUP_PENDING: Final = group_label(GroupState.PENDING)
@@ -57,123 +55,16 @@ MAX_CONTROLS: Final = 256
 _QUICK_SHARED_WEIGHT: Final = 96
 
 _STARTING, _STOPPING = map(state_label, PENDING)
-_OFFLINE: Final = state_label(ResourceState.OFFLINE)
 _STARTED: Final = (ONLINE, _STARTING)
 _LEAVING: Final = (ResourceState.ONLINE, ResourceState.OFFLINE_PENDING)
 _StateChange = events.BringOnline | events.DllOnline | events.TakeOffline | events.DllOffline
 _OwnerChange = events.FailoverClusterGroup | events.FailbackClusterGroup
 
 
-class PointInLine(Enum):
-    """When, within one line, the Cluster service takes steps."""
-
-    BEFORE_EVENT = auto()
-    BEFORE_OBSERVATION = auto()
-    AFTER_OBSERVATION = auto()
-
-
 class _Urgency(Enum):
     DUE = auto()
     OPTIONAL = auto()
     FORBIDDEN = auto()
-
-
-@dataclass(frozen=True, slots=True)
-class Unfinished:
-    """What later lines show to be unfinished at some point of a trace.
-
-    A resource stays in its state of `states`, unless it is on one of the nodes given with that
-    state: those crash first, so the later line is about another start. Any part of a group in
-    `groups` may be behind, including every step of a move, and so may the failover of a group in
-    `failovers`. A moving group in `moves` may still be on its old node. If a node is given, a later
-    line shows the group there, which counts only if that is the old node. A group in `busy`
-    has a call in progress, during which it may also fail over and restart.
-    """
-
-    states: Mapping[Folded, tuple[str, frozenset[Folded]]] = field(default_factory=dict)
-    groups: frozenset[Folded] = frozenset()
-    failovers: frozenset[Folded] = frozenset()
-    moves: Mapping[Folded, Folded | None] = field(default_factory=dict)
-    busy: frozenset[Folded] = frozenset()
-
-    def delays_move(self, group: Folded, owner: Folded) -> bool:
-        """Return whether a group may take any time to leave a node."""
-        return group in self.groups or (group in self.moves and self.moves[group] in {None, owner})
-
-
-@dataclass(slots=True)
-class LineTiming:
-    """What the trace shows of the cluster's progress at a line. The follower updates it.
-
-    Attributes:
-        before, after: what is unfinished before and after the line.
-        is_quick: whether large shared cells are sampled, which is enough to show most passes.
-        logged: the events that this line logs, each of which excuses one failed restore. With None,
-            any restore may fail. The cell of a logged failure is coupled, so no other cell has one.
-        kept_offline_before, kept_offline: before and after the line, the resources that a request
-            took offline, although the model may start them again for a dependent's persistent
-            state. The value is false if a failover may have done so.
-        restores_database: whether this line restores the database. That takes every resource
-            offline, and each may restart within the line or be kept offline.
-        is_too_late_to_restart: whether the pending time has passed since then, in a timed log.
-        restarts_before, restarts: before and after the line, the limits in a log with only `at`.
-        is_between_lines: whether the line has not begun. Such a restart can then come unseen.
-        slow, is_spontaneous: to find out why a trace is not ordinary, these resources may take
-            any time, and there may be restarts and moves that nothing shows.
-        slow_movers: the groups for which `admits_slow_move` has been true.
-    """
-
-    before: Unfinished = Unfinished()
-    after: Unfinished = Unfinished()
-    is_quick: bool = False
-    logged: Sequence[LoggedEvent] | None = None
-    kept_offline_before: Mapping[Folded, bool] = field(default_factory=dict)
-    kept_offline: Mapping[Folded, bool] = field(default_factory=dict)
-    slow: frozenset[Folded] = frozenset()
-    is_spontaneous: bool = False
-    slow_movers: frozenset[Folded] = frozenset()
-    restores_database: bool = False
-    is_too_late_to_restart: bool = False
-    restarts_before: Restarts = NO_RESTARTS
-    restarts: Restarts = NO_RESTARTS
-    is_between_lines: bool = False
-
-    def excuses(self, product: Product) -> bool:
-        """Return whether this line logs every restore that has failed in it."""
-        failures = failed_restores(product.control.logged)
-        return not failures or self.logged is None or are_logged(failures, self.logged)
-
-    def excused(self, component: Component) -> Component:
-        """Drop the states in which a restore has failed without being logged."""
-        return component.with_products([*filter(self.excuses, component.products)])
-
-    def admits_slow_move(self, component: Component, group: Folded, seen: Observation) -> bool:
-        """Decide whether a move that returned 997 is followed step by step, and record that.
-
-        It is if this line or a later one may need it. Otherwise the group moves in one step.
-        """
-        states = (product.control.state for product in component.products)
-        if not any(self._shows_slow_move(s, group, seen) for s in states):
-            return False
-        self.slow_movers |= {group}
-        return True
-
-    def _shows_slow_move(self, state: ClusterState, group: Folded, seen: Observation) -> bool:
-        if group not in state.groups:
-            return False
-        owner = state.groups[group].owner
-        members = state.members(group)
-        shown = {name: label for name, (label, _) in self.after.states.items()}
-        now = {fold(name): label for name, label in seen.states.items()}
-        running = [name for name in members if state.resources[name].state is ResourceState.ONLINE]
-        return (
-            self.after.delays_move(group, owner)
-            or not self.slow.isdisjoint(members)
-            or any(now.get(name) == _STOPPING for name in running)
-            or any(now.get(name, shown.get(name)) == _OFFLINE for name in running)
-            or any((fold(name), fold(node)) == (group, owner) for name, node in seen.owners.items())
-            or any(fold(name) == group and label != ONLINE for name, label in seen.groups.items())
-        )
 
 
 def advanced(
@@ -541,7 +432,9 @@ class _StepChooser:
         )
         if is_offline and is_forming:
             # A sample takes no optional step, so it restarts whatever is not seen offline.
-            may_stay = not self._component.is_sample or self._seen_state(name, state) == _OFFLINE
+            may_stay = (
+                not self._component.is_sample or self._seen_state(name, state) == OFFLINE_LABEL
+            )
             if may_stay and shown not in _STARTED:
                 return _Urgency.OPTIONAL
         elif needs_reason and (urgency := self._without_reason_to_start(name, state, shown)):
@@ -610,7 +503,7 @@ class _StepChooser:
         group = state.resources[name].group
         labels = {self._groups.get(group), *map(self._states.get, state.members(group))}
         is_before = self._moment is not PointInLine.AFTER_OBSERVATION
-        return self._pace.is_between_lines or (is_before and not labels <= {None, _OFFLINE})
+        return self._pace.is_between_lines or (is_before and not labels <= {None, OFFLINE_LABEL})
 
     def _seen_state(self, name: Folded, state: ClusterState) -> str | None:
         """Return the state in which this line shows a resource."""
@@ -627,7 +520,7 @@ class _StepChooser:
         ):
             shown = shown if state.resources[name].state is ResourceState.FAILED else None
         is_restart = self._restarts.applies(name, state, ResourceState.ONLINE_PENDING)
-        if self._moment is PointInLine.AFTER_OBSERVATION and is_restart and shown == _OFFLINE:
+        if self._moment is PointInLine.AFTER_OBSERVATION and is_restart and shown == OFFLINE_LABEL:
             shown = None  # The restart has begun since the poll.
         later, crashing = self._unfinished.states.get(name, (None, ()))
         return shown or (None if state.owner_of(name) in crashing else later)

@@ -47,7 +47,8 @@ from clusckpt.oracle.following.factored.layout import (
     LayoutTooFine,
     initial_layout,
 )
-from clusckpt.oracle.following.factored.pace import LineTiming, PointInLine, advanced
+from clusckpt.oracle.following.factored.line_timing import LineTiming, PointInLine
+from clusckpt.oracle.following.factored.pace import advanced
 from clusckpt.oracle.following.factored.projection import backup_contents, checkpoint_lists, join
 from clusckpt.oracle.following.factored.provenance import NO_HISTORY
 from clusckpt.oracle.following.factored.regrouping import initial_components, merged, with_data

@@ -10,8 +10,9 @@ from clusckpt.oracle.common.policy import is_from_system, is_settled
 from clusckpt.oracle.common.steps import Step
 from clusckpt.oracle.following.factored.component import Component
 from clusckpt.oracle.following.factored.follower import FactoredProgress, ProductFollower
+from clusckpt.oracle.following.factored.line_timing import LineTiming, PointInLine, Unfinished
 from clusckpt.oracle.following.factored.outline import Outline
-from clusckpt.oracle.following.factored.pace import LineTiming, PointInLine, Unfinished, advanced
+from clusckpt.oracle.following.factored.pace import advanced
 from clusckpt.oracle.following.factored.states import FactoredStates
 from clusckpt.oracle.following.follower import UNDECIDED_ERRORS
 from clusckpt.oracle.following.ordinary.restarts import RestartDeadlines

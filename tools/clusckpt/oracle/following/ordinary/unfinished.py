@@ -19,8 +19,9 @@ from clusckpt.files.traces.trace_line import status_number
 from clusckpt.oracle.common.calls import call_failed, checkpoint_events, resource_of
 from clusckpt.oracle.following.explicit.line import is_pending_move
 from clusckpt.oracle.following.explicit.logged_failures import RESTORE_FAILED
+from clusckpt.oracle.following.factored.line_timing import Unfinished
 from clusckpt.oracle.following.factored.outline import Outline
-from clusckpt.oracle.following.factored.pace import GROUP_PENDING, PENDING, Unfinished
+from clusckpt.oracle.following.factored.pace import GROUP_PENDING, PENDING
 from clusckpt_model.initial import initial_state
 from clusckpt_model.logs.placements import Placements
 from clusckpt_model.names import Folded, fold

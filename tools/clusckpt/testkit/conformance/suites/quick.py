@@ -27,6 +27,7 @@ from clusckpt.testkit.conformance.execution.checked_run import Execution
 from clusckpt.testkit.conformance.generators.clusters import node_names
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.suites.endings import Stop
+from clusckpt.testkit.conformance.suites.faults import SystemLost
 from clusckpt.testkit.conformance.suites.outages import Repeat
 from clusckpt.testkit.conformance.suites.quick_cases import (
     BASIC_CALLS,
@@ -51,7 +52,7 @@ from clusckpt.testkit.conformance.suites.saved_progress import (
     ran_in,
 )
 from clusckpt.testkit.conformance.suites.saved_traces import session_header
-from clusckpt.testkit.conformance.suites.session import Session, SystemLost, broken_rule
+from clusckpt.testkit.conformance.suites.session import Session, broken_rule
 from clusckpt.testkit.conformance.suites.shrinking import Shrinker
 from clusckpt.testkit.exclusions import (
     Predicate,

@@ -15,8 +15,9 @@ from clusckpt.oracle.minimization import coarse_subtraces
 from clusckpt.testkit.conformance.execution.checked_run import Execution, calls_of
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.programs.reduction import is_mostly_writes, shrink_program
+from clusckpt.testkit.conformance.suites.faults import RecordedFault, SystemLost
 from clusckpt.testkit.conformance.suites.result import Finding
-from clusckpt.testkit.conformance.suites.session import RecordedFault, SystemLost, broken_rule
+from clusckpt.testkit.conformance.suites.session import broken_rule
 from clusckpt.testkit.progress import progress_lines
 from clusckpt.testkit.systems.system import PROMPT_FAULTS, Fault, FaultKind
 from clusckpt_model.rules import Part
