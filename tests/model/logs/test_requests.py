@@ -1,7 +1,7 @@
 """Which later lines show that a request has not finished."""
 
 from clusckpt_model.logs.definition import Definition, find_run
-from tests.support.oracle.histories.tiny_logs import tiny_log
+from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
 
 def test_a_refused_request_shows_that_a_move_is_still_in_progress():
@@ -33,3 +33,15 @@ def test_a_join_after_a_poll_does_not_explain_it_by_a_failback():
     lines += ["290 poll A Online N2", "298 poll A OfflinePending N2", "330 poll A Online N2"]
 
     assert has_run(*lines, "9000 NodeJoin N1")
+
+
+def test_a_slow_request_that_reads_the_data_itself_has_waited_for_its_work():
+    """Otherwise the move could last until the poll, and the read could precede the restore."""
+
+    def has_run_with(value):
+        move = {"call": "MoveClusterGroup", "group": "G", "node": "N2", "at": 2, "done": 9}
+        move |= {"returned": 997, "observed": {"registry": {"N2": {KEY: {"X": value}}}}}
+        return has_run("1 online A 0", move, "20 poll A Online N2")
+
+    assert has_run_with(1)
+    assert not has_run_with(2)
