@@ -43,8 +43,9 @@ Worst clusters
 Open
   e: empty file; expected a cluster, a trace or the output of Get-ClusterCheckpoint (check that the
   command that wrote the file succeeded)
-  d: the possible owners of "A", "B" are unknown; add the field to every resource of the group,
-  disks and IP addresses too, for example possible_owners: [N1, N2]
+  d: A and B may collide at Software\Shared: the possible owners of "A", "B" are unknown; add the
+  field to every resource of the group, disks and IP addresses too, for example possible_owners:
+  [N1, N2]
 
 Duplicate cluster names (possibly one cluster exported on different days)
   SQL: a, b
