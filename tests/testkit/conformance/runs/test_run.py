@@ -13,6 +13,7 @@ from clusckpt.testkit.conformance.generators.scenarios import SCENARIOS
 from clusckpt.testkit.conformance.generators.search import Batch, search
 from clusckpt.testkit.conformance.programs.program import Program
 from clusckpt.testkit.conformance.reports.text import text
+from clusckpt.testkit.conformance.suites import search_loop
 from clusckpt.testkit.conformance.suites.session import Session
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
@@ -149,11 +150,10 @@ def test_the_same_seed_gives_the_same_run() -> None:
 def test_run_ends_early_when_scenarios_are_exhausted(monkeypatch: pytest.MonkeyPatch) -> None:
     """The remaining budget is not used."""
     portions: list[Batch] = []
-    module = sys.modules[run.__module__]
-    monkeypatch.setattr(module.Swarm, "has_untried_pairs", False)
-    monkeypatch.setattr(module, "rule_programs", lambda *_: ())
-    monkeypatch.setattr(module, "run_duty_programs", lambda *_: ())
-    monkeypatch.setattr(module, "search", lambda aim, _: portions.append(aim))
+    monkeypatch.setattr(search_loop.Swarm, "has_untried_pairs", False)
+    monkeypatch.setattr(search_loop, "rule_programs", lambda *_: ())
+    monkeypatch.setattr(search_loop, "run_duty_programs", lambda *_: ())
+    monkeypatch.setattr(search_loop, "search", lambda aim, _: portions.append(aim))
     result = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(100_000)))
 
     assert result.programs == 0

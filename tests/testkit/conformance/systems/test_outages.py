@@ -1,11 +1,9 @@
 """A cluster that stops working does not pass, and one that always refuses some calls does."""
 
-import sys
-
 import pytest
 
 from clusckpt.testkit.conformance import Budget, Plan, report, run
-from clusckpt.testkit.conformance.suites import quick
+from clusckpt.testkit.conformance.suites import quick, search_loop
 from clusckpt.testkit.conformance.suites.quick_cases import CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
@@ -99,7 +97,7 @@ def test_no_disruptive_call_is_repeated(refused, monkeypatch):
         starts = [known for known in (*accepted, request) if isinstance(known, ResetParams)]
         return isinstance(request, refused) and starts[-1] != starts[0]
 
-    monkeypatch.setattr(sys.modules[run.__module__], "MAX_CONSECUTIVE_NOT_RUN", 3)
+    monkeypatch.setattr(search_loop, "MAX_CONSECUTIVE_NOT_RUN", 3)
     system = Refusing(on_other_clusters)
 
     assert conform(system, "random").verdict == "conforms"
