@@ -258,6 +258,7 @@ _COMMAND = re.compile(
 )
 _CLEARLY_CODE = re.compile(r"iex|wmic|call|[^ ]*\.(?:ps1|bat|cmd|vbs|exe)")
 _CMDLET = re.compile(r"(?<![\w$-])[a-z]++-cluster\w*+(?![.-]\w)")
+_HELP = re.compile(r"\bget-help (?:-name )?[\w-]++", re.IGNORECASE)
 _CLUSTER_EXE = re.compile(
     r"""(?: (?P<in_path>\\cluster)
       | (?P<as_value>-(?:\w*name|value|property|label|description)[ :]++["']?cluster)
@@ -386,9 +387,18 @@ def is_sentence(text: str) -> bool:
     return bool(_SENTENCE.match(text)) and not _ARGUMENT.search(text)
 
 
+def without_help_topics(text: str) -> str:
+    """Return text without the commands that are only looked up.
+
+    >>> without_help_topics("Get-Help Add-ClusterCheckpoint -Online")
+    'get-help -Online'
+    """
+    return _HELP.sub("get-help", text)
+
+
 def named_effects(text: str) -> dict[str, Effect]:
     """Return the cluster commands that are named anywhere in a text and need a report."""
-    text = text.lower().replace("`\n", " ")
+    text = without_help_topics(text.lower().replace("`\n", " "))
     found = {name: CMDLETS[name] for name in _CMDLET.findall(text) if name in CMDLETS}
     for in_path, as_value, arguments in _CLUSTER_EXE.findall(text):
         call = parse_call(arguments)

@@ -89,6 +89,13 @@ def test_an_edit_after_the_stop_of_an_unknown_resource_is_not_known(review):
     assert "harmless" not in done.stdout
 
 
+@pytest.mark.parametrize(("value", "status"), [("", 3), ("/v Port /d 1", 1), ("/ve /d 1", 1)])
+def test_adding_a_key_that_may_exist_is_no_certain_loss(value, status, review):
+    add = rf"reg add HKLM\Software\Acme {value} /f"
+
+    assert review([f"{STOP} Payroll", add, f"{START} Payroll"]).returncode == status
+
+
 def test_pseudonyms_keep_the_starts_and_stops(review, tmp_path):
     hidden = "--stand-ins", tmp_path / "names.json"
 

@@ -9,6 +9,7 @@ lazy from tree_sitter import Node
 
 from clusckpt.files.keys.doubtful_keys import masked_container
 from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
+from clusckpt.importers.effects import without_help_topics
 from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Action, Change, Kinds
 from clusckpt.importers.powershell.syntax import (
     Script,
@@ -112,7 +113,8 @@ def edits_in_line(line: str) -> list[CheckpointEdit]:
         for edit in edits_of(script, command, Evaluator(variables))
     ]
     comments = " ".join(source_of(node) for node in script.nodes if node.type == "comment")
-    if len(EDIT_CMDLET.findall(line)) > len(calls) + len(EDIT_CMDLET.findall(comments)):
+    mentions = EDIT_CMDLET.findall(without_help_topics(line))
+    if len(mentions) > len(calls) + len(EDIT_CMDLET.findall(comments)):
         edits.append(CheckpointEdit(adds="add-" in line.lower()))
     return edits
 
