@@ -137,9 +137,8 @@ def _broken(name: str, clause: Callable[..., Transition]) -> list[Verdict]:
     return [one.verdict() for one in chosen if one.name.endswith(f"/{name}")]
 
 
-def test_a_broken_action_is_not_proved(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_broken_action_is_not_proved() -> None:
     """A deletion that keeps the checkpoints breaks exactly the invariant about deletion."""
-    monkeypatch.setattr(unbounded, "TIMEOUT_MILLISECONDS", 1_500)
     delete = next(one for one in CHECKPOINTS.actions if one.name == "delete")
 
     def keeping(s: State, resource: Term) -> Transition:

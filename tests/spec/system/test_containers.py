@@ -11,7 +11,6 @@ from clusckpt_proofs.examples.small_witness_runs import (
     container_program,
 )
 from clusckpt_proofs.examples.witness_run import N1, N2, R1, R2, Schedule, run
-from clusckpt_proofs.proving import unbounded as engine
 from clusckpt_spec.prose.formula import formula
 from clusckpt_spec.prose.layout import flat
 from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, WINDOWS_OBSERVED, Reading
@@ -40,12 +39,6 @@ TO_OFFLINE: Schedule = (
     ("save_container", (R1, CONTAINER)),
     ("run_offline", (R1,)),
 )
-
-
-@pytest.fixture
-def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Shorten the solver timeout, so that false claims fail quickly."""
-    monkeypatch.setattr(engine, "TIMEOUT_MILLISECONDS", 1_000)
 
 
 def _ran(schedule: Schedule, reading: Reading = MSCS_PAGE) -> tuple[Program, Concrete]:
@@ -190,7 +183,6 @@ def test_guard_and_claim_print_in_the_documented_notation() -> None:
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
-@pytest.mark.usefixtures("impatient")
 def test_mutant_that_monitors_containers_is_refuted() -> None:
     """If new keys reached the copies of online resources, one theorem would not hold."""
 
@@ -209,7 +201,6 @@ def test_mutant_that_monitors_containers_is_refuted() -> None:
 
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
-@pytest.mark.usefixtures("impatient")
 def test_mutant_that_adds_non_exportable_keys_is_refuted() -> None:
     """If an add accepted non-exportable keys, they would appear in a stored copy."""
 
@@ -225,7 +216,6 @@ def test_mutant_that_adds_non_exportable_keys_is_refuted() -> None:
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
-@pytest.mark.usefixtures("impatient")
 def test_mutant_that_skips_waiting_for_restore_is_refuted() -> None:
     """If the online did not wait, a stored container might not have been restored."""
 

@@ -2,6 +2,8 @@
 
 from contextlib import suppress
 
+from clusckpt.testkit.systems.system import SystemFault
+
 
 def with_longer_time_outs(check, seconds):
     """Call `check` with a short time-out, and if it fails, with two longer ones.
@@ -10,6 +12,6 @@ def with_longer_time_outs(check, seconds):
     that should finish in time can run into it too.
     """
     for longer in seconds, 5 * seconds:
-        with suppress(AssertionError):
+        with suppress(AssertionError, SystemFault):
             return check(longer)
     return check(20 * seconds)

@@ -198,8 +198,9 @@ def test_log_without_a_first_response_is_quoted(system: Callable[..., ProcessSys
     with_longer_time_outs(check, IMPATIENCE_S)
 
 
-def test_a_slow_call_may_log(system: Callable[..., ProcessSystem]) -> None:
-    """An adapter gets the full timeout even if it logs."""
+def test_a_slow_call_may_log(system: Callable[..., ProcessSystem], monkeypatch) -> None:
+    """An adapter gets the full timeout even if it logs, and not just the wait for silence."""
+    monkeypatch.setattr("clusckpt.testkit.systems.process._SILENCE", 0.001)
     one = system("logs and is slow")
     driven(one)
 

@@ -58,7 +58,10 @@ def test_each_habit(habit, form):
         assert correct.returncode != 1
         assert faulty.returncode != 0
 
-    with_longer_time_outs(check, 3 if habit in CAUSES else 60)
+    if habit in CAUSES:
+        with_longer_time_outs(check, 3)
+    else:
+        check(60)
 
 
 def test_only_whole_trees_show_an_invented_value():
