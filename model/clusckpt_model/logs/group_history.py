@@ -84,7 +84,7 @@ class GroupHistory:
         self._seen_online: set[Resource] = set()
         self._is_stopping = False  # polls show a stop that nobody requested
         self._has_arrived = False  # that stop has already led to a new owner
-        self._is_moving = False  # the last poll has shown a member that is stopping
+        self._last_poll_shows_stop = False
 
     def add_event(self, moment: Moment) -> None:
         """Learn from a request, a failure, a crash or a step of the service."""
@@ -242,7 +242,7 @@ class GroupHistory:
         may_be_anywhere = self._owner is None or self._owner in self._crashed or self._down_at
         is_explained = owner == self._owner or is_requested or is_on_its_way or may_be_anywhere
         if move := self._contradicted_move(moment, owner):
-            # Without `done`, an application can log its stop after the line of the move.
+            # A move without `done` may not be over yet, so the poll may contradict nothing.
             self.news[moment].contradicts_move = move.line.done is not None
         elif not is_explained:
             self._add_failover(moment)
@@ -264,7 +264,11 @@ class GroupHistory:
 
         That is so in `1 move G N2 997`, `2 poll G N1`, but not if the move has returned 0.
         """
-        recent = (move for move in self._moves if self._is_moving or self._log.is_near(move, poll))
+        recent = (
+            move
+            for move in self._moves
+            if self._last_poll_shows_stop or self._log.is_near(move, poll)
+        )
         return any(not _has_succeeded_before(move, poll) for move in recent)
 
     def _has_come_back(self, poll: Poll) -> bool:
@@ -279,7 +283,7 @@ class GroupHistory:
             for move in self._moves
             if last and precedes(move, last)
         )
-        return has_left and self._is_moving and poll.shows(STARTING)
+        return has_left and self._last_poll_shows_stop and poll.shows(STARTING)
 
     def _may_show(self, move: Moment, poll: Moment) -> bool:
         """Return whether a poll can be the first to show the result of a move."""
@@ -287,7 +291,7 @@ class GroupHistory:
         if move.is_open or last_poll is None or not precedes(move, last_poll):
             return True
         is_slow = status_of(move.line) == Status.ERROR_IO_PENDING
-        return is_slow and (self._is_moving or self._log.is_near(move, poll))
+        return is_slow and (self._last_poll_shows_stop or self._log.is_near(move, poll))
 
     def _add_failover(self, poll: Moment) -> None:
         is_explained = self._is_stopping and not self._has_arrived  # A stop begins one move.
@@ -468,11 +472,13 @@ class GroupHistory:
         self._labels |= labels
         self._expect_failover(moment, poll)
         offline = (member for member, label in labels.items() if label == OFFLINE)
+        # A stop lasts while a member is pending, or is Offline with no line to explain that.
+        # Until it ends, a start belongs to the same restart or move.
         is_stop_over = is_at_rest and all(self._has_cause(moment, r, OFFLINE) for r in offline)
         begins_stop = self.news[moment].change == ORDERLY
         self._is_stopping = begins_stop or (self._is_stopping and not is_stop_over)
         self._has_arrived &= self._is_stopping
-        self._is_moving = poll.shows(STOPPING, PENDING)
+        self._last_poll_shows_stop = poll.shows(STOPPING, PENDING)
         self._state_poll = moment
 
     def _update_causes(

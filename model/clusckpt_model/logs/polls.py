@@ -255,6 +255,8 @@ def _shows_present_state(log: Log, moment: Moment, resource: Resource, label: st
 
     In `1 Started A N1`, `2 poll A OfflinePending`, `3 Stopped A N1`, the application is still
     online at the poll, because the cluster learns of a stop first.
+
+    One entry of the result must hold. An entry that is a list holds if all its conditions do.
     """
     state = resource.state
     group = resource.group
@@ -281,8 +283,9 @@ def _shows_present_state(log: Log, moment: Moment, resource: Resource, label: st
         ways.append([resource.unpolled_change.is_(*FAILURES), has_ended])
     elif label == FAILED:
         is_outlived = log.allows_failures and outlives_failure(log, moment, resource)
-        ways += [is_online, is_outlived or resource.must_stop.is_(TERMINATED)], may_have_failed
-    else:
+        fails_while_online = [is_online, is_outlived or resource.must_stop.is_(TERMINATED)]
+        ways += [fails_while_online, may_have_failed]
+    else:  # OFFLINE
         ways.append([log.allows_failures, has_ended])
     return ways
 

@@ -83,6 +83,6 @@ its fields. The first four are its results, and the others are what it expects o
 | `_seen_online` | members | a poll of Online while nothing is pending | |
 | `_is_stopping` | whether a stop that nobody requested is in progress | the poll that shows it | a poll in which nothing is pending, and each offline member has a cause |
 | `_has_arrived` | whether that stop has led to a new owner | a poll of a new owner | the end of that stop |
-| `_is_moving` | whether a member may be stopping | a poll of OfflinePending or Pending | a poll of any other state |
+| `_last_poll_shows_stop` | whether a member may be stopping | a poll of OfflinePending or Pending | a poll of any other state |
 """
 # ruff: noqa: E501 - a row of a table cannot be wrapped

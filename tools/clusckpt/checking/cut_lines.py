@@ -228,13 +228,15 @@ class _Completions:
             (key, name) for key, own in shown for name in own or () if own and own[name] is not None
         }
         if isinstance(event, events.KeyEvent):
+            # The call's status may depend on whether its key or value exists. Any data will do.
             shown.append((event.key, {getattr(event, "name", ""): 0}))
         for key, values in shown:
             yield {"call": "RegCreateKeyEx", "key": key}
             for name, value in msgspec.to_builtins(values or {}).items():
                 yield {"call": "RegSetValueEx", "key": key, "name": name, "value": value}
+        may_be_redirected = len(self._views) > 1  # Then paths cannot be compared.
         for key, name in self._written_places():
-            if len(self._views) > 1 or any(is_under(root, key) for root, _ in shown):
+            if may_be_redirected or any(is_under(root, key) for root, _ in shown):
                 is_missing = (key, name) not in present
                 yield from _deletions(key, name if is_missing else None)
         for containers in seen.containers.values():

@@ -104,8 +104,10 @@ class Transfers:
             awaited.is_unproved |= any(self._may_have_failed(state, node) for state in done)
             if not awaited.copies and done:
                 # A capture on this node follows the restore, and one on another precedes it.
-                is_captured = event.traits.is_write or any(move.node == node for move in captures)
-                awaited.copies.update(map(self._copy, self._before if is_captured else done))
+                is_captured = any(move.node == node for move in captures)
+                copy_may_have_changed = is_captured or event.traits.is_write
+                sources = self._before if copy_may_have_changed else done
+                awaited.copies.update(map(self._copy, sources))
             if done and len(done) == len(states):
                 del self._awaited[node]
                 if not awaited.is_unproved:

@@ -255,11 +255,14 @@ class _FactsBuilder:
         self._note_unapplied_commands()
         adds = [command.edit for command in self._commands if command.edit and command.edit.adds]
         printed = [c for c in self._commands if c.kind == "checkpoint" and c.changes and c.prints]
-        shown &= len(printed) >= len(adds)
+        # Add-ClusterCheckpoint prints what it adds, unless its output goes elsewhere.
+        confirms_additions = shown and len(printed) >= len(adds)
         for command in self._commands:
             self._changed |= command.changes
             if command.edit is not None:
-                self._apply_edit(command.edit, is_confirmed=command.edit.adds and shown)
+                self._apply_edit(
+                    command.edit, is_confirmed=command.edit.adds and confirms_additions
+                )
 
     def _note_unapplied_commands(self) -> None:
         """Report any other change, until the lists that it can affect are shown again."""

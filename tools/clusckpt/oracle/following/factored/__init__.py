@@ -41,6 +41,6 @@ Read `layout`, `cell`, `component`, `states` and `follower`, in that order. The 
 * Splitting and merging: `projection`, `routing`, `reach`, `regrouping` and `retries`.
 * Running the model less often: `transitions`, `shapes`, `symmetry`, `bursts` and `versions`.
 * Keeping fewer states: `look_ahead`, `guesses` and `sampling`, and `outline` for a view.
-* The ordinary run: `pace`, `postponing` and `restarts`.
+* The ordinary run: `pace`, `line_timing`, `postponing` and `restarts`.
 * Describing a violation: `diagnosis` and `provenance`.
 """

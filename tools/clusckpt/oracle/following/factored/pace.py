@@ -203,11 +203,12 @@ class _StepChooser:
         """Return the states after the next steps, and whether no step is due."""
         component = self._component
         state = product.control.state
+        captures_in_one_step = component.precision is not Precision.EXACT
         possible = [
             event
             for event in component.model.control_events(state)
             if not (restarts and event in restarts)
-            if not (component.precision and isinstance(event, events.TakeSnapshot))
+            if not (captures_in_one_step and isinstance(event, events.TakeSnapshot))
         ]
         # A large group starts one resource at a time, so most urgencies are never needed.
         urgency = cache(partial(self._urgency, state=state))
@@ -221,6 +222,7 @@ class _StepChooser:
                 _Successor(successor, restarts | {event} if is_restart else restarts)
                 for successor in _after_step(component, product, event, urgency(event))
                 if self._pace.excuses(successor)
+                # A due step that changes nothing would stay due for ever.
                 if successor.control.state != state or urgency(event) is _Urgency.OPTIONAL
             ]
 
@@ -426,11 +428,13 @@ class _StepChooser:
         if shown == state_label(resource.state):
             return _Urgency.FORBIDDEN
         is_offline = resource.state is ResourceState.OFFLINE
-        is_forming = self._pace.restores_database and self._moment is not PointInLine.BEFORE_EVENT
+        # A restore of the database takes every resource offline. Each may restart or stay offline.
+        is_after_event = self._moment is not PointInLine.BEFORE_EVENT
+        has_just_restored_database = self._pace.restores_database and is_after_event
         needs_reason = resource.state is ResourceState.FAILED or (
             is_offline and name in self._kept_offline
         )
-        if is_offline and is_forming:
+        if is_offline and has_just_restored_database:
             # A sample takes no optional step, so it restarts whatever is not seen offline.
             may_stay = (
                 not self._component.is_sample or self._seen_state(name, state) == OFFLINE_LABEL
@@ -464,7 +468,8 @@ class _StepChooser:
             return _Urgency.OPTIONAL if self._pace.is_spontaneous else _Urgency.FORBIDDEN
         if shown in _STARTED:
             return None
-        may_start = group in self._unfinished.busy if is_failed else not self._kept_offline[name]
+        may_be_from_failover = not is_failed and not self._kept_offline[name]
+        may_start = group in self._unfinished.busy if is_failed else may_be_from_failover
         may_start |= self._pace.is_spontaneous or may_restart
         return _Urgency.OPTIONAL if may_start else _Urgency.FORBIDDEN
 

@@ -93,6 +93,11 @@ def _groups_after(
 
 _Moves = Mapping[Folded, Folded | None]
 """Groups whose latest move returned 997, each with the node that the call named."""
+_SlowMoves = Mapping[Folded, Folded | None]
+"""Groups whose move a later line shows as unfinished, each with its polled owner.
+
+The owner is None if a pending state or a logged step shows it instead.
+"""
 
 
 def _with_moves(lines: Iterable[TraceLine]) -> Iterator[tuple[TraceLine, _Moves]]:
@@ -151,7 +156,7 @@ class _Reader:
         )
 
     def _with_moves_shown(
-        self, later: _Moves, seen: Observation, owners: Mapping[Folded, Folded]
+        self, later: _SlowMoves, seen: Observation, owners: Mapping[Folded, Folded]
     ) -> dict[Folded, Folded | None]:
         """Add what a poll shows about each group.
 
@@ -167,13 +172,13 @@ class _Reader:
                 found[group] = node
         return found
 
-    def slow_moves(self, later: _Moves, line: TraceLine, before: _Moves) -> _Moves:
-        """Return `Unfinished.moves` as it is before a line.
+    def slow_moves(self, later: _SlowMoves, line: TraceLine, requested: _Moves) -> _SlowMoves:
+        """Return the moves that are known to be unfinished before a line.
 
         Args:
-            later: its value after the line, since the log is read backwards.
+            later: those after the line, since the log is read backwards.
             line: the line.
-            before: the moves that were requested before the line, each with its target.
+            requested: the moves that were requested before the line, each with its target.
         """
         event = line.event
         seen = line.observed or Observation()
@@ -181,9 +186,9 @@ class _Reader:
         found = self._with_moves_shown(later, seen, owners)
         name = resource_of(event)
         subject = fold(getattr(event, "group", "")) or self.groups.get(name, name)
-        if isinstance(event, _MoveStep) and subject in before:
+        if isinstance(event, _MoveStep) and subject in requested:
             # After a failure, a failover to another node is no part of the move.
-            if not hasattr(event, "node") or before[subject] in {None, fold(event.node)}:
+            if not hasattr(event, "node") or requested[subject] in {None, fold(event.node)}:
                 found[subject] = None
         elif event.traits.origin != "service" and not call_failed(line):
             if event.traits.can_change("owners"):
@@ -193,7 +198,7 @@ class _Reader:
         return {
             group: node
             for group, node in found.items()
-            if group in before and (node is None or node != before[group])
+            if group in requested and (node is None or node != requested[group])
         }
 
     def before_event(self, work: Unfinished, line: TraceLine) -> Unfinished:
@@ -266,7 +271,7 @@ class _Reader:
 
 
 def _shown_by_owners(
-    moves: _Moves, owners: Mapping[Folded, Folded], subject: Folded
+    moves: _SlowMoves, owners: Mapping[Folded, Folded], subject: Folded
 ) -> dict[Folded, Folded | None]:
     """Return the slow moves before an event that changes states in one group, or in all.
 
