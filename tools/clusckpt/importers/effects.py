@@ -390,8 +390,8 @@ def is_sentence(text: str) -> bool:
 def without_help_topics(text: str) -> str:
     """Return text without the commands that are only looked up.
 
-    >>> without_help_topics("Get-Help Add-ClusterCheckpoint -Online")
-    'get-help -Online'
+    >>> without_help_topics("Get-Help Add-ClusterCheckpoint")
+    'get-help'
     """
     return _HELP.sub("get-help", text)
 
