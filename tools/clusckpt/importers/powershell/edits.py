@@ -114,7 +114,8 @@ def edits_in_line(line: str) -> list[CheckpointEdit]:
     ]
     comments = " ".join(source_of(node) for node in script.nodes if node.type == "comment")
     mentions = EDIT_CMDLET.findall(without_help_topics(line))
-    if len(mentions) > len(calls) + len(EDIT_CMDLET.findall(comments)):
+    in_comments = EDIT_CMDLET.findall(without_help_topics(comments))
+    if len(mentions) > len(calls) + len(in_comments):
         edits.append(CheckpointEdit(adds="add-" in line.lower()))
     return edits
 
