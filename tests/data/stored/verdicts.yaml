@@ -51,8 +51,8 @@ check:
   0.8.0/trace-instances.jsonl: conforms
   0.8.0/trace-instances.jsonl --strict: conforms
   0.8.0/trace-query.jsonl: undecided # was conforms; it tests none of the seven rules
-  0.8.0/trace-start.jsonl: conforms
-  0.8.0/trace-start.jsonl --strict: conforms
+  0.8.0/trace-start.jsonl: undecided # was conforms; it reads only a default on a node that the header omits
+  0.8.0/trace-start.jsonl --strict: undecided # was conforms; it reads only a default on a node that the header omits
   0.8.0/trace-watched.jsonl: conforms
   0.8.0/trace-watched.jsonl --strict: conforms
   0.9.0/header.jsonl 0.9.0/N1.jsonl 0.9.0/N2.jsonl: conforms
@@ -64,8 +64,8 @@ check:
   0.9.0/trace-no-write.jsonl: undecided # was violates; someone may have written the value without a line
   0.9.0/trace-no-write.jsonl --strict: violates CKPT-RESTORE-BEFORE-ONLINE at 3
   0.9.0/trace-query.jsonl: undecided # was conforms; it tests none of the seven rules
-  0.9.0/trace-unknown.jsonl: conforms
-  0.9.0/trace-unknown.jsonl --strict: conforms
+  0.9.0/trace-unknown.jsonl: undecided # was conforms; it reads only a default on a node that the header omits
+  0.9.0/trace-unknown.jsonl --strict: undecided # was conforms; it reads only a default on a node that the header omits
   0.10.0/trace-failure.jsonl: undecided # was conforms; its only write is lost
   0.10.0/trace-failure.jsonl --strict: undecided # was conforms; its only write is lost
   0.10.0/trace-lost.jsonl: violates CKPT-KB-SAVE-AT-OFFLINE at 6

@@ -8,6 +8,7 @@ python -m tests.support.simulation faulty 0 70 --kind maintenance     # edits, b
 
 A `faulty` run has a fault that its lines show. A `losing` run has really lost a write that was due.
 A correct run is counted apart if it has moved no write to another node.
+The header has only the owners' data, as the logger writes it.
 In an operator's view, a correct run is counted apart if it has an accident that no line shows.
 """
 # ruff: noqa: T201
@@ -56,8 +57,8 @@ def drawn(health, seed, view, kind="eventful"):
 
 
 def text_of(run, view, options):
-    """Return the log of a run, with the times that the options ask for."""
-    text = run.text(view, options.alive_interval)
+    """Return the log of a run, with the logger's header and the times that the options ask for."""
+    text = run.text(view, options.alive_interval, lists_every_node=False)
     if options.slow_restores:
         text = with_slow_restores(text)
     return with_one_time(text) if options.without_done else text

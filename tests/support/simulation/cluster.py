@@ -29,6 +29,9 @@ FAULTS = (
 
 EVENTFUL_FAULTS = (*FAULTS, "second instance")
 
+COPIES_NOTHING = "copies nothing"
+"""The fault of a cluster without checkpoints. Its lines often do not show it."""
+
 
 def is_under(key, root):
     return f"{key}\\".startswith(f"{root}\\")
@@ -139,6 +142,10 @@ class Cluster:
             node: {root: {"X": node if root == BOX else number} for root in roots}
             for number, node in enumerate(settings.nodes, 1)
         }
+        if settings.has_same_defaults:
+            first = self.data[settings.nodes[0]]
+            defaults = {root: first[root] | ({} if root == BOX else {"Y": 1}) for root in roots}
+            self.data = {node: deepcopy(defaults) for node in settings.nodes}
         for resource in self.resources.values():
             resource.copies = self.trees(resource, resource.group.owner)
         self.lines, self.processes, self.excuses = [], [], []
@@ -242,6 +249,8 @@ class Cluster:
             return
         if self.replacements and self.has_fault("no restore after maintenance"):
             return
+        if self.settings.fault == COPIES_NOTHING:  # No draw, so the run stays like a correct one.
+            copy = self.tree(node, root)
         if self.has_fault("stale copy", 0.6):
             copy = resource.older_copies.get(root, copy)
         for key in self.tree(node, root):
@@ -443,9 +452,9 @@ class Cluster:
         return {"registry": {process.node: keys}, "whole_tree": True, **box}
 
     def writer(self, process):
-        for _ in range(self.rng.randint(1, 3)):
+        for _ in range(self.rng.randint(1, self.settings.max_writes)):
             yield self.seconds((0, 0.5), (0, 10), (10, 150))
-            for _ in range(self.rng.randint(1, 3)):
+            for _ in range(self.rng.randint(1, self.settings.max_writes)):
                 if not process.is_asked_to_stop:
                     yield from self.write(process)
             if not process.is_asked_to_stop and self.rng.random() < 0.15:
@@ -457,6 +466,8 @@ class Cluster:
         key = self.rng.choice([key for tree in trees for key in tree])
         name = "X" if key == BOX else self.rng.choice("XXYZ")
         value = serial if self.settings.has_unique_values else self.rng.randrange(3)
+        if self.settings.rewrites_defaults:
+            name, value = name.replace("Z", "Y"), 1
         if key == BOX:
             value = f"keys {serial}"
             call, fields = "CryptGenKey", {"container": BOX, "keys": value}

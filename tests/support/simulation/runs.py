@@ -94,6 +94,9 @@ class Settings:
     long_wait: tuple = _SHORT  # after `Started`, and before and after `Stopped`
     long_detection: tuple = (5, 20)
     is_eventful: bool = False
+    has_same_defaults: bool = False
+    rewrites_defaults: bool = False  # Each write sets a value to its default, or deletes it.
+    max_writes: int = 3  # in a burst, and also the bursts of a thread
 
     @classmethod
     def draw(cls, rng, fault):
@@ -132,6 +135,14 @@ class Settings:
         # A lost edit then looks like a checkpoint that was added on that node.
         self.threads = rng.choice([0, self.threads])
 
+    def install_defaults(self, rng):
+        """Give every node the same data, as an installer does, and change little of it."""
+        self.has_same_defaults = True
+        self.rewrites_defaults = rng.random() < 0.4
+        self.threads, self.max_writes = rng.choice([0, 1, 1, 1]), 1
+        in_place = ("restart", "kill")
+        self.actions = rng.choice([("move",), in_place, COMMON, COMMON + FAILURES, COMMON + RARE])
+
     @property
     def pending_timeout(self):
         """A time that no start, stop or detection of a crash exceeds."""
@@ -147,7 +158,7 @@ class Settings:
 class Run:
     """One run, which has ended.
 
-    Its `kind` is "plain", "eventful", "maintenance", "vendor" or "stray writes".
+    Its `kind` is "plain", "eventful", "maintenance", "installed", "vendor" or "stray writes".
     """
 
     def __init__(self, seed, fault=None, kind="plain"):
@@ -157,6 +168,8 @@ class Run:
             self.settings.make_eventful(rng)
         elif kind == "maintenance":
             self.settings.prepare_maintenance(rng)
+        elif kind == "installed":
+            self.settings.install_defaults(rng)
         elif kind == "vendor":
             self.settings.actions, self.settings.requests_block = OF_VENDOR, False
         elif kind == "stray writes":
@@ -201,8 +214,17 @@ class Run:
             "capture_delay": None if settings.capture_delay == 60 else settings.capture_delay,
         }
 
-    def text(self, view, alive_interval=None):
+    def _header_of_logger(self):
+        """Return the header with only the data of the owners, which is all that a logger reads."""
+        owners = {group["owner"] for group in self._header["cluster"]["groups"]}
+        return self._header | {
+            part: {node: data for node, data in self._header[part].items() if node in owners}
+            for part in ("registry", "containers")
+        }
+
+    def text(self, view, alive_interval=None, *, lists_every_node=True):
         """Return the trace of one view. With an interval, the application also logs `Alive`."""
+        header = self._header if lists_every_node else self._header_of_logger()
         settings, sources = self.settings, {*self.settings.nodes, "always", *VIEWS[view]}
         stated = (
             {"pending_timeout": settings.pending_timeout} if settings.states_timeout(view) else {}
@@ -212,7 +234,7 @@ class Run:
             lines = sorted([*lines, *self._beats(alive_interval)], key=itemgetter("at"))
         if view not in APPLICATION_VIEWS:
             lines = [self._for_operator(line) for line in lines if line["call"] != "Stopped"]
-        return "".join(f"{json.dumps(line)}\n" for line in (self._header | stated, *lines))
+        return "".join(f"{json.dumps(line)}\n" for line in (header | stated, *lines))
 
     def _beats(self, interval):
         """Yield the `Alive` lines that the logger writes between `Started` and the end of a run."""

@@ -115,7 +115,7 @@ class TraceCase:
 
     @cached_property
     def basis(self) -> VerdictBasis | None:
-        """What a pass has tested, up to the first of Microsoft's seven rules at least."""
+        """What a pass has tested, up to the first of Microsoft's rules 2 to 7 at least."""
         with suppress(OutOfWork):
             return basis_of(self.decision.passing, self.budget, frozenset())
         return None
