@@ -1,6 +1,7 @@
 """Copiers that restore by applying a difference. Each faulty one has one bug in that code."""
 # ruff: noqa: D102
 
+from difflib import SequenceMatcher
 from fnmatch import fnmatchcase
 
 from clusckpt_model.names import fold
@@ -25,7 +26,7 @@ class Incremental(Correct):
         for name, value in new.items():
             old_name = stale.pop(fold(name), None)
             if old_name is None or self._needs_update(name, old[old_name], value):
-                self.set_value(node, key, name, value)
+                self.set_value(node, key, name, self._updated(old.get(old_name), value))
         for name in stale.values():
             self._remove_value(node, key, name)
 
@@ -34,6 +35,17 @@ class Incremental(Correct):
 
     def _compared(self, kind, data):
         return kind, data
+
+    def _updated(self, old, new):
+        both = [self.to_bytes(value) for value in (old, new) if value is not None]
+        is_list = [kind == 7 and data.isascii() and data.endswith(bytes(4)) for kind, data in both]
+        if is_list != [True, True] or any(len(data) % 2 for _, data in both):
+            return new
+        items = self._edited(*(_items(data)[:-2] for _, data in both))
+        return self.from_bytes(7, "\0".join([*items, "", ""]).encode("utf-16-le"))
+
+    def _edited(self, _old, new):
+        return new
 
     def _remove_value(self, node, key, name):
         self.delete_value(node, key, name)
@@ -112,6 +124,30 @@ class NumbersAsPositions(Incremental):
         added = [name for name in new if name not in old and name.isdecimal()]
         if len(added) > 1 and new[added[0]] in gone:
             self.delete_value(node, key, added[1])
+
+
+class StalePositions(Incremental):
+    """Deletes the items of a list from the start, although each deletion shifts the later ones."""
+
+    def _edited(self, old, new):
+        edits = [own for own in SequenceMatcher(None, old, new).get_opcodes() if own[0] != "equal"]
+        if any(tag != "delete" for tag, *_ in edits):
+            return new
+        for _, begin, end, _, _ in edits:
+            del old[begin:end]
+        return old
+
+
+class PositionsAsText(Incremental):
+    """Appends to a list in the text order of the positions, so 10 comes before 9 and is lost."""
+
+    def _edited(self, old, new):
+        if new[: len(old)] != old:
+            return new
+        for position in sorted(range(len(old), len(new)), key=str):
+            if position <= len(old):
+                old.insert(position, new[position])
+        return old
 
 
 def _items(data):

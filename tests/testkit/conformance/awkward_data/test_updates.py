@@ -55,7 +55,7 @@ def test_the_first_program_has_only_data_that_no_kind_excludes():
     assert not any(kinds_of(write.key, write.name, write.value) for write in writes)
 
 
-@pytest.mark.gate_cases("IgnoresOrder", "HyphenAppends", "Incremental")
+@pytest.mark.gate_cases("IgnoresOrder", "HyphenAppends", "Incremental", "StalePositions")
 @pytest.mark.parametrize("copier", [copiers.Incremental, *FAULTY])
 def test_conform_finds_the_bug(copier):
     expected = "violates" if copier in FAULTY else "conforms"
@@ -63,7 +63,7 @@ def test_conform_finds_the_bug(copier):
     assert conform(copier, budget=10, shrink=False).verdict == expected
 
 
-@pytest.mark.gate_cases("IgnoresOrder")
+@pytest.mark.gate_cases("PositionsAsText")
 @pytest.mark.parametrize("copier", FAULTY)
 def test_the_machine_finds_the_bug(copier):
     with pytest.raises(RuleBroken):
