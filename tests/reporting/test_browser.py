@@ -220,3 +220,35 @@ def test_a_pass_names_the_tested_rules_in_words(open_report):
 
     assert "Restore before online CKPT-RESTORE-BEFORE-ONLINE" in text
     assert "Microsoft's rules not tested: capture (rule 1), offline change (rule 2)" in text
+
+
+def test_a_wide_diagram_opens_at_its_steps_and_says_to_scroll(open_report):
+    driver = open_report(1280, TEST_DATA / "traces/timelines/eight-nodes-untimed.jsonl")
+
+    assert hidden(driver, ".step.violating .told", ".sideways") == []
+
+
+def test_a_phone_shows_what_was_allowed_at_the_top(open_report):
+    driver = open_report(375, MERGE.parents[2] / "skipped-restore.jsonl")
+
+    assert hidden(driver, ".wrong-value", ".right-value") == []
+    assert "Port = 1434" in driver.find_element(By.CSS_SELECTOR, ".right-value").text
+
+
+def test_only_the_violating_line_is_red_in_the_overview(open_report):
+    driver = open_report(1280, TEST_DATA / "traces/timelines/eight-nodes.jsonl")
+    (wrong,) = driver.find_elements(By.CSS_SELECTOR, "line.violating")
+    others = driver.find_elements(By.CSS_SELECTOR, "line.named")
+
+    assert wrong.get_attribute("textContent") == "line 23"
+    assert wrong.value_of_css_property("stroke") != others[0].value_of_css_property("stroke")
+
+
+@pytest.mark.parametrize("name", ["0.8.0/trace-instances", "0.10.0/trace-failure"])
+def test_an_allowed_loss_is_beside_the_verdict_and_links_to_its_row(open_report, name):
+    driver = open_report(1280, TEST_DATA / f"stored/{name}.jsonl")
+    loss = driver.find_element(By.CSS_SELECTOR, ".verdict + .loss")
+
+    assert str(TEST_DATA) not in loss.text
+    loss.find_element(By.LINK_TEXT, "go to its row").click()
+    assert "lost" in driver.find_element(By.CSS_SELECTOR, ":target").text

@@ -21,15 +21,17 @@ from tests.support.commands import run
 from tests.support.design.fleet.cases import KEY, cluster, colliding, sound, written
 from tests.support.messages import assert_facts
 from tests.support.pages.browsing import HtmlReader, chromium, logged
+from tests.support.project.documents import DOCS
 from tests.support.samples import TEST_DATA
 
+EXAMPLES = DOCS / "examples"
 ODBC = (TEST_DATA / "designs/exit-status/odbc.yaml").read_bytes()
 HOSTILE = "<script>alert(1)</script>\u202e"
 TITLES = [
     "Fleet all",
+    "Clusters that need attention",
     "Findings by severity",
     "Keys shared in several clusters",
-    "Clusters that need attention",
     "Missing or unreadable information",
     "Other clusters, which passed",
     "Duplicate cluster names",
@@ -226,3 +228,29 @@ def test_a_finding_has_its_nodes_and_an_undecided_pair_its_names(tmp_path):
 
     assert "<dt>nodes</dt><dd><bdi>N1</bdi>, <bdi>N2</bdi>" in page
     assert f"A and B may collide at {KEY}: " in page
+
+
+def test_the_worst_cluster_comes_first_under_the_name_of_the_folder(tmp_path, monkeypatch):
+    designs = ("shared-keys.yaml", "sql-server.yaml")
+    written(tmp_path / "estate", **{name: (EXAMPLES / name).read_bytes() for name in designs})
+    monkeypatch.chdir(tmp_path / "estate")
+
+    text = text_of(run("review", "--fleet", ".", "--format", "html").stdout)
+
+    assert "Fleet estate" in text
+    assert "2 failed; shared-keys.yaml can lose data now; in sql-server.yaml, " in text
+
+
+def test_folded_findings_are_printed(browser, tmp_path):
+    file = tmp_path / "summary.html"
+    file.write_text(fleet(tmp_path), encoding="utf-8")
+    browser.get(file.as_uri())
+    is_visible = "return document.querySelector('.repairs .reasons').checkVisibility()"
+
+    assert not browser.execute_script(is_visible)
+
+    browser.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": "print"})
+    try:
+        assert browser.execute_script(is_visible)
+    finally:
+        browser.execute_cdp_cmd("Emulation.setEmulatedMedia", {"media": ""})

@@ -73,7 +73,7 @@ def test_summary_names_the_kind_that_is_renamed():
 @pytest.mark.parametrize("form", ["text", "markdown", "html"])
 def test_readers_of_a_shared_key_are_named_once_and_disks_never(form):
     report = run("review", PRODUCTION, "--format", form).stdout
-    _, rest = report.split("In a group that can lose data")
+    _, rest = report.split("Resources that may read data")
     remark = " ".join(re.split(r"\n\n(?!- )|</p>", rest)[0].split())
 
     assert [name for name in ("Scan Web", "MSMQ-Orders", "FINSQL") if name not in remark] == []

@@ -38,6 +38,7 @@ def fleet_page(summary: FleetSummary, repair_options: Sequence[str] = ()) -> str
         styles=[*PAGE_STYLES, "fleet.css"],
         scripts=["fleet.js"],
         summary=summary,
+        name=Path(summary.folder).resolve().name or summary.folder,
         standing=status_line(summary),
         verdict=VERDICTS[summary.status or (NOT_DECIDED if summary.alerts else HOLDS)],
         parts=[part for part in _sections(summary) if part[2]],
@@ -57,9 +58,9 @@ def _sections(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object
     """Yield the ID, title and rows of each section of the report."""
     worst = [row for row in summary.listed if row.worst]
     left_open = [row for row in summary.listed if row.error or row.reasons]
+    yield "worst", "Clusters that need attention", summary.listed
     yield "severities", "Findings by severity", summary.severities
     yield "keys", "Keys shared in several clusters", summary.keys
-    yield "worst", "Clusters that need attention", summary.listed
     yield "open", "Missing or unreadable information", left_open
     yield "passed", "Other clusters, which passed", summary.passed
     yield "names", "Duplicate cluster names", summary.names

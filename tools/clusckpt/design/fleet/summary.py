@@ -266,9 +266,19 @@ def status_line(summary: FleetSummary) -> str:
         (summary.hold, "passed"),
     )
     totals = ", ".join(f"{number} {text}" for number, text in counts if number)
-    alerts = (f"; in {_clusters_with(alert, summary)}, {alert}" for alert in sorted(summary.alerts))
+    alerts = "".join(f"; {text}" for text in _named_clusters(summary))
     accepted = f"; {counted(summary.accepted, 'finding')} accepted" if summary.accepted else ""
-    return f"{counted(summary.clusters, 'cluster')}: {totals}{accepted}{''.join(alerts)}"
+    return f"{counted(summary.clusters, 'cluster')}: {totals}{accepted}{alerts}"
+
+
+def _named_clusters(summary: FleetSummary) -> Iterator[str]:
+    """Yield the alerts with their clusters. The worst cluster comes first, even without one."""
+    for worst in summary.listed[:1] if summary.alerts else ():
+        if worst.worst and not (worst.worst == "advice" and worst.alerts):
+            yield f"{shortened(worst.cluster)} {worst_text(worst)}"
+    by_rank = (alert for row in summary.listed for alert in row.alerts)
+    for alert in dict.fromkeys(chain(by_rank, summary.alerts)):
+        yield f"in {_clusters_with(alert, summary)}, {alert}"
 
 
 def _clusters_with(alert: str, summary: FleetSummary) -> str:
