@@ -78,6 +78,9 @@ def test_the_advice_is_to_use_test_path(name):
         ("New-Item $RegPath -Force", True),
         ("Remove-Item $RegPath -Recurse", True),
         ("reg delete $RegPath /f", True),
+        ("Invoke-Command -ComputerName APP01 { New-Item $using:RegPath -Force }", True),
+        ("$RegPath | Remove-Item -Recurse", True),
+        ("function Reset($Target) { New-Item $Target -Force }; Reset $RegPath", True),
         ("New-Item $RegPath", False),
         ("Set-ItemProperty $RegPath -Name Port -Value 1", False),
         (rf"Remove-Item {KEY}\Cache -Recurse", False),
@@ -97,12 +100,38 @@ def test_a_computed_key_that_is_reported_is_not_assumed_to_be_another():
     assert not any("root of a checkpoint" in text for text in report.assumptions)
 
 
-def test_an_edit_on_only_the_owner_after_a_removal_is_not_known(script):
-    removal = (DATA / "removed-all.ok.ps1").read_text("utf-8").splitlines()[0]
-    edit = f"Invoke-Command -ComputerName APP01 {{ Set-ItemProperty {KEY} -Name Port -Value 1 }}"
+@pytest.mark.parametrize(
+    ("code", "status"),
+    [
+        ('New-Item "${Path}" -Force', 3),
+        ("Invoke-Command -ComputerName APP01 { New-Item $using:Path -Force }", 3),
+        ("$Path | Remove-Item -Recurse", 3),
+        ("New-Item -ItemType Directory -Force -Path (Get-ItemPropertyValue $Path -Name Logs)", 0),
+        ("Remove-Item (Get-ItemProperty $Path).Cache -Recurse", 0),
+    ],
+)
+def test_a_default_counts_only_for_the_path_itself(code, status, script):
+    assert review([DESIGN, script(f"param($Path = '{KEY}')", code)]).status == status
 
-    assert review([DESIGN, script(removal, edit)]).status == 3
-    assert review([DESIGN, script(removal, f"Remove-ItemProperty {KEY} -Name Port")]).status == 3
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        f"Set-ItemProperty {KEY} -Name Port -Value 1",
+        f"Remove-ItemProperty {KEY} -Name Port",
+        rf"Remove-Item {KEY}\Cache -Recurse",
+        rf"New-Item {KEY}\Cache -Force",
+    ],
+)
+def test_after_a_removal_an_edit_must_reach_every_node(edit, script):
+    removal = (DATA / "removed-all.ok.ps1").read_text("utf-8").splitlines()[0]
+
+    def status(code):
+        return review([DESIGN, script(removal, code)]).status
+
+    assert status(edit) == (1 if edit.startswith("Set") else 3)
+    assert status(f"Invoke-Command -ComputerName APP01 {{ {edit} }}") == 3
+    assert status(f"Invoke-Command -ComputerName APP01, APP02 {{ {edit} }}") == 0
 
 
 def test_an_accepted_loss_hides_no_other_edit_of_its_line(script):
