@@ -1,5 +1,6 @@
 """Render the summary of a fleet as an HTML report."""
 
+import os
 from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import groupby
@@ -38,7 +39,7 @@ def fleet_page(summary: FleetSummary, repair_options: Sequence[str] = ()) -> str
         styles=[*PAGE_STYLES, "fleet.css"],
         scripts=["fleet.js"],
         summary=summary,
-        name=Path(summary.folder).resolve().name or summary.folder,
+        name=_name_of(summary.folder),
         standing=status_line(summary),
         verdict=VERDICTS[summary.status or (NOT_DECIDED if summary.alerts else HOLDS)],
         parts=[part for part in _sections(summary) if part[2]],
@@ -52,6 +53,11 @@ def fleet_page(summary: FleetSummary, repair_options: Sequence[str] = ()) -> str
         max_names=MAX_NAMES,
         script_command=partial(_script_command, summary.folder, repair_options),
     )
+
+
+def _name_of(folder: str) -> str:
+    """Return the name of a folder, also if the user has written `.` for it."""
+    return Path(os.path.abspath(folder)).name or folder  # noqa: PTH100 - a link keeps its name
 
 
 def _sections(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object]]]:

@@ -274,8 +274,8 @@ def status_line(summary: FleetSummary) -> str:
 def _named_clusters(summary: FleetSummary) -> Iterator[str]:
     """Yield the alerts with their clusters. The worst cluster comes first, even without one."""
     for worst in summary.listed[:1] if summary.alerts else ():
-        if worst.worst and not (worst.worst == "advice" and worst.alerts):
-            yield f"{shortened(worst.cluster)} {worst_text(worst)}"
+        if worst.worst in SEVERITIES or not worst.alerts:
+            yield f"{shortened(worst.cluster)} {worst_text(worst) or 'is undecided'}"
     by_rank = (alert for row in summary.listed for alert in row.alerts)
     for alert in dict.fromkeys(chain(by_rank, summary.alerts)):
         yield f"in {_clusters_with(alert, summary)}, {alert}"
