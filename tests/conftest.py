@@ -81,6 +81,12 @@ def machine_steps(monkeypatch):
 
 
 @pytest.fixture
+def generous_patience(monkeypatch):
+    """On a busy machine, a correct thread under `watch` can make no progress for ten seconds."""
+    monkeypatch.setattr("clusckpt.pytest_plugin.writers.PATIENCE", 60)
+
+
+@pytest.fixture
 def no_awkward_data():
     """Leave out the awkward data and the large programs, which take most of a short run."""
     from tests.support.stateful.machine_runs import without_catalogue  # noqa: PLC0415 - slow

@@ -93,7 +93,7 @@ def test_fleet_review_is_measured_on_first_and_repeat_run(
     assert [told.count(one) for one in ("all new", "nothing new", "1.5 s", "7 MiB")] == [1, 1, 2, 2]
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("arguments", "last_row"),
     [

@@ -33,7 +33,7 @@ def units(tmp_path, lines):
     return budget.spent
 
 
-@pytest.mark.gate_cases("backups-300", "open_keys-500", "big_tree")
+@pytest.mark.long(keep=["backups-300", "open_keys-500"])
 @pytest.mark.parametrize("name", ["backups-300", "file_server-200", "open_keys-500", "big_tree"])
 def test_a_legal_trace_with_much_state_passes_in_strict_mode(name):
     assert strict(DATA / f"{name}.jsonl", check=check_by_the_rules) == ("conforms", None)

@@ -34,7 +34,6 @@ from tests.support.checking.routes import (
 )
 from tests.support.oracle.factored.traces import random_trace
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import sampled
 
 VERDICTS = TEST_DATA / "traces/documented-outcomes"
 AT_MOVE = with_choice(WINDOWS_OBSERVED, AmbiguityID.A30, "at-move")
@@ -83,8 +82,8 @@ def generated(kind, seed):
     return _corrupted(trace, seed) if kind == "corrupted" else trace, reading, capabilities
 
 
-@pytest.mark.gate_cases("*-2")
-@pytest.mark.parametrize("seed", sampled(range(6), 1, 2, 3))
+@pytest.mark.long(keep=["*-2"])
+@pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("kind", ["valid", "bug", "corrupted"])
 def test_every_route_gives_the_verdict_of_conform(kind, seed, tmp_path):
     """The saved trace carries the options of the run to the other routes."""
@@ -122,8 +121,8 @@ def _timed(trace, random):
     return Trace(header, tuple(lines))
 
 
-@pytest.mark.gate_cases("[0-5]")
-@pytest.mark.parametrize("seed", sampled(range(36), *range(12)))
+@pytest.mark.long(keep=["[0-5]"])
+@pytest.mark.parametrize("seed", range(36))
 def test_the_routes_that_take_any_trace_agree_under_every_option(seed, tmp_path):
     """These traces omit most results and falsify some, so many pass only under an assumption."""
     random = Random(seed)  # noqa: S311 - seeded

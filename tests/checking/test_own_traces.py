@@ -72,6 +72,9 @@ def test_every_method_and_reading_is_covered():
 
 
 # Random calls may show nothing but an allowed loss.
+@pytest.mark.long(
+    keep=["kb174070-0", "ms-cmrp-0", "windows-observed-0", "vcs-regrep-0", "live-pair-0"]
+)
 @pytest.mark.parametrize("seed", [0, *map(repeated, range(1, 6))])
 @pytest.mark.parametrize("reading", READINGS)
 def test_a_random_trace_passes_in_python_and_from_a_file(reading, seed, tmp_path):

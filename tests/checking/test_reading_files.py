@@ -24,7 +24,7 @@ def checked(trace, setting, check=clusckpt.check, **options):
     return report.status, " ".join(str(report).split())
 
 
-@pytest.mark.gate_cases("A4 at*", "A7*", "A9*", "A24*", "A29*", "A32*", "exclude*", "most*")
+@pytest.mark.long(keep=["A4 at*", "A7*", "A9*", "A24*", "A29*", "A32*", "exclude*", "most*"])
 @pytest.mark.parametrize("setting", HISTORIES)
 def test_a_history_that_tells_a_choice_from_the_default(setting):
     own = traces(HISTORIES[setting], reading_with(setting))

@@ -25,7 +25,7 @@ def test_a_wrong_value_is_named_with_the_allowed_one():
     assert "the cause is undetermined" in unwrapped(str(report))
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "got"),
     [

@@ -352,7 +352,7 @@ def test_empty_list_of_proofs_gives_status_3() -> None:
     assert exit_status([]) == 3
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_demo_prints_proved_rules_within_two_screens() -> None:
     result = _run("demo")
 

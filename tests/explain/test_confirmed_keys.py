@@ -27,7 +27,6 @@ from tests.support.explain.confirmed_keys import (
 )
 from tests.support.explain.printed_plans import PROVIDER, VIEW, printed
 from tests.support.samples import matching
-from tests.support.suite.selection import sizes
 
 INCIDENTS = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
 DATABASE = r"Cluster\Resources\0a1b\Parameters"
@@ -161,7 +160,8 @@ def test_no_checkpoint_is_added_that_collides(key):
     assert "collide with that of Ledger" in answer["now"][-1]["text"]
 
 
-@pytest.mark.parametrize("stride", sizes(23, 11))
+@pytest.mark.long(keep=["23"])
+@pytest.mark.parametrize("stride", [23, 11])
 def test_changing_commands_name_only_confirmed_keys(stride):
     """Every key in a changing command is the given key, or a listed checkpoint that covers it."""
     checked = set()
@@ -206,7 +206,7 @@ def test_checkpoint_with_a_warning_is_neither_added_nor_lost(tmp_path, advice):
         assert named(answer, "RegistryCheckpoint") == ([key] if is_missing else removed)
 
 
-@pytest.mark.gate_cases("rc1*")
+@pytest.mark.long(keep=["rc1*"])
 @pytest.mark.parametrize("trace", matching(INCIDENTS, "*.jsonl"), ids=lambda path: path.stem)
 def test_trace_repair_adds_no_checkpoint_with_a_warning(trace):
     """`check` prints the same repair."""

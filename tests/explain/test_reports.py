@@ -56,7 +56,7 @@ def test_misleading_wording_does_not_mislead_the_verdict(expected, text):
     assert result(answer_to(text)) == expected
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["unseen.yaml", "more.yaml"])
 def test_free_wording_never_gets_a_wrong_verdict(name):
     """A report that is not about a checkpoint is labelled with its real cause, such as `writer`."""

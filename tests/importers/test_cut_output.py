@@ -15,7 +15,6 @@ from tests.support.importers.printed_clusters import (
 )
 from tests.support.importers.printed_tables import table
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import repeated, sizes
 
 DATA = TEST_DATA / "cluster-output/cut-after-a-change"
 DESIGN, CUT, COMMAND = (
@@ -216,11 +215,12 @@ def test_a_column_that_does_not_fit_is_lost(stage, expected):
 
 SEEDS = [
     range(60),
-    *(repeated(range(n, n + 60)) for n in (60, 120)),
+    *(range(n, n + 60) for n in (60, 120)),
 ]
 
 
-@pytest.mark.parametrize("seeds", [range(15), repeated(SEEDS[0]), *SEEDS[1:]], ids=str)
+@pytest.mark.long(keep=["range(0, 15)"])
+@pytest.mark.parametrize("seeds", [range(15), SEEDS[0], *SEEDS[1:]], ids=str)
 def test_a_collision_never_gives_status_0(seeds):
     reached = Counter()
 
@@ -229,7 +229,8 @@ def test_a_collision_never_gives_status_0(seeds):
     assert fewest > len(seeds) // 20
 
 
-@pytest.mark.parametrize("seeds", sizes(range(20), range(120)), ids=str)
+@pytest.mark.long(keep=["range(0, 20)"])
+@pytest.mark.parametrize("seeds", [range(20), range(120)], ids=str)
 def test_true_output_never_removes_a_finding(seeds):
     reached = Counter()
 
@@ -237,6 +238,7 @@ def test_true_output_never_removes_a_finding(seeds):
     assert reached["with a finding", 1] > len(seeds) / 2
 
 
+@pytest.mark.long(keep=["range(0, 60)"])
 @pytest.mark.parametrize("seeds", SEEDS[:2], ids=str)
 def test_true_output_gives_no_false_finding_and_no_invented_name(seeds):
     reached = Counter()
@@ -245,6 +247,7 @@ def test_true_output_gives_no_false_finding_and_no_invented_name(seeds):
     assert all(reached[status] > 3 for status in (0, 1, 3))
 
 
+@pytest.mark.long(keep=["range(0, 60)"])
 @pytest.mark.parametrize("seeds", SEEDS[:2], ids=str)
 def test_the_advised_output_makes_up_for_damaged_output(seeds):
     reached = Counter()
@@ -253,7 +256,6 @@ def test_the_advised_output_makes_up_for_damaged_output(seeds):
     assert reached["helps"] > 8
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize("first", [0, 200])
 @pytest.mark.parametrize(
     ("check", "target", "mutant"),

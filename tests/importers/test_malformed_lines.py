@@ -7,7 +7,6 @@ from hypothesis import strategies as st
 from tests.support.commands import run
 from tests.support.importers.reviews import EVIDENCE, review, saved
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import sizes
 
 DESIGNS = TEST_DATA / "designs/spellings-and-mistakes"
 BIRCH = DESIGNS / "birch.yaml"
@@ -76,7 +75,8 @@ def check(folder, name, place, line):
     assert name in NEVER_CLEAN or "share a key" not in done.stdout
 
 
-@pytest.mark.parametrize("examples", sizes(15, 300))
+@pytest.mark.long(keep=["15"])
+@pytest.mark.parametrize("examples", [15, 300])
 def test_malformed_line_never_hides_a_collision(tmp_path, examples):
     """The file is still read, and a collision never becomes a clean verdict."""
     printable = st.text(st.characters(min_codepoint=32, max_codepoint=126))

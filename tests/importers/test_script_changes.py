@@ -16,7 +16,6 @@ from clusckpt.importers.reader import FileContents
 from tests.support.commands import run
 from tests.support.importers.reviews import HEALTHY, review, saved
 from tests.support.samples import TEST_DATA, matching
-from tests.support.suite.selection import sizes
 
 SCRIPTS = TEST_DATA / "scripts/owner-and-checkpoint-changes"
 APART, COLLIDING = SCRIPTS / "design-apart.yaml", SCRIPTS / "design-colliding.yaml"
@@ -124,7 +123,8 @@ def merged(script, name):
     return design.cluster, [part.line for part in design.unreadable if part.decides]
 
 
-@pytest.mark.parametrize("examples", sizes(150, 300))
+@pytest.mark.long(keep=["150"])
+@pytest.mark.parametrize("examples", [150, 300])
 def test_changing_command_is_never_ignored(examples):
     """A changing command changes the design or is reported. Only a removal may be skipped."""
     commands = st.sampled_from(CHANGING_CMDLETS + CHANGING_SWITCHES)

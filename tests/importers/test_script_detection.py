@@ -7,7 +7,6 @@ from clusckpt.importers.detection import read_contents
 from clusckpt.importers.reader import FileContents
 from clusckpt.importers.script_detection import script_language
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import sizes
 
 DATA = TEST_DATA / "scripts/as-saved"
 
@@ -81,7 +80,8 @@ def test_other_text_is_rejected(text: str) -> None:
         read_contents(FileContents("a.txt", text.encode()))
 
 
-@pytest.mark.parametrize("width", sizes(200, 1))
+@pytest.mark.long(keep=["200"])
+@pytest.mark.parametrize("width", [200, 1])
 def test_oversized_script_is_not_known(width: int) -> None:
     """A script past the size limit blocks a clean verdict. Long lines are faster to read."""
     line = b"Start-Service " + b"a" * width + b"\n"

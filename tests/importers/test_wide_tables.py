@@ -10,7 +10,6 @@ import clusckpt
 from clusckpt.files.errors import UnusableInput
 from tests.support.importers.printed_clusters import Console, collisions, draw_cluster
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import sizes
 
 DATA = TEST_DATA / "cluster-output/damaged-tables"
 WIDE = {
@@ -77,8 +76,9 @@ def with_damaged_row(text, random):
     return "\n".join(lines)
 
 
+@pytest.mark.long(keep=["6-*"])
 @pytest.mark.parametrize("padding", ["width", "characters"])
-@pytest.mark.parametrize("count", sizes(6, 300))
+@pytest.mark.parametrize("count", [6, 300])
 def test_wide_names_change_no_result_and_a_damaged_row_gives_no_other(tmp_path, padding, count):
     reached = Counter()
     for seed in range(count):
@@ -99,8 +99,9 @@ def test_wide_names_change_no_result_and_a_damaged_row_gives_no_other(tmp_path, 
     assert {(0, 0), (1, 1)} <= reached.keys()
 
 
+@pytest.mark.long(keep=["5-*"])
 @pytest.mark.parametrize("padding", ["width", "characters"])
-@pytest.mark.parametrize("count", sizes(5, 400))
+@pytest.mark.parametrize("count", [5, 400])
 def test_cut_and_wrapped_wide_cells_hide_no_collision_and_invent_no_name(tmp_path, padding, count):
     for seed in range(count):
         random = Random(seed)  # noqa: S311 - repeatable

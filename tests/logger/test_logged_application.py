@@ -14,7 +14,6 @@ import pytest
 
 from tests.support.checking.logging_application import PLAIN_PYTHON, export_logger
 from tests.support.commands import run
-from tests.support.suite.selection import sizes
 
 PROCESS = r"""
 import json, sys, time
@@ -172,14 +171,16 @@ def check(folder, fault, writes):
     return run("check", *sorted(folder.glob("*.jsonl")))
 
 
-@pytest.mark.parametrize("writes", sizes(1, 25))
+@pytest.mark.long(keep=["1"])
+@pytest.mark.parametrize("writes", [1, 25])
 def test_a_correct_cluster_passes(writes, tmp_path):
     result = check(tmp_path, None, writes)
 
     assert (result.returncode, result.stdout.split()[0]) == (0, "conforms"), result.stdout
 
 
-@pytest.mark.parametrize("writes", sizes(1, 25))
+@pytest.mark.long(keep=["*-1"])
+@pytest.mark.parametrize("writes", [1, 25])
 @pytest.mark.parametrize("fault", FAULTS)
 def test_a_fault_violates_at_the_first_start_that_shows_it(fault, writes, tmp_path):
     result = check(tmp_path, fault, writes)

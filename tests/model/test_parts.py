@@ -19,7 +19,6 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.readings import READINGS
-from tests.support.suite.selection import sizes
 
 NODES = "N1", "N2", "N3"
 KEYS = [f"Software\\{key}" for key in ("A", "A\\Sub", "B", "V\\C", "V\\D", "E", "F")]
@@ -103,7 +102,8 @@ def first_difference(reading, seeds):
     return None
 
 
-@pytest.mark.parametrize("seeds", sizes(10, 300))
+@pytest.mark.long(keep=["*-10"])
+@pytest.mark.parametrize("seeds", [10, 300])
 @pytest.mark.parametrize("reading", READINGS)
 def test_random_calls_give_the_same_states(reading, seeds):
     assert first_difference(reading, seeds) is None

@@ -20,7 +20,6 @@ from clusckpt_spec.readings import READINGS
 from tests.support.design.collisions.aliased_designs import aliased_design
 from tests.support.messages import assert_facts
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import case
 
 KEY, BOX = "Software\\Acme", "1\\\\Box"
 LINK_DESIGN = TEST_DATA / "designs/spellings-and-mistakes/registry-link.json"
@@ -85,10 +84,9 @@ def loses_data(start, design, victim, other, node):
     )
 
 
-@pytest.mark.gate_cases("mscs-page*")
-@pytest.mark.parametrize(
-    ("reading", "first"), [("mscs-page", 0), case("windows-observed", 100, thorough=True)]
-)
+@pytest.mark.long(keep=["mscs-page*"])
+@pytest.mark.gate
+@pytest.mark.parametrize(("reading", "first"), [("mscs-page", 0), ("windows-observed", 100)])
 def test_data_is_lost_exactly_where_review_finds_a_collision(reading, first):
     results = []
     for seed in range(first, first + 60):
@@ -134,6 +132,7 @@ def test_a_copy_is_independent(duplicate, reading):
         cluster.online("Web")
 
 
+@pytest.mark.gate
 def test_a_pickle_works_in_a_process_with_other_hashes():
     cluster = ReferenceCluster(containers={"SQL": [BOX]})
     cluster.online("SQL")

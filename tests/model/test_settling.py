@@ -4,6 +4,8 @@ import os
 import subprocess
 import sys
 
+import pytest
+
 from clusckpt import MSCS_PAGE_RULES, ReferenceCluster, step
 from clusckpt.examples import two_nodes
 from clusckpt.testkit.systems.model import ModelSystem
@@ -144,6 +146,7 @@ def test_equal_trees_serialize_identically() -> None:
     assert text == canonical_text(tree(names[::-1])) != canonical_text(tree(names[1:]))
 
 
+@pytest.mark.gate
 def test_outcomes_serialize_identically_in_every_process() -> None:
     """Otherwise the same seed would select other outcomes in the next run."""
     program = """

@@ -47,7 +47,6 @@ from tests.support.model.expected_cluster import (
     plain_name,
     subtree,
 )
-from tests.support.suite.selection import case, repeated, sampled
 
 NODES, OWNERS = ("N1", "N2", "N3"), {"G1": "N1", "G2": "N2"}
 KEYS = ("APP", "APP\\DB", "APP\\DB\\LOG", "WEB")
@@ -471,13 +470,15 @@ def run(rulebook, model=step, number=0, size=SIZE):
     return exercised
 
 
+@pytest.mark.long(keep=["mscs-page", "windows-observed"])
+@pytest.mark.gate(keep=["mscs-page"])
 @pytest.mark.parametrize(
     ("rulebook", "seeds", "minimum"),
     [
         (MSCS_PAGE_RULES, SEEDS[:1], 1),
-        repeated(MSCS_PAGE_RULES, SEEDS, 25),
-        case(WINDOWS_OBSERVED_RULES, SEEDS[:1], 1, thorough=True),
-        repeated(WINDOWS_OBSERVED_RULES, SEEDS, 25),
+        (MSCS_PAGE_RULES, SEEDS, 25),
+        (WINDOWS_OBSERVED_RULES, SEEDS[:1], 1),
+        (WINDOWS_OBSERVED_RULES, SEEDS, 25),
     ],
     ids=["mscs-page", "mscs-page, all seeds", "windows-observed", "windows-observed, all seeds"],
 )
@@ -505,9 +506,9 @@ def test_the_model_obeys_the_seven_rules(rulebook, seeds, minimum):
     assert {key[1] for key in exercised if isinstance(key, tuple)} <= {*planted.FIRST_TO_FAIL}
 
 
-@pytest.mark.gate_cases("r*-0", "crypto-*-0", "code-get-*-0")
-@pytest.mark.thorough
-@pytest.mark.parametrize("number", [0, pytest.param(2, marks=pytest.mark.repeated)])
+@pytest.mark.long(keep=["r*-0", "crypto-*-0", "code-get-*-0"])
+@pytest.mark.gate
+@pytest.mark.parametrize("number", [0, 2])
 @pytest.mark.parametrize("name", planted.EDITS)
 def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
     with planted.model_with(name) as model, pytest.raises(AssertionError) as failure:
@@ -518,8 +519,8 @@ def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
         assert str(failure.value).startswith(f"{planted.EDITS[name]['rule']} is violated")
 
 
-@pytest.mark.gate_cases("due capture*", "order*", "status*")
-@pytest.mark.thorough
+@pytest.mark.long(keep=["due capture*", "order*", "status*"])
+@pytest.mark.gate
 @pytest.mark.parametrize(("assertion", "name"), planted.FIRST_TO_FAIL.items())
 def test_each_assertion_is_the_first_to_fail_for_some_bug(assertion, name):
     with planted.model_with(name) as model, pytest.raises(AssertionError) as failure:
@@ -528,7 +529,7 @@ def test_each_assertion_is_the_first_to_fail_for_some_bug(assertion, name):
     assert f"events ({assertion})" in str(failure.value).splitlines()[0]
 
 
-@pytest.mark.thorough
+@pytest.mark.gate
 @pytest.mark.parametrize("name", [name for name in planted.BUGS if name not in SHRUNK])
 def test_a_planted_bug_is_found(name):
     """`.ci/long` also searches for each with seed 0, and shrinks it."""
@@ -538,9 +539,9 @@ def test_a_planted_bug_is_found(name):
         run(bug.rulebook, bug.behaviour, planted.QUICK_SEEDS.get(name, 0), UNSHRUNK)
 
 
-@pytest.mark.gate_cases("restore after online")
-@pytest.mark.thorough
-@pytest.mark.parametrize("bug", sampled(planted.BUGS, *SHRUNK))
+@pytest.mark.long(keep=["restore after online"])
+@pytest.mark.gate
+@pytest.mark.parametrize("bug", planted.BUGS)
 def test_a_planted_bug_is_found_shrunk_and_named(bug):
     name, length = planted.shrunk_failure(run, planted.BUGS[bug], 0)
 
@@ -548,8 +549,8 @@ def test_a_planted_bug_is_found_shrunk_and_named(bug):
     assert length <= 10
 
 
-@pytest.mark.gate_cases("DeleteClusterResource")
-@pytest.mark.thorough
+@pytest.mark.long(keep=["DeleteClusterResource"])
+@pytest.mark.gate
 @pytest.mark.parametrize("refused", planted.NEEDED_CALLS)
 def test_a_model_cannot_pass_by_refusing_calls(refused):
     def model(state, event, rules):

@@ -30,7 +30,6 @@ from clusckpt_spec.formats.trace import (
 )
 from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import sampled
 
 HISTORIES = TEST_DATA / "traces/pacemaker-moves-and-crashes"
 RULES = WINDOWS_OBSERVED_RULES
@@ -231,10 +230,10 @@ def test_an_owner_alone_needs_no_second_pass(returned, owner):
 LARGE = [header(8, 2), header(8, 2, chained=True), header(8, 8), header(8, 8, chained=True)]
 
 
-@pytest.mark.gate_cases("2 roots")
+@pytest.mark.long(keep=["2 roots"])
 @pytest.mark.parametrize(
     "start",
-    sampled(LARGE, LARGE[0], LARGE[-1]),  # Only the first runs out of budget in a second pass.
+    LARGE,  # Only the first runs out of budget in a second pass.
     ids=["2 roots", "2 chained", "8 roots", "8 chained"],
 )
 def test_polling_a_large_group(start):

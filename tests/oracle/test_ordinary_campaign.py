@@ -10,7 +10,6 @@ import pytest
 
 from tests.support.oracle.simulated_campaign import check, classify, evaluate
 from tests.support.oracle.simulator import BUGS, STYLES, simulate
-from tests.support.suite.selection import sampled
 
 RUNS_PER_STYLE = 2
 LAST_SEED = 100_000
@@ -44,7 +43,7 @@ def assert_found(run, folder):
     assert classify(check(run, folder, strict=True)) == "violates"
 
 
-@pytest.mark.gate_cases("full", "sparse", "missing")
+@pytest.mark.long(keep=["full", "sparse", "missing"])
 @pytest.mark.parametrize("style", STYLES)
 def test_a_legal_run_passes_unconditionally(style, tmp_path):
     """A legal run passes in strict mode, and needs no assumption by default."""
@@ -54,13 +53,14 @@ def test_a_legal_run_passes_unconditionally(style, tmp_path):
     assert results == {seed: ("unconditional", []) for seed in results}
 
 
-@pytest.mark.gate_cases(
-    "drops one*",
-    "ignores deleted*",
-    "no save at*",
-    "never restores*",
-    "unlogged restart*",
-    "slow start*",
+@pytest.mark.long(
+    keep=[
+        "drops one capture-3603",
+        "ignores deleted values-27609",
+        "no save at offline-3895",
+        "never restores-417",
+        "unlogged restart-1389",
+    ]
 )
 @pytest.mark.parametrize(("bug", "seed"), list(zip(BUGS, BUG_SEEDS, strict=True)))
 def test_a_visible_bug_is_found(bug, seed, tmp_path):
@@ -70,19 +70,16 @@ def test_a_visible_bug_is_found(bug, seed, tmp_path):
     assert_found(run, tmp_path)
 
 
-@pytest.mark.thorough
+@pytest.mark.long(keep=["377"])
 @pytest.mark.parametrize(
     "seed",
-    sampled(
-        [181, 377, 509, 543, 611, 871, 1925, 2001, 2977, 3215, 3923, 4499, 5613, 18409],
-        377,
-    ),
+    [181, 377, 509, 543, 611, 871, 1925, 2001, 2977, 3215, 3923, 4499, 5613, 18409],
 )
 def test_a_visible_bug_is_found_where_the_search_is_slow(seed, tmp_path):
     assert_found(simulate(seed), tmp_path)
 
 
-@pytest.mark.gate_cases("skew-137")
+@pytest.mark.long(keep=["skew-137"])
 @pytest.mark.parametrize(("style", "seed"), [("missing", 387), ("skew", 137)])
 def test_a_header_field_does_not_hide_a_visible_bug(style, seed, tmp_path):
     """With `missing` or `skew`, a visible bug still fails or needs an assumption."""
@@ -92,7 +89,7 @@ def test_a_header_field_does_not_hide_a_visible_bug(style, seed, tmp_path):
     assert_found(run, tmp_path)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_line_between_a_change_and_its_deadline_does_not_extend_it(tmp_path):
     """A capture that misses `capture_delay` is found, although no two lines are that far apart."""
     run = simulate(1405)

@@ -81,7 +81,7 @@ def test_a_later_start_restores_the_copy_of_the_backup(check, node):
     assert check(*lines, read(node, 3), state="Offline") == 1
 
 
-@pytest.mark.gate_cases("*-N2")
+@pytest.mark.long(keep=["*-N2"])
 def test_a_later_move_starts_the_resource(check, form, node):
     """A product under test need not keep the persistent state, so its resource may stay offline."""
     other = "N2" if node == "N1" else "N1"

@@ -29,7 +29,6 @@ from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.register import RuleID
 from tests.support.classes.plain_cluster import cluster_class
 from tests.support.stateful import full_replicator
-from tests.support.suite.selection import repeated
 from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS
 
 KEY, NODES = "Software\\App", ("N1", "N2")
@@ -210,13 +209,14 @@ def test_no_rule_about_data_is_tested_if_no_resource_starts(checkpoint_oracle):
     assert tested == (RuleID.MOVE_GROUP,)
 
 
+@pytest.mark.long(keep=["-0-cases0", "skip capture-1-cases1"])
 @pytest.mark.parametrize(
     ("quirk", "status", "cases"),
     [
         ("", 0, ["captured-while-online"]),
         ("skip capture", 1, ["captured-while-online"]),
-        repeated("", 0, []),
-        repeated("skip capture", 1, []),
+        ("", 0, []),
+        ("skip capture", 1, []),
     ],
 )
 def test_the_quick_suite_tests_capture_with_a_failure(quirk, status, cases):

@@ -61,6 +61,7 @@ def test_sampled_mutants_pass_the_type_checker(folder: Path) -> None:
     assert one == everything[:1]
 
 
+@pytest.mark.long(keep=["changed0-trial0"])
 @pytest.mark.parametrize(
     ("changed", "trial"),
     [

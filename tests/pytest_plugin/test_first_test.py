@@ -24,7 +24,6 @@ from tests.support.classes.short_tests import (
     random_calls,
 )
 from tests.support.messages import assert_facts
-from tests.support.suite.selection import sampled
 
 HIVES = ("HKLM\\", "hklm:\\", "HKEY_LOCAL_MACHINE\\")
 FULL_KEY = "HKLM\\" + KEY
@@ -46,9 +45,10 @@ def oracle():
         yield created
 
 
+@pytest.mark.long(keep=["1-*"])
+@pytest.mark.gate
 @pytest.mark.parametrize(("system", "fails"), [(WithDatabase, False), (KeepsFirstCopy, True)])
-@pytest.mark.thorough
-@pytest.mark.parametrize("seed", sampled([1, 2, 3], 1))
+@pytest.mark.parametrize("seed", [1, 2, 3])
 def test_respelling_the_keys_changes_no_verdict(system, fails, seed):
     random = Random(seed)  # noqa: S311 - seeded test data
     rules = []

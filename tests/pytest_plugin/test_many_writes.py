@@ -24,7 +24,6 @@ from tests.support.stateful.many_writes import (
     KeepsFirstCopy,
     run_calls,
 )
-from tests.support.suite.selection import sampled, sizes
 
 OTHER = f"{ROOT}\\Other"
 MANY = [("set_value", "N1", ROOT, "Port", number) for number in range(20)]
@@ -85,8 +84,9 @@ def failing_call(system, calls):
     return None
 
 
+@pytest.mark.long(keep=["200-*"])
 @pytest.mark.parametrize("shape", SHAPES)
-@pytest.mark.parametrize("writes", sizes(200, 1000))
+@pytest.mark.parametrize("writes", [200, 1000])
 def test_many_writes_are_decided(shape, writes):
     calls = SHAPES[shape](writes)
 
@@ -189,7 +189,8 @@ def by_saw_and_check(system, calls):
     return oracle.judgement.kind.value, report.verdict
 
 
-@pytest.mark.parametrize("seed", sampled(range(3), 1))
+@pytest.mark.long(keep=["1"])
+@pytest.mark.parametrize("seed", range(3))
 def test_watch_saw_and_check_agree(seed):
     faulty = [on_value_7(DAMAGES[name]) for name in ("own value", "other node")]
     calls, verdicts = random_calls(seed), []

@@ -27,7 +27,7 @@ from tests.support.suite.selection import REPOSITORY
 
 SmallDatabase = runpy.run_path(str(REPOSITORY / "docs/examples/small_database.py"))["SmallDatabase"]
 KEY, BOX = "Software\\Acme", "1\\Provider\\Box"
-SEEDS = [range(10, 25), pytest.param(range(25, 125), marks=pytest.mark.repeated)]
+SEEDS = [range(10, 25), range(25, 125)]
 FAILURE = [("online", "SQL"), ("fail", "SQL")]
 RECOVERY = [("back_up",), ("restore_backup", "N2"), ("online", "SQL")]
 NEW_CONTAINER = [("generate_keys", "N1", BOX, "first"), ("add_crypto_checkpoint", "SQL", BOX)]
@@ -56,12 +56,14 @@ def make(calls, system):
         getattr(system, method)(*arguments)
 
 
+@pytest.mark.long(keep=["seeds0"])
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_a_correct_class_passes_whatever_is_hidden(seeds):
     for case in map(contract_tests.correct_case, seeds):
         assert contract_tests.result(case, case.hidden) == "conforms", case
 
 
+@pytest.mark.long(keep=["seeds0"])
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_a_bug_in_data_is_caught_whatever_is_hidden(seeds):
     for case in map(contract_tests.faulty_case, seeds):

@@ -134,9 +134,9 @@ def test_the_weakest_reading_decides(readings, expected):
     assert reason(ReferenceCluster, "online write crash", readings=readings) is expected
 
 
-@pytest.mark.gate_cases("0", "2")
+@pytest.mark.long(keep=["0", "2"])
+@pytest.mark.gate
 @pytest.mark.parametrize("seed", range(len(CLUSTERS)))
-@pytest.mark.thorough
 def test_a_class_that_keeps_its_first_copy_fails_or_gets_the_note(seed):
     """With one resource, the converse holds too: a test with the note cannot catch that class."""
     random = Random(seed)  # noqa: S311 - seeded test data

@@ -4,7 +4,6 @@ import pytest
 
 from tests.support.pages.arrows import compare, unmatched
 from tests.support.pages.recorded_runs import FAULTS, RecordedRun, Transfer
-from tests.support.suite.selection import sampled
 
 FEW, MANY = 0.1, 0.9
 
@@ -16,8 +15,9 @@ def compared(seeds, share, faults):
     return {seed: one.faults for seed, one in found.items() if one.faults}, *totals
 
 
+@pytest.mark.long(keep=["range(0, 3)-*"])
 @pytest.mark.parametrize("share", [FEW, MANY])
-@pytest.mark.parametrize("seeds", sampled([range(3), range(100, 125)], range(3)), ids=str)
+@pytest.mark.parametrize("seeds", [range(3), range(100, 125)], ids=str)
 def test_a_correct_run_has_made_each_arrow_and_a_write_and_a_move_have_theirs(seeds, share):
     faults, arrows, due, _ = compared(seeds, share, [None])
 
@@ -25,8 +25,9 @@ def test_a_correct_run_has_made_each_arrow_and_a_write_and_a_move_have_theirs(se
     assert arrows > due > 0
 
 
+@pytest.mark.long(keep=["range(2, 5)-*"])
 @pytest.mark.parametrize("share", [FEW, MANY])
-@pytest.mark.parametrize("seeds", sampled([range(2, 5), range(200, 225)], range(2, 5)), ids=str)
+@pytest.mark.parametrize("seeds", [range(2, 5), range(200, 225)], ids=str)
 def test_a_faulty_run_has_the_arrows_of_the_correct_one_and_a_mark(seeds, share):
     faults, arrows, _, marks = compared(seeds, share, FAULTS)
 

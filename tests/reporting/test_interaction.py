@@ -219,7 +219,7 @@ def test_a_folder_gives_its_name_and_an_unknown_owner_is_no_shared_node(tmp_path
     assert "32-bit view" in find(driver, ".change").text
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_each_kind_of_page_works_in_firefox(fleet, tmp_path):
     pages = {
         ("check", DRAWN / "moves.bad.jsonl"): "return document.querySelector('.panel').textContent",

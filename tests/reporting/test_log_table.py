@@ -17,7 +17,7 @@ from tests.support.checking.long_logs import write_logs
 from tests.support.commands import run
 from tests.support.oracle.histories.tiny_logs import tiny_log
 from tests.support.samples import TEST_DATA, matching
-from tests.support.suite.selection import REPOSITORY, sampled
+from tests.support.suite.selection import REPOSITORY
 
 SUPERVISOR = REPOSITORY / "docs/examples/service/supervisor.py"
 COPIERS = [
@@ -100,7 +100,8 @@ def faults_of(paths):
         yield f"{len(rows)} rows"
 
 
-@pytest.mark.parametrize("copier", sampled(COPIERS, "keeps-offline-change"))
+@pytest.mark.long(keep=["keeps-offline-change"])
+@pytest.mark.parametrize("copier", COPIERS)
 def test_a_run_of_the_example_service(copier, tmp_path):
     subprocess.run([sys.executable, SUPERVISOR, copier, tmp_path / "run"], check=True)  # noqa: S603 - our example
 

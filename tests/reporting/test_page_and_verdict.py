@@ -14,7 +14,6 @@ from tests.support.commands import run, unwrapped
 from tests.support.pages.browsing import HtmlReader
 from tests.support.samples import TEST_DATA, matching
 from tests.support.simulation.runs import LAYOUTS, UNSHARED_LAYOUTS, Run, Settings
-from tests.support.suite.selection import sampled, sizes
 
 REPOSITORY = Path(__file__).parents[2]
 PACEMAKER = "docs/examples/pacemaker/traces"
@@ -98,6 +97,7 @@ def assert_timeline_agrees(path):
     return True
 
 
+@pytest.mark.long(keep=["docs/examples/lost-change.jsonl"])
 @pytest.mark.parametrize(
     "name",
     [
@@ -119,7 +119,7 @@ def sample_traces():
                     yield path.relative_to(REPOSITORY).as_posix()
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("name", [*sample_traces()])
 def test_the_timeline_of_every_sample_agrees_with_its_verdict(name):
     assert_timeline_agrees(REPOSITORY / name)
@@ -189,14 +189,15 @@ CORRECT_RECORDINGS = [
 """None has a crash, a kill, a shared key or an offline change."""
 
 
-@pytest.mark.parametrize("name", sampled(CORRECT_RECORDINGS, *CORRECT_RECORDINGS[:3]))
+@pytest.mark.long(keep=["docs/examples/pacemaker/traces/moves.jsonl", "tests/data/traces/pacemak*"])
+@pytest.mark.parametrize("name", CORRECT_RECORDINGS)
 def test_a_correct_recording_has_no_loss(name):
     result = run("check", REPOSITORY / name, "--format", "html")
 
     assert (result.returncode, losses_in(result.stdout)) == (0, [])
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["8-threads.ok", "skew.ok"])
 def test_a_correct_recording_with_a_kill_marks_the_losses_of_its_report(name):
     path = TEST_DATA / f"traces/several-writers/recorded/{name}.jsonl"
@@ -211,8 +212,9 @@ def test_a_log_with_an_unknown_result_and_no_end_times_has_a_page():
     assert assert_timeline_agrees(path)
 
 
+@pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("view", ["application", "requests and polls", "operator"])
-@pytest.mark.parametrize("seed", sampled(range(30), 0))
+@pytest.mark.parametrize("seed", range(30))
 def test_a_simulated_run_of_moves_has_no_loss(seed, view, tmp_path):
     layout, draw = LAYOUTS[UNSHARED_LAYOUTS[seed % len(UNSHARED_LAYOUTS)]], Settings.draw
 
@@ -372,7 +374,8 @@ def compare_random_logs(folder, count):
         yield assert_marks_agree(path)
 
 
-@pytest.mark.parametrize("count", sizes(10, 200))
+@pytest.mark.long(keep=["10"])
+@pytest.mark.parametrize("count", [10, 200])
 def test_the_marks_of_generated_logs_are_those_of_the_verdict(count, tmp_path):
     verdicts, has_marks = zip(*compare_random_logs(tmp_path, count), strict=True)
 

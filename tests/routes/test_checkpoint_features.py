@@ -229,7 +229,7 @@ class WithItsOwnBackUp(CheckpointMachine):
         self.system.back_up(path)
 
 
-@pytest.mark.gate_cases("WithItsOwnBackUp")
+@pytest.mark.long(keep=["WithItsOwnBackUp"])
 @pytest.mark.parametrize("base", [WithAnInvariant, WithItsOwnBackUp])
 def test_a_machine_with_its_own_steps_passes_and_tests_the_features(base):
     tested = machine_summary(base).splitlines()[1]
@@ -257,6 +257,7 @@ def test_the_machine_makes_none_of_these_calls_on_an_adapter():
     assert methods.isdisjoint(FEATURE_OPERATIONS)
 
 
+@pytest.mark.long(keep=["ListShowsOnlyStoredCopies-1"])
 @pytest.mark.parametrize(
     ("bug", "calls"),
     [(full_replicator.DeletionClearsTheGroup, 4), (full_replicator.ListShowsOnlyStoredCopies, 1)],
@@ -280,7 +281,7 @@ def test_a_mismatch_fails_the_machine_if_the_search_for_choices_is_cut_short(mon
         machine_summary(create_system=full_replicator.RecreatedNameInheritsCopies)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("kind", [ReferenceCluster, full_replicator.StaysOfflineAfterRestore])
 def test_a_class_with_every_feature_passes_the_quick_suite(kind):
     report = clusckpt.conform(kind, suite="quick", allow=["crashes", "database-restore"])
@@ -289,7 +290,7 @@ def test_a_class_with_every_feature_passes_the_quick_suite(kind):
     assert "rules tested: capture (rule 1)" in str(report)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_the_example_class_passes():
     kind = runpy.run_path(str(REPOSITORY / "docs/examples/small_database.py"))["SmallDatabase"]
     features = ["CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-CRYPTO-CONTAINERS"]

@@ -121,7 +121,7 @@ def test_an_attribute_that_is_set_too_late_is_explained(oracle):
         oracle.watch(Late)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_bug_in_the_order_of_deletions_gets_a_plain_report():
     report = clusckpt.conform(ParentsFirst, seed=0)
     (finding,) = report.findings
@@ -242,8 +242,8 @@ def test_pytest_prints_code_that_can_be_pasted(pytester, factory):
     assert not [line for line in lines if re.match(r"E +(state|system)\b|.*record the", line)]
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("no_awkward_data")
-@pytest.mark.repeated
 def test_a_pass_of_a_class_mentions_no_refusal():
     report = clusckpt.conform(Correct, budget=30)
 

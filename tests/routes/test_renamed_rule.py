@@ -79,7 +79,7 @@ def test_breaks_accepts_both_names(oracle, rule):
     assert oracle.is_broken
 
 
-@pytest.mark.gate_cases("DeletionKeepsList")
+@pytest.mark.long(keep=["DeletionKeepsList"])
 @pytest.mark.parametrize("bug", [bugs.DeletionKeepsList, BUG, database_bugs.RemovalSharedKey])
 def test_the_machine_names_the_rule_and_its_trace(bug, tmp_path):
     members = {"create_system": bug, "artifacts": tmp_path}
@@ -203,13 +203,13 @@ def is_named_rightly(bug):
     return finding.rule.removeprefix("CKPT-") in bug.breaks.split()
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("bug", [database_bugs.BackupSecondRoot, database_bugs.RemovalSharedKey])
 def test_the_search_ends_with_the_right_name(bug):
     assert is_named_rightly(bug)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_most_bugs_are_named_by_a_rule_that_they_break():
     wrong = [bug.__name__ for bug in bugs.BUGS if not is_named_rightly(bug)]
 

@@ -9,7 +9,6 @@ from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS
 from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from tests.support.route_matrix.cases import BUGS, CASES, CHOICES, UNOBSERVABLE, VARIANTS
 from tests.support.route_matrix.cells import directed_cells, generated_cells, verdicts
-from tests.support.suite.selection import sampled
 
 
 def test_the_matrix_has_every_bug_of_the_seven_rules_and_every_valid_variant():
@@ -21,17 +20,19 @@ def test_the_matrix_has_every_bug_of_the_seven_rules_and_every_valid_variant():
     assert {variant.name for variant in VALID_VARIANTS} <= {case.quirk for case in VARIANTS}
 
 
-@pytest.mark.gate_cases(
-    "skip capture",
-    "capture while offline",
-    "restore after online",
-    "keep the checkpoint of*",
-    "no restore at failover",
-    "merge instead*",
-    "stray subkey",
-    "blocked restore",
-    "restarts at once",
-    "captures as late as it may",
+@pytest.mark.long(
+    keep=[
+        "skip capture",
+        "capture while offline",
+        "restore after online",
+        "keep the checkpoint of*",
+        "no restore at failover",
+        "merge instead*",
+        "stray subkey",
+        "blocked restore",
+        "restarts at once",
+        "captures as late as it may",
+    ]
 )
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
 def test_every_route_gives_the_documented_verdict(case):
@@ -46,10 +47,8 @@ def test_each_program_passes_without_its_quirk(case):
     assert set(found.values()) == {"conforms"}
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize(
-    "name", sampled(["no restore at failover", "stray subkey"], "stray subkey")
-)
+@pytest.mark.long(keep=["stray subkey"])
+@pytest.mark.parametrize("name", ["no restore at failover", "stray subkey"])
 def test_generated_programs_find_the_bug(name):
     (case,) = (case for case in BUGS if case.name == name)
 

@@ -80,7 +80,7 @@ def test_a_reading_that_chooses_a31_itself_may_overwrite_an_instance(tmp_path, r
     assert verdict(tmp_path, roots, form, choice="", reading=reading) == "conforms"
 
 
-@pytest.mark.gate_cases("into-other-instance*")
+@pytest.mark.long(keep=["into-other-instance*"])
 @pytest.mark.parametrize(
     ("name", "status"), [("into-other-instance", 1), ("push-everywhere", 1), ("warm-standby", 0)]
 )

@@ -90,12 +90,13 @@ def test_conform_on_a_class(subset):
     assert listed >= {RuleID.INSTANCES, RuleID.CRYPTO_CONTAINERS}
 
 
+@pytest.mark.long(keep=["no backups or faults"])
 @pytest.mark.parametrize(
     "subset",
     [
         "no backups or faults",
-        pytest.param("few methods", marks=pytest.mark.repeated),
-        pytest.param("all methods", marks=pytest.mark.repeated),
+        "few methods",
+        "all methods",
     ],
 )
 def test_the_machine(subset):
@@ -127,7 +128,7 @@ SCRIPTS = [
 ]
 
 
-@pytest.mark.gate_cases("[012]-*")
+@pytest.mark.long(keep=["[012]-*"])
 @pytest.mark.parametrize("subset", ["all methods", "few methods"])
 @pytest.mark.parametrize(("script", "rule", "is_tested"), SCRIPTS, ids=range(len(SCRIPTS)))
 def test_watch_and_check(script, rule, is_tested, subset, tmp_path):

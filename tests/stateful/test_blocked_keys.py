@@ -64,8 +64,7 @@ def test_a_key_whose_name_is_too_long_is_not_blocked(monkeypatch):
     assert key not in {getattr(line.event, "key", "") for line in lines}
 
 
-@pytest.mark.thorough
-@pytest.mark.repeated
+@pytest.mark.long
 def test_conform_finds_a_denied_subkey_that_is_not_read():
     """The default budget is enough. The gate replays the program that it finds."""
     (finding,) = clusckpt.conform(UNREAD, shrink=False).findings
@@ -73,7 +72,7 @@ def test_conform_finds_a_denied_subkey_that_is_not_read():
     assert any("RegSetKeySecurity" in line for line in finding.trace)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.usefixtures("machine_steps")
 def test_the_machine_finds_a_denied_subkey_that_is_not_read():
     """The default numbers of examples and steps are enough, and the program is shrunk."""

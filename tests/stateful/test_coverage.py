@@ -93,7 +93,7 @@ def test_situations_follow_from_the_calls(second, calls, reached):
     assert set(situations(cluster, starts + calls)) == reached
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_only_user_supplied_values_are_written():
     """A system that supports two numbers gets no near-copy of them."""
     written = set()

@@ -18,7 +18,6 @@ from clusckpt_spec.formats.cluster import Group, Resource
 from tests.support.model.machines import bounded
 from tests.support.stateful.drawn_clusters import check_own_rules, drawing
 from tests.support.stateful.replicators import Replicator, machine_for
-from tests.support.suite.selection import sizes
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 
@@ -113,7 +112,8 @@ class WithDependencies(Replicator):
             super().move(group, node)
 
 
-@pytest.mark.parametrize("examples", sizes(15, 40))
+@pytest.mark.long(keep=["15"])
+@pytest.mark.parametrize("examples", [15, 40])
 def test_a_class_that_supports_dependencies_passes(examples):
     """It gets every kind of cluster."""
     machine = type("Machine", (machine_for(WithDependencies),), {"cluster": clusters()})
@@ -149,6 +149,7 @@ def fail_three_times():
             run_state_machine_as_test(machine, settings=settings(bounded(100, 4), **changes))
 
 
+@pytest.mark.long(keep=["False"])
 @pytest.mark.parametrize("is_drawn", [False, True])
 def test_a_cluster_may_spell_its_names_in_any_case(is_drawn):
     resource = replace(DEFAULT_CLUSTER.resources[0], group="g1", possible_owners=("n1", "n2", "n3"))

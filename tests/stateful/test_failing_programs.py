@@ -67,7 +67,7 @@ def is_rejected(factory, program):
         system.close()
 
 
-@pytest.mark.gate_cases("journal_replicator-re*", "shipping_*", "diff_*", "blocking_*")
+@pytest.mark.long(keep=["journal_replicator-re*", "shipping_*", "diff_*", "blocking_*"])
 @for_each_bug
 def test_the_generators_make_a_program_that_shows_the_bug(replicator, bug):
     programs = revealing_programs(replicator, bug)

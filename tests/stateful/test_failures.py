@@ -21,7 +21,6 @@ from clusckpt.stateful.failures import Artifacts
 from clusckpt.stateful.starts import simplest
 from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import NeverSaves, Replicator, machine_for
-from tests.support.suite.selection import sampled
 
 pytestmark = pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning")
 
@@ -267,7 +266,8 @@ def interrupt_between_examples():
     run_state_machine_as_test(create, settings=bounded(100, 6))
 
 
-@pytest.mark.parametrize("number", sampled(range(3), 0))
+@pytest.mark.long(keep=["0"])
+@pytest.mark.parametrize("number", range(3))
 @pytest.mark.usefixtures("machine_steps")
 def test_no_call_of_a_shrunk_failure_is_needless(number):
     """The demo's bug takes a write and a restore, although most steps of a walk have more calls."""

@@ -14,10 +14,10 @@ from tests.support.model.machines import bounded
 from tests.support.stateful import shipping_replicator
 from tests.support.stateful.replicators import machine_for
 from tests.support.stateful.write_behind_manager import Manager
-from tests.support.suite.selection import sampled, sizes
 
 
-@pytest.mark.parametrize("number", sampled(range(3), 0))
+@pytest.mark.long(keep=["0"])
+@pytest.mark.parametrize("number", range(3))
 @pytest.mark.usefixtures("machine_steps")
 def test_a_write_that_is_lost_after_a_failover_is_a_violation_of_five_calls(number, tmp_path):
     resets = []
@@ -49,19 +49,17 @@ def test_conform_adopts_no_choice_for_that_lost_write():
     assert clusckpt.conform(Manager, shrink=False).verdict == "violates"
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
-@pytest.mark.parametrize("number", sampled(range(2), 0))
-@pytest.mark.parametrize("bug", sampled(shipping_replicator.BUGS, "deletes_keys_last"))
+@pytest.mark.long
+@pytest.mark.parametrize("number", range(2))
+@pytest.mark.parametrize("bug", shipping_replicator.BUGS)
 def test_bugs_in_shipped_operations_are_found(bug, number):
     system = partial(shipping_replicator.Replicator, bug=bug)
 
     assert clusckpt.conform(system, seed=number, shrink=False).verdict == "violates"
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
-@pytest.mark.parametrize("budget", sizes(25, 80))
+@pytest.mark.long
+@pytest.mark.parametrize("budget", [25, 80])
 def test_correctly_merged_operations_conform(budget):
     system = partial(shipping_replicator.Replicator, variant="merges_writes_into_the_last")
 

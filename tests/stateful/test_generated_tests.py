@@ -25,7 +25,6 @@ from tests.support.model.machines import bounded
 from tests.support.stateful import diff_replicator
 from tests.support.stateful.diff_replicator import SEARCHED_BUGS
 from tests.support.stateful.journal_replicator import BUGS, VARIANTS, Replicator
-from tests.support.suite.selection import sampled, sizes
 
 THREE_NODES = replace(CheckpointMachine.cluster, nodes=("N1", "N2", "N3"))
 SEARCH = settings(bounded(100, 50), phases=[Phase.generate])
@@ -44,20 +43,16 @@ def reproduction(machine, steps=50):
     return [note for note in failure.value.__notes__ if note.startswith("state.")][:-1]
 
 
-@pytest.mark.gate_cases("failover_does_not_watch")
-@pytest.mark.thorough
-@pytest.mark.parametrize("bug", sampled(BUGS, "failover_does_not_watch", "readd_reuses_journal"))
+@pytest.mark.long(keep=["failover_does_not_watch"])
+@pytest.mark.parametrize("bug", BUGS)
 def test_the_machine_finds_each_bug(bug):
     """The default numbers of examples and steps are enough."""
     with pytest.raises(RuleBroken):
         run_state_machine_as_test(machine_for(partial(Replicator, bug=bug)), settings=SEARCH)
 
 
-@pytest.mark.gate_cases("replay_deletes_by_prefix")
-@pytest.mark.thorough
-@pytest.mark.parametrize(
-    "bug", sampled(BUGS, "fail_keeps_watching", "replay_deletes_by_prefix", "string_cut_at_nul")
-)
+@pytest.mark.long(keep=["replay_deletes_by_prefix"])
+@pytest.mark.parametrize("bug", BUGS)
 def test_conform_finds_and_shrinks_each_bug(bug):
     """The first line of a finding's trace is its header."""
     report = clusckpt.conform(partial(Replicator, bug=bug))
@@ -67,8 +62,9 @@ def test_conform_finds_and_shrinks_each_bug(bug):
     assert len(finding.trace) - 1 <= 10
 
 
+@pytest.mark.long(keep=["4-*"])
 @pytest.mark.parametrize("variant", [None, *VARIANTS])
-@pytest.mark.parametrize("examples", sizes(4, 8))
+@pytest.mark.parametrize("examples", [4, 8])
 def test_valid_variants_pass_the_machine(variant, examples):
     """They capture at once, restart by themselves, or hide their state."""
     machine = machine_for(partial(Replicator, variant=variant))
@@ -82,7 +78,7 @@ def test_a_raw_value_is_printed_as_a_dictionary():
     assert printed == "state.set_value(value={'type': 'REG_BINARY', 'hex': '01'})"
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.usefixtures("machine_steps")
 def test_a_reproduction_with_a_raw_value_runs_without_imports():
     """It shrinks although the system has a watcher thread."""
@@ -108,7 +104,8 @@ def test_intermittent_bug_is_shrunk():
     assert len(reproduction(machine_for(factory), steps=12)) <= 10
 
 
-@pytest.mark.parametrize("examples", sizes(8, 30))
+@pytest.mark.long(keep=["8"])
+@pytest.mark.parametrize("examples", [8, 30])
 def test_a_failure_is_not_carried_into_the_next_run(examples):
     """The same machine and the same draws pass once the bug is fixed."""
     options = {"bug": "failover_reads_snapshot_only"}
@@ -145,7 +142,7 @@ def test_a_failed_resource_is_not_taken_offline():
     state.teardown()
 
 
-@pytest.mark.gate_cases("node-crash*")
+@pytest.mark.long(keep=["node-crash*"])
 @pytest.mark.parametrize(
     ("case", "bug"),
     [("captured-while-online", "diff_ignores_type"), ("node-crash", "rejoin_without_watcher")],
@@ -162,8 +159,8 @@ def test_the_quick_suite_shrinks_to_ten_calls(monkeypatch, case, bug):
     assert len(finding.execution.trace.lines) <= 10
 
 
-@pytest.mark.gate_cases("watch_recreated")
-@pytest.mark.parametrize("bug", sampled(SEARCHED_BUGS, "xor_digest", "watch_recreated"))
+@pytest.mark.long(keep=["watch_recreated"])
+@pytest.mark.parametrize("bug", SEARCHED_BUGS)
 def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
     factory = partial(diff_replicator.Replicator, bug=bug)
     machine = machine_for(factory)
@@ -172,8 +169,8 @@ def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
         run_state_machine_as_test(machine, settings=SEARCH)
 
 
-@pytest.mark.repeated
-@pytest.mark.parametrize("bug", sampled(SEARCHED_BUGS, "slash_in_key", "shared_debounce"))
+@pytest.mark.long
+@pytest.mark.parametrize("bug", SEARCHED_BUGS)
 def test_conform_shrinks_bugs_beyond_fixed_pools_and_one_root(bug):
     (finding,) = clusckpt.conform(partial(diff_replicator.Replicator, bug=bug)).findings
 

@@ -89,8 +89,8 @@ def search(machine, examples=100, steps=50):
     run_state_machine_as_test(machine, settings=how)
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("machine_steps", "no_awkward_data")
-@pytest.mark.repeated
 def test_a_skipped_subkey_is_found_at_the_defaults():
     """The printed steps name the sizes of the tree, and reproduce the failure."""
     # With some seeds, a run of many writes shows the bug before a large tree does.
@@ -104,7 +104,7 @@ def test_a_skipped_subkey_is_found_at_the_defaults():
         exec("\n".join(steps), {"state": machine()})  # noqa: S102
 
 
-@pytest.mark.gate_cases("CutsValues", "CutsDepth")
+@pytest.mark.long(keep=["CutsValues", "CutsDepth"])
 @pytest.mark.usefixtures("always_large", "machine_steps", "no_awkward_data")
 @pytest.mark.parametrize("bug", [CutsValues, CutsDepth, CutsData, DeletesOnePage])
 def test_other_limits_are_found(bug):

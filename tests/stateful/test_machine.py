@@ -108,7 +108,7 @@ def test_a_correct_system_passes(system):
     assert ("crash" in machine_for(system)().left_out) is (system is Replicator)
 
 
-@pytest.mark.gate_cases("Merges", "SavesWhileOffline")
+@pytest.mark.long(keep=["Merges", "SavesWhileOffline"])
 @pytest.mark.parametrize("bug", [NeverSaves, Merges, SavesWhileOffline])
 @pytest.mark.usefixtures("machine_steps")
 def test_a_bug_shrinks_to_five_steps(bug):

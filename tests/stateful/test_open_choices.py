@@ -45,7 +45,8 @@ def test_a_violation_takes_one_search(own):
     assert spy.call_count == 1
 
 
-@pytest.mark.parametrize("limit", [pytest.param(0, marks=pytest.mark.repeated), 100])
+@pytest.mark.long(keep=["100"])
+@pytest.mark.parametrize("limit", [0, 100])
 def test_a_valid_variant_is_unspecified(limit):
     with pytest.raises(Unspecified, match="A30"):
         machine_summary(create_system=RestoresAtMove, examples=50, max_shrinks=limit)
@@ -100,7 +101,7 @@ def test_a_failure_is_unspecified_only_if_a_choice_explains_the_longer_ones_too(
     assert (shrunk.error.rule, steps) == (RuleID.CAPTURE_ONLINE, "steps")
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_plain_bug_is_not_unspecified_without_the_shrink_phase():
     members = {"create_system": bugs.RestoreKeyDeletion, "artifacts": None}
     machine = seed(0)(type("Machine", (CheckpointMachine,), members))

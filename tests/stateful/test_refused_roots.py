@@ -40,6 +40,6 @@ def test_the_machine_adds_a_nested_root_under_another_reading():
         machine_summary(create_system=Flat, large_trees=False)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_conform_passes_under_a_reading_that_refuses_nested_roots():
     assert clusckpt.conform(Flat, readings=[NO_NESTING], budget=10).passed

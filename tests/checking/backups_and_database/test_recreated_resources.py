@@ -15,7 +15,8 @@ def verdict(log, *, strict=True):
     return decide(log.header, BudgetedLines(log.lines), policy).judgement.deciding_report.kind.value
 
 
-@pytest.mark.parametrize("seed", [13, pytest.param(17, marks=pytest.mark.repeated)])
+@pytest.mark.long(keep=["*-13"])
+@pytest.mark.parametrize("seed", [13, 17])
 @pytest.mark.parametrize("view", VIEWS)
 def test_a_start_needs_the_copy_in_whichever_group_the_resource_is(seed, view):
     assert verdict(generated(seed, view, restores=True)) == "conforms"

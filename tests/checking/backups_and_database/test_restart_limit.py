@@ -23,7 +23,6 @@ from tests.support.oracle.histories.restart_logs import (
 )
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.samples import TEST_DATA, matching
-from tests.support.suite.selection import sampled
 
 DATA = TEST_DATA / "traces/edits-and-restores"
 RESTORED = "1 online A 0", "10 backup", "15 set N1 5", "200 restore N1"
@@ -58,7 +57,8 @@ def test_a_line_at_the_end_of_the_restore_can_replace_its_done(name):
     assert strict_verdict(trace) == ("conforms" if is_right else "violates")
 
 
-@pytest.mark.parametrize("first", sampled([0, 20, 40, 60, 80, 100, 120], 40))
+@pytest.mark.long(keep=["40"])
+@pytest.mark.parametrize("first", [0, 20, 40, 60, 80, 100, 120])
 def test_the_followers_agree_with_the_guards_with_and_without_done(first):
     counts = Counter()
     for seed in range(first, first + 20):

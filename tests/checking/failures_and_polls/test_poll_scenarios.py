@@ -35,7 +35,7 @@ def test_a_wrong_verdict_says_what_it_rests_on(scenario):
     assert default_verdict(scenario["trace"]) == "undecided"
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_no_default_verdict_is_wrong():
     counts = Counter(
         (

@@ -162,7 +162,7 @@ def test_doubtful_units_get_a_warning():
     assert result(HEADER.replace("0.5", "500") + write(1777636800000, 2)) == "undecided, times"
 
 
-@pytest.mark.gate_cases("345")
+@pytest.mark.long(keep=["345"])
 @pytest.mark.parametrize("value", [345, 'é"{\\}😀', ["a"]])
 def test_cut_line_is_read_alike_whatever_follows(value):
     last = write(3, value, returned=0, done=3.5, extra=[None, -1e-9]).encode()
@@ -175,9 +175,8 @@ def test_cut_line_is_read_alike_whatever_follows(value):
             assert (joined.cuts, len(joined.cuts), len([*joined.lines])) == (alone.cuts, 1, 3)
 
 
-@pytest.mark.parametrize(
-    "step", [11, pytest.param(1, marks=[pytest.mark.thorough, pytest.mark.repeated])]
-)
+@pytest.mark.long(keep=["11"])
+@pytest.mark.parametrize("step", [11, 1])
 def test_cut_write_explains_one_new_value_but_not_two(step):
     last, options = write(3, 345, returned=0), CheckOptions(other_readings=False, strict=True)
     for size in range(1, len(last) - 1, step):

@@ -13,7 +13,6 @@ from clusckpt.files.traces.logs import Log, read_logs
 from tests.support.checking.long_logs import write_logs
 from tests.support.simulation.cluster import FAULTS
 from tests.support.simulation.runs import APPLICATION_VIEWS, Run
-from tests.support.suite.selection import sampled
 
 
 def log_with_beats(seed):
@@ -50,7 +49,8 @@ def compared(seed, tmp_path, monkeypatch):
     return outcome(path) != with_all, bool(read_logs([Log(path)]).dropped)
 
 
-@pytest.mark.parametrize("seeds", sampled([range(3), range(3, 120)], range(3)), ids=str)
+@pytest.mark.long(keep=["range(0, 3)"])
+@pytest.mark.parametrize("seeds", [range(3), range(3, 120)], ids=str)
 def test_the_verdict_is_the_same_with_and_without_them(seeds, tmp_path, monkeypatch):
     results = {seed: compared(seed, tmp_path, monkeypatch) for seed in seeds}
 

@@ -12,7 +12,7 @@ def check(tmp_path):
     return checker(tmp_path)
 
 
-@pytest.mark.gate_cases("*-header0", "line1-*")
+@pytest.mark.long(keep=["*-header0", "line1-*"])
 @pytest.mark.parametrize("header", [{}, {"capture_delay": 5}, {"missing": ["ownership"]}])
 @pytest.mark.parametrize(
     ("line", "effect"),

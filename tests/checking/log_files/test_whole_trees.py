@@ -58,7 +58,7 @@ def test_whole_stored_copy(check, view, tree, verdict):
     assert check(text_of(*lines, view=view)).verdict == verdict
 
 
-@pytest.mark.gate_cases("0")
+@pytest.mark.long(keep=["0"])
 @pytest.mark.parametrize("seed", range(5))
 def test_any_lost_subtree_is_detected(check, seed):
     random = Random(seed)  # noqa: S311 - repeatable

@@ -18,7 +18,7 @@ def compare(folder, name, seed):
     return late is not None
 
 
-@pytest.mark.gate_cases("shared")
+@pytest.mark.long(keep=["shared"])
 @pytest.mark.parametrize("name", LAYOUTS)
 def test_strict_mode_rejects_exactly_the_late_captures(tmp_path, name):
     """The expected line comes from a separate model of one stored copy."""

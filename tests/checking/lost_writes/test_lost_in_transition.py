@@ -11,7 +11,6 @@ from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.simulation.runs import VIEWS, Run
 from tests.support.simulation.stray_writes import PlainLog
-from tests.support.suite.selection import sampled
 
 NOTE = re.compile(
     r"lost the write of <trace 1>:(\d+), as <trace 1>:(\d+) shows; that (?:is|may be) "
@@ -180,7 +179,8 @@ def compared(seed, view):
     return "named" if re.search(r" lost (the|\d+) write", text) else "loss without a note"
 
 
-@pytest.mark.parametrize("seeds", sampled([range(10, 14), range(100, 300)], range(10, 14)), ids=str)
+@pytest.mark.long(keep=["range(10, 14)"])
+@pytest.mark.parametrize("seeds", [range(10, 14), range(100, 300)], ids=str)
 def test_the_note_agrees_with_a_plain_checker_on_simulated_logs(seeds):
     views = [view for view in VIEWS if view != "vendor"]
     results = Counter(compared(seed, views[seed % len(views)]) for seed in seeds)

@@ -19,7 +19,6 @@ from tests.support.checking.rule_programs import BACK, KEY, MOVE, OFFLINE, ONLIN
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
 from tests.support.stateful.full_replicator import FullReplicator
-from tests.support.suite.selection import repeated, sizes
 from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS
 
 RESTORE = RuleID.RESTORE_BEFORE_ONLINE
@@ -57,7 +56,8 @@ def status_of(tmp_path):
     return status
 
 
-@pytest.mark.parametrize("seeds", [range(6), repeated(range(6, 100))], ids=["few", "many"])
+@pytest.mark.long(keep=["*-few"])
+@pytest.mark.parametrize("seeds", [range(6), range(6, 100)], ids=["few", "many"])
 @pytest.mark.parametrize(("rule", "bug"), programs.BUGS)
 def test_a_correct_system_passes_and_the_plain_bug_never_does(status_of, rule, bug, seeds):
     for seed in seeds:
@@ -224,8 +224,9 @@ def late_failover(writes, view):
     return [line | {"at": second} for second, line in enumerate(lines)]
 
 
+@pytest.mark.long(keep=["1200-*"])
 @pytest.mark.parametrize("view", ["operator", "application"])
-@pytest.mark.parametrize("writes", sizes(1200, 10_000))
+@pytest.mark.parametrize("writes", [1200, 10_000])
 def test_a_long_log_is_examined_until_the_rule_is_tested(save, writes, view):
     path = save(*late_failover(writes, view))
 

@@ -14,7 +14,6 @@ from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt_spec.register import RuleID
 from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.stateful.full_replicator import FullReplicator
-from tests.support.suite.selection import repeated
 from tests.support.testkit.conformance.plain_bugs import NeverCaptures
 
 NODES = ("N1", "N2")
@@ -94,7 +93,8 @@ def test_credit_after_a_failure(later_steps, has_root, correct, faulty):
 
 
 # Random steps may show nothing but an allowed loss.
-@pytest.mark.parametrize("seeds", [range(12), repeated(range(12, 500))], ids=["few", "many"])
+@pytest.mark.long(keep=["few"])
+@pytest.mark.parametrize("seeds", [range(12), range(12, 500)], ids=["few", "many"])
 def test_credit_needs_a_run_that_fails_without_captures(seeds):
     credited = 0
     for seed in seeds:

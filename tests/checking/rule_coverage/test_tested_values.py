@@ -10,13 +10,13 @@ from clusckpt_spec.register import RuleID
 from tests.support.checking.bug_scenarios import BUGS, Scenario, outcome, outcomes
 from tests.support.messages import assert_facts
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import repeated
 
 DATA = TEST_DATA / "traces/rule-coverage"
 KEY = "Software\\Acme"
 
 
-@pytest.mark.parametrize("seeds", [range(25, 65), repeated(range(1000))], ids=["few", "many"])
+@pytest.mark.long(keep=["few"])
+@pytest.mark.parametrize("seeds", [range(25, 65), range(1000)], ids=["few", "many"])
 def test_only_a_correct_cluster_gets_credit_for_a_rule(seeds, tmp_path):
     found = defaultdict(dict)
     for scenario, result in outcomes(seeds, tmp_path):

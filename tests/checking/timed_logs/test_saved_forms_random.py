@@ -16,7 +16,6 @@ from clusckpt.files.traces.logs import Log, read_logs
 from clusckpt_model.logs import moments
 from tests.support.simulation.runs import Run, losing_run
 from tests.support.simulation.saved_forms import CHANGES, files_of, write_files
-from tests.support.suite.selection import sampled
 
 
 def verdict_on_files(header, files, folder):
@@ -36,7 +35,8 @@ def verdicts(run, change, seed, folder):
     return before, after, verdict_on_files(header, files[::-1], folder / "reversed")
 
 
-@pytest.mark.parametrize("seed", sampled(range(14), 12))
+@pytest.mark.long(keep=["*-12"])
+@pytest.mark.parametrize("seed", range(14))
 @pytest.mark.parametrize("change", CHANGES)
 def test_no_correct_run_violates(change, seed, tmp_path):
     _, after, reversed_order = verdicts(Run(f"saved {seed}"), change, seed, tmp_path)
@@ -44,7 +44,8 @@ def test_no_correct_run_violates(change, seed, tmp_path):
     assert after == reversed_order != "violates"
 
 
-@pytest.mark.parametrize("seed", sampled(range(14), 3))
+@pytest.mark.long(keep=["*-3"])
+@pytest.mark.parametrize("seed", range(14))
 @pytest.mark.parametrize("change", CHANGES)
 def test_no_losing_run_passes_only_after_the_change(change, seed, tmp_path):
     run = losing_run(seed)

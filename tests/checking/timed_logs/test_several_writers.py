@@ -83,8 +83,8 @@ def text_of(name):
     return (DATA / f"{name}.jsonl").read_text(encoding="utf-8")
 
 
-@pytest.mark.gate_cases(
-    "constructed/*", "recorded/*-??-True", "recorded/cached.bad*", "recorded/crashes.ok*"
+@pytest.mark.long(
+    keep=["constructed/*", "recorded/*-??-True", "recorded/cached.bad*", "recorded/crashes.ok*"]
 )
 @pytest.mark.parametrize("strict", [False, True])
 @pytest.mark.parametrize(("name", "line"), FIRST_VIOLATION.items())
@@ -146,7 +146,7 @@ def test_a_crash_is_suggested_only_if_it_explains_the_line(name, is_advised):
     assert any("NodeCrash" in text for text in report_on(name).advice) == is_advised
 
 
-@pytest.mark.gate_cases("deaf-10s.bad")
+@pytest.mark.long(keep=["deaf-10s.bad"])
 @pytest.mark.parametrize("name", ["merge.bad", "deaf-10s.bad"])
 def test_slice_has_only_the_wrong_value_and_violates(name, tmp_path):
     done = run("check", str(DATA / f"recorded/{name}.jsonl"), "--slice", str(tmp_path))
@@ -181,7 +181,7 @@ def many_writes(count, seen, **fields):
     return parse_trace("\n".join(map(json.dumps, [header, start, *writes, stop, last])), "many")
 
 
-@pytest.mark.gate_cases("5000-*")
+@pytest.mark.long(keep=["5000-*"])
 @pytest.mark.parametrize(("seen", "verdict"), [(7, "conforms"), (0, "unexpected-line")])
 @pytest.mark.parametrize(
     ("count", "fields"), [(5_000, {"returned": "unknown", "done": None}), (20_000, {})]

@@ -30,7 +30,7 @@ def name_of(path):
     return path.name.removesuffix(".jsonl")
 
 
-@pytest.mark.gate_cases("*-True", "rule6-[lw]*", "offline-edit-*")
+@pytest.mark.long(keep=["*-True", "rule6-[lw]*", "offline-edit-*"])
 @pytest.mark.parametrize("strict", [True, False])
 @pytest.mark.parametrize("path", matching(DATA, "constructed/*", "recorded/*"), ids=name_of)
 def test_verdict(path, strict):

@@ -15,13 +15,12 @@ from tests.support.simulation.__main__ import EXPECTED, drawn, views_of
 from tests.support.simulation.cluster import EVENTFUL_FAULTS, FAULTS
 from tests.support.simulation.runs import COMMON, EVENTFUL, FAILURES, LAYOUTS, RARE, VIEWS, Run
 from tests.support.simulation.truth import hidden_accidents
-from tests.support.suite.selection import sampled
 
 CORRECT = [*range(48), 59, 2266, 2412]
 """In runs 10 and 59, the quorum is full. In the last two, only the skew allows a lost write."""
 
 
-@pytest.mark.gate_cases("*-?", "*-10")
+@pytest.mark.long(keep=["*-?", "*-10"])
 @pytest.mark.parametrize(
     ("kind", "seed"),
     [*(("correct", seed) for seed in CORRECT), *(("faulty", n) for n in range(2 * len(FAULTS)))],
@@ -37,6 +36,7 @@ EVENTFUL_SEEDS = [2, 3, 34, 115, 163, 249, 288]
 """In the last four, polls alone show a crash, a failed sibling, a failover and a slow stop."""
 
 
+@pytest.mark.long(keep=["2", "3", "34", "115", "163", "288"])
 @pytest.mark.parametrize("seed", EVENTFUL_SEEDS)
 def test_eventful_run_conforms_where_polls_show_each_accident(seed):
     run = Run(seed, kind="eventful")
@@ -46,7 +46,7 @@ def test_eventful_run_conforms_where_polls_show_each_accident(seed):
     assert verdict(run.text("operator"), strict=True) == "conforms"
 
 
-@pytest.mark.gate_cases("7-*")
+@pytest.mark.long(keep=["7-*"])
 @pytest.mark.parametrize("view", ["operator", "vendor"])
 @pytest.mark.parametrize("seed", [0, 1, 7])
 def test_fault_violates_without_the_lines_of_the_application(view, seed):
@@ -76,7 +76,8 @@ def renamed(text):
     return re.sub(r'"(\w+)"', lambda name: f'"{names.get(name[1], name[1])}"', text)
 
 
-@pytest.mark.parametrize("seed", sampled(range(12), *range(4)))
+@pytest.mark.long(keep=["0", "1", "2", "3"])
+@pytest.mark.parametrize("seed", range(12))
 def test_renaming_changes_no_verdict(seed):
     view = ["application", "polls", "operator"][seed % 3]
     text = drawn("faulty" if seed % 2 else "correct", 1000 + seed, view).text(view)
@@ -142,7 +143,7 @@ KNOWN_WRONG_VIOLATIONS = {
 """The seed and the view of correct runs. None is the application's view that `--turn 0` selects."""
 
 
-@pytest.mark.repeated  # Further seeds, one of which takes about 20 seconds.
+@pytest.mark.long  # Further seeds, one of which takes about 20 seconds.
 @pytest.mark.parametrize("kind", KNOWN_WRONG_VIOLATIONS)
 def test_a_documented_limit_still_exists(kind):
     """If such a run conforms, remove its kind from model/clusckpt_model/logs/README.md."""

@@ -12,7 +12,7 @@ DATA = TEST_DATA / "traces/starts-and-deaths"
 BOX = "1\\Provider\\Box"
 
 
-@pytest.mark.gate_cases("*-True", "pass-*", "error-*", "0*")
+@pytest.mark.long(keep=["*-True", "pass-*", "error-*", "0*"])
 @pytest.mark.parametrize("strict", [True, False])
 @pytest.mark.parametrize("path", matching(DATA, "*/*.jsonl"), ids=lambda path: path.stem)
 def test_verdict(path, strict):
@@ -35,7 +35,7 @@ def test_example_of_a_guard_violates(guard, lines):
     assert text_of(tiny_log(*lines)).startswith("violates CKPT-"), guard
 
 
-@pytest.mark.gate_cases("error-1", "37", "q14")
+@pytest.mark.long(keep=["error-1", "37", "q14"])
 @pytest.mark.parametrize("case", ["error-1", "28", "29", "37", "q14"])
 def test_strict_report_does_not_advise_strict(case):
     assert "use --strict" not in text_of(case)

@@ -36,7 +36,7 @@ def by_saw(lines):
     return oracle.judgement.kind.value
 
 
-@pytest.mark.gate_cases("4-by_saw")
+@pytest.mark.long(keep=["4-by_saw"])
 @pytest.mark.parametrize("verdict_of", [by_check, by_timed_check, by_saw])
 @pytest.mark.parametrize("count", [4, 20])
 def test_a_log_gets_the_right_verdict_or_none(verdict_of, count):

@@ -10,7 +10,6 @@ import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 from clusckpt.oracle.conclusion import Writes
 from tests.support.checking.plain_doubts import HEADER, draw_lines, plain_verdicts
-from tests.support.suite.selection import sampled
 
 REASONS = {
     "every write is outside": "outside",
@@ -35,7 +34,8 @@ def compared(seeds):
         yield seed, verdict_of(lines), plain_verdicts(lines)
 
 
-@pytest.mark.parametrize("seeds", sampled([FEW, range(70, 2000)], FEW), ids=str)
+@pytest.mark.long(keep=["range(0, 70)"])
+@pytest.mark.parametrize("seeds", [FEW, range(70, 2000)], ids=str)
 def test_the_oracle_agrees_with_a_plain_checker(seeds):
     results = [*compared(seeds)]
 

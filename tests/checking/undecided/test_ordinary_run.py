@@ -33,6 +33,15 @@ CONDITIONAL = {
 }
 
 
+@pytest.mark.long(
+    keep=[
+        "crash-lost-write",
+        "failed-readd",
+        "never_saves-iopending",
+        "lost-write-8",
+        "no-delay-crash",
+    ]
+)
 @pytest.mark.parametrize("name", CONDITIONAL)
 def test_a_trace_outside_the_ordinary_run_is_undecided(name):
     """The assumption names the cause, and the line that strict mode rejects."""

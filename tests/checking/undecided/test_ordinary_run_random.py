@@ -29,7 +29,7 @@ def compare(name, seed, check=check):
     assert strict.verdict == ("conforms" if is_unconditional else "violates")
 
 
-@pytest.mark.gate_cases("*-2")
+@pytest.mark.long(keep=["*-2"])
 @pytest.mark.parametrize("seed", range(4))
 @pytest.mark.parametrize("name", READINGS)
 def test_strict_mode_passes_exactly_the_unconditional_passes(name, seed):

@@ -67,7 +67,7 @@ def _written(folder: Path, *lines: dict[str, object]) -> Path:
     return path
 
 
-@pytest.mark.gate_cases("0[124]-*")
+@pytest.mark.long(keep=["0[124]-*"])
 @pytest.mark.parametrize(("name", "broken"), ANSWERS.items())
 def test_text_json_and_junit_report_the_expected_verdict(name: str, broken: str | None) -> None:
     """Measured behaviour conforms and its opposite violates, in all three formats."""

@@ -93,7 +93,7 @@ def test_finished_run_is_not_resumed_even_if_it_ends_before_its_report(monkeypat
     assert not PROGRESS.exists()
 
 
-@pytest.mark.gate_cases("quick/3")
+@pytest.mark.long(keep=["quick/3"])
 @pytest.mark.parametrize("released", ["quick/1", "quick/2", "quick/3"])
 def test_finished_run_of_a_release_is_not_resumed(released, monkeypatch):
     """Those releases kept the progress while they sliced, and did not identify the adapter."""

@@ -39,7 +39,7 @@ def test_verdicts_do_not_depend_on_the_number_of_jobs() -> None:
     assert _verdicts(*ONE_RULE, "--jobs", "2") == alone
 
 
-@pytest.mark.gate_cases("windows-observed*")
+@pytest.mark.long(keep=["windows-observed*"])
 @pytest.mark.parametrize(
     ("reading", "verdict"),
     [("mscs-page", "proved as published"), ("windows-observed", "false as published ")],

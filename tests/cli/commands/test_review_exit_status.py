@@ -121,7 +121,7 @@ def test_each_other_loss_fails_unless_a_baseline_accepts_it(files, loss):
     assert run("review", *arguments, *printed_baseline(*arguments)).returncode == 0
 
 
-@pytest.mark.gate_cases("alert-b-*")
+@pytest.mark.long(keep=["alert-b-*"])
 @pytest.mark.parametrize("files", LOSSES)
 def test_a_loss_fails_a_fleet_unless_a_baseline_accepts_it(files):
     fleet = fleet_of(files)

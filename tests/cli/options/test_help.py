@@ -92,6 +92,9 @@ def test_commands_are_grouped_by_task():
     assert [heading or command for heading, command in shown] == ["Options", *expected]
 
 
+@pytest.mark.long(
+    keep=["review", "explain", "export", "check", "conform", "vectors", "gallery", "rules"]
+)
 @pytest.mark.parametrize("command", RUNS)
 def test_piped_text_has_no_padding(command):
     """These reports have tables. `test_every_command.py` checks one report of every command."""

@@ -8,7 +8,6 @@ import pytest
 
 from clusckpt.cli.options import ReviewFormat
 from tests.support.commands import run
-from tests.support.suite.selection import sampled
 
 MARKER = "zq9x"
 SQL = r"SOFTWARE\Microsoft\Microsoft SQL Server"
@@ -128,8 +127,9 @@ class MarkedCluster:
         return files
 
 
+@pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("command", COMMANDS)
-@pytest.mark.parametrize("seed", sampled(range(6), 0))
+@pytest.mark.parametrize("seed", range(6))
 def test_no_output_has_the_marker(seed, command, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     cluster = MarkedCluster(f"{seed} {command}")

@@ -93,7 +93,7 @@ def test_a_design_keeps_its_result(seed):
     assert_same_result_without_names(review, "json", findings, ("--format", form))
 
 
-@pytest.mark.gate_cases("[0-3]")
+@pytest.mark.long(keep=["[0-3]"])
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.usefixtures("_only_requested_slices")
 def test_a_trace_keeps_its_verdict(seed):

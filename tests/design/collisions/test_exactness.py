@@ -189,7 +189,7 @@ def test_analysis_matches_model_if_third_resource_limits_hosts(
     assert losses(cluster)[0] == flagged(cluster)
 
 
-@pytest.mark.gate_cases("disk[0-3]")
+@pytest.mark.long(keep=["disk[0-3]"])
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("disk", HOSTS)
 def test_resource_with_unhostable_dependency_is_not_flagged(

@@ -206,6 +206,7 @@ def test_clicks_sort_columns_and_expand_repairs(browser: webdriver.Chrome, tmp_p
     assert logged(browser) == []
 
 
+@pytest.mark.long(keep=["a", "PRD-EUW-SQLCLUSTER-01.contoso.example.json"])
 @pytest.mark.parametrize("name", ["a", "PRD-EUW-SQLCLUSTER-01.contoso.example.json", "W" * 60])
 def test_a_phone_shows_the_result_of_a_cluster_without_scrolling(browser, name, tmp_path):
     file = tmp_path / "summary.html"

@@ -123,9 +123,8 @@ def compare_many(seed: int, designs: int) -> Counter[str]:
     return reached
 
 
+@pytest.mark.long(keep=["3-50"])
 @pytest.mark.rule("CKPT-INSTANCES")
-@pytest.mark.parametrize(
-    ("seed", "designs"), [(3, 50), pytest.param(1, 60, marks=pytest.mark.repeated)]
-)
+@pytest.mark.parametrize(("seed", "designs"), [(3, 50), (1, 60)])
 def test_a_repair_is_offered_whenever_one_exists(seed: int, designs: int) -> None:
     assert set(compare_many(seed, designs)) == CASES

@@ -7,8 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.suite.selection import sizes
-
 ROOT = Path(__file__).parents[3]
 
 PROGRAM = r"""
@@ -49,7 +47,8 @@ def output(seed: int) -> list[str]:
     return printed.splitlines()
 
 
-@pytest.mark.parametrize("seeds", sizes(2, 3))
+@pytest.mark.long(keep=["2"])
+@pytest.mark.parametrize("seeds", [2, 3])
 def test_reports_and_refusals_do_not_depend_on_the_hash_seed(seeds: int) -> None:
     first, *others = map(output, range(1, seeds + 1))
 

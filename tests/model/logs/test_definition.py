@@ -18,6 +18,41 @@ def conforms(trace, *rules, allows_failures=False):
     return find_run(Definition.of(trace, *rules, allows_failures=allows_failures)) is not None
 
 
+@pytest.mark.gate(
+    keep=[
+        "*-start.bad",
+        "*-start.ok",
+        "03-*",
+        "13-*",
+        "25-*",
+        "26-*",
+        "28-*",
+        "29-shared-deaf-unlogged-crash.ok",
+        "34-*",
+        "37-nested-deaf-death.bad",
+        "*-death.ok",
+        "42-*",
+        "43-*",
+        "49-poll-before-the-crash-is-noticed.ok",
+        "62-*",
+        "63-*",
+        "75-rule6-start-dies-no-poll.ok",
+        "80-intent-line-before-each-write.ok",
+        "alarm-*",
+        "error-1-advice-with-unknown-write.bad",
+        "pass-1-restore-on-the-old-node.bad",
+        "q01-online-without-started.ok",
+        "*-stopped.ok",
+        "q06-unknown-offline-edit.bad",
+        "q07-restore-long-before-started.bad",
+        "q08-capture-delay-in-shutdown.ok",
+        "q09-move-as-a-reason.bad",
+        "q11-start-write-never-captured.ok",
+        "q13-old-node-after-a-mate-moved.ok",
+        "q14-sharer-stopped-long-ago.bad",
+        "q15-idle-group-moves.ok",
+    ]
+)
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
 def test_stored_log(path):
     if path.name.startswith(CHANGES_THE_CLUSTER):

@@ -93,6 +93,7 @@ def test_every_exclude_works_or_is_reported(
     assert all(any(lies_under(key, root) for root in roots) for key in ignored)
 
 
+@pytest.mark.gate
 @given(roots=several, excludes=several, key=paths)
 def test_subkeys_of_excluded_key_are_excluded(
     roots: list[FoldedPath], excludes: list[FoldedPath], key: FoldedPath

@@ -1,5 +1,6 @@
 """Tests that a restore keeps excluded keys and replaces everything else with the stored copy."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -61,6 +62,7 @@ def test_restore_creates_missing_parent_of_excluded_key() -> None:
     assert find(after, ("A", "B", "C")) == EMPTY_KEY
 
 
+@pytest.mark.gate
 @given(local=trees(), stored=trees(), product=st.sampled_from(PRODUCTS))
 def test_replicated_part_equals_copy_after_restore(
     local: RegistryKey, stored: RegistryKey, product: Product

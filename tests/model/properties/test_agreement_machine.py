@@ -7,15 +7,13 @@ from clusckpt.testkit.planted import GALLERY
 from clusckpt_proofs.agreement import FiniteScope
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
 from tests.support.model.machines import bounded, check_agreement
-from tests.support.suite.selection import sampled
 
 KEYS = ("A", "A\\B", "A\\B\\C", "D")
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize(
-    "reading", sampled(READINGS.values(), READINGS["windows-observed"]), ids=READINGS
-)
+@pytest.mark.long(keep=["windows-observed"])
+@pytest.mark.gate
+@pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE", "CKPT-MOVE-GROUP")
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-INSTANCES")
 def test_random_runs_agree(reading: Reading) -> None:
@@ -29,7 +27,8 @@ def test_random_runs_agree(reading: Reading) -> None:
     assert [name for name in wanted if reached[name] < 5] == []
 
 
-@pytest.mark.parametrize("first", sampled(range(2), 0))
+@pytest.mark.long(keep=["*-0"])
+@pytest.mark.parametrize("first", range(2))
 @pytest.mark.parametrize(
     "name",
     [

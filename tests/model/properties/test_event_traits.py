@@ -24,9 +24,6 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.oracle.factored.comparison import random_rules
 from tests.support.oracle.factored.traces import random_events, random_header
-from tests.support.suite.selection import sizes
-
-pytestmark = pytest.mark.thorough
 
 TYPES = get_args(events.AnyEvent)
 STEPS = 40
@@ -208,7 +205,9 @@ UNDERSTATED = [
 """For some events: a trait with a value that leaves something out, and what then gets denied."""
 
 
-@pytest.mark.parametrize("runs", sizes(100, 600))
+@pytest.mark.long(keep=["100"])
+@pytest.mark.gate
+@pytest.mark.parametrize("runs", [100, 600])
 def test_random_runs_confirm_the_traits_and_refute_understated_ones(runs):
     """This is one test, because each worker would otherwise repeat the slow runs."""
     steps = random_steps(runs)

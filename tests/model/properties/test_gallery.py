@@ -14,9 +14,6 @@ from clusckpt_spec.register.record import PREMISES
 from tests.support.model.machines import RuleBroken, bounded, check_model
 from tests.support.model.seven_rules_bugs import BUGS
 from tests.support.monitors.run import shrink_run, start_run
-from tests.support.suite.selection import repeated
-
-pytestmark = pytest.mark.thorough
 
 
 def one_key(reading: Reading) -> FiniteScope:
@@ -81,6 +78,7 @@ SEARCH = settings(bounded(1500, 40), phases=(Phase.generate,))
 """Enough runs for the rarest bug with this seed; most need far fewer."""
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("name", DISAGREEING)
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-INSTANCES")
@@ -107,12 +105,35 @@ QUICK_SEEDS = {
 REMAINING = [bug for bug in GALLERY if bug.name not in {*DISAGREEING, *BUGS}]
 
 
+@pytest.mark.long(
+    keep=[
+        "strip a leading backslash",
+        "ignore the 32-bit view",
+        "take the 64-bit view for the 32-bit one",
+        "delete what is not listed",
+        "list nothing while offline",
+        "take keys that cannot be exported",
+        "list what failed to be added",
+        "leave the copy of a deleted crypto checkpoint",
+        "keep a deleted crypto checkpoint on the list",
+        "list roots for containers",
+        "list roots for a type",
+        "list containers for a type",
+        "accept a second online request",
+        "capture on a full quorum",
+        "survive a failed restore silently",
+        "come online before a dependency",
+        "go offline before a dependent",
+        "run on without a quorum",
+    ]
+)
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("bug", "first"),
     [
         *(pytest.param(bug, QUICK_SEEDS.get(bug.name), id=bug.name) for bug in REMAINING),
         *(
-            repeated(bug, None, id=f"{bug.name}, default seed")
+            pytest.param(bug, None, id=f"{bug.name}, default seed")
             for bug in REMAINING
             if bug.name in QUICK_SEEDS
         ),
@@ -132,6 +153,7 @@ def test_monitor_detects_each_remaining_bug(bug: PlantedBug, first: int | None) 
     assert len(run.program) <= 12
 
 
+@pytest.mark.gate
 def test_every_rule_has_a_planted_bug() -> None:
     """No two bugs have the same name."""
     assert {bug.rule for bug in GALLERY} == set(RuleID) - PREMISES

@@ -13,13 +13,13 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from tests.support.model.drive import rules_with
 from tests.support.model.machines import bounded, check_model
 from tests.support.monitors.run import Run, start_run
-from tests.support.suite.selection import case
 
 
-@pytest.mark.gate_cases("mscs-page", "windows-observed", "live-pair")
+@pytest.mark.long(keep=["mscs-page", "windows-observed", "live-pair"])
+@pytest.mark.gate(keep=["mscs-page", "windows-observed"])
 @pytest.mark.parametrize(
     "reading",
-    [case(r, thorough=r.name not in {"mscs-page", "windows-observed"}) for r in READINGS.values()],
+    READINGS.values(),
     ids=READINGS,
 )
 @pytest.mark.rule("CKPT-ONLINE-STATES", "CKPT-OFFLINE-STATES", "CKPT-MOVE-GROUP", "CKPT-FAILOVER")
@@ -30,8 +30,7 @@ def test_model_violates_no_rule(reading: Reading) -> None:
     check_model(lambda state: start_run(rules, state), bounded(60, 40))
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
+@pytest.mark.long
 def test_every_kind_of_event_happens() -> None:
     """The runs of the machine have every kind of event in them, those of the service included.
 

@@ -124,6 +124,7 @@ def after(told: frozenset[FoldedPath], action: str, key: FoldedPath) -> frozense
     return {"block": told | {key}, "unblock": told - {key}}.get(action, told)
 
 
+@pytest.mark.gate
 @given(st.lists(hindrances, max_size=12))
 def test_recorded_actions_match_the_blocked_keys(events: list[AnyEvent]) -> None:
     """The recorded actions identify exactly the blocked keys, all of which exist."""

@@ -97,6 +97,7 @@ happenings = st.sampled_from(
 )
 
 
+@pytest.mark.gate
 @given(st.lists(st.tuples(happenings, st.integers(0, 7)), max_size=6))
 def test_every_listed_internal_event_has_an_outcome(events: list[tuple[AnyEvent, int]]) -> None:
     needing = Resource("B", group="GA", dependencies=("A",))

@@ -26,7 +26,6 @@ from tests.support.oracle.causes import planted_report, report_with_copies, simu
 from tests.support.oracle.planted_causes import CAUSES
 from tests.support.samples import TEST_DATA, matching
 from tests.support.stateful.faulty_copiers import Merges, RestoresNothing
-from tests.support.suite.selection import repeated, sampled
 
 DATA = TEST_DATA / "traces/fault-causes"
 RECORDED = TEST_DATA / "traces/pacemaker-with-polls"
@@ -267,14 +266,15 @@ def test_every_route_gives_the_cause(oracle):
     assert re.search("no restore|restore was skipped|restore merged", finding.cause)
 
 
-@pytest.mark.gate_cases("90000?")
+@pytest.mark.long(keep=["90000?"])
 @pytest.mark.parametrize("number", range(900_000, 900_020))
 def test_the_report_on_a_simulated_fault_lists_it(number):
     assert simulated_report(number).lists_cause
 
 
-@pytest.mark.parametrize(("first", "rounds"), [(1446, 2), repeated(1400, 9), repeated(2800, 9)])
-@pytest.mark.thorough
+@pytest.mark.long(keep=["1446-2"])
+@pytest.mark.gate
+@pytest.mark.parametrize(("first", "rounds"), [(1446, 2), (1400, 9), (2800, 9)])
 def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first, rounds):
     outcomes = [*filter(None, map(planted_report, range(first, first + rounds * len(CAUSES))))]
 
@@ -284,7 +284,8 @@ def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first,
     assert mean(len(outcome.causes) for outcome in outcomes) <= 2.5
 
 
-@pytest.mark.parametrize("seeds", sampled([range(5, 18), range(18, 210)], range(5, 18)), ids=str)
+@pytest.mark.long(keep=["range(5, 18)"])
+@pytest.mark.parametrize("seeds", [range(5, 18), range(18, 210)], ids=str)
 def test_no_sentence_or_cause_contradicts_a_line_that_shows_a_part_of_a_copy(seeds):
     reports = {number: found for number in seeds if (found := report_with_copies(number))}
     texts = "\n".join(text for text, _ in reports.values())

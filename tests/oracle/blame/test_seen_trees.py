@@ -111,7 +111,7 @@ def random_run(seed):
     return header, lines
 
 
-@pytest.mark.gate_cases("20")
+@pytest.mark.long(keep=["20"])
 @pytest.mark.parametrize("first", [0, 20])
 def test_the_model_allows_every_tree(first):
     for seed in range(first, first + 20):

@@ -24,7 +24,6 @@ from tests.support.oracle.simulator import (
     simulate,
 )
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import repeated
 
 DATA = TEST_DATA / "traces/documented-outcomes"
 
@@ -112,14 +111,14 @@ def verdicts(seed, folder):
     return assumptions[0].kind, simulated_campaign.classify(after)
 
 
-@pytest.mark.gate_cases("5-*", "197-*")
+@pytest.mark.long(keep=["5-*", "197-*"])
 @pytest.mark.parametrize(
     ("seed", "kind", "verdict"),
     [
         (5, "late capture", "violates"),
         (61, "pending", "violates"),
-        repeated(81, "pending", "violates"),
-        repeated(97, "pending", "violates"),
+        (81, "pending", "violates"),
+        (97, "pending", "violates"),
         (105, "failed restore", "unconditional"),
         (183, "pending", "violates"),
         (197, "pending", "unconditional"),

@@ -12,10 +12,10 @@ from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.rules import WINDOWS_OBSERVED_RULES as RULES
 from tests.support.oracle.histories.agreement import agree, verdict, verdicts
 from tests.support.oracle.histories.small_logs import sharing_log, small_log
-from tests.support.suite.selection import sampled, sizes
 
 
-@pytest.mark.parametrize("first", sampled(range(0, 200, 50), 150))
+@pytest.mark.long(keep=["150"])
+@pytest.mark.parametrize("first", range(0, 200, 50))
 def test_check_agrees_with_the_definition(first):
     """The last range has the seeds that show a checker without deadlines or prompt requests."""
     found = {seed: verdicts(seed) for seed in range(first, first + 50)}
@@ -33,6 +33,7 @@ def short_sharing_logs():
     return [text for text in map(sharing_log, range(200)) if text.count("\n") <= 9]
 
 
+@pytest.mark.long(keep=["short_sharing_logs"])
 @pytest.mark.parametrize("generate", [logs_that_change_lists, short_sharing_logs])
 def test_check_agrees_with_the_plain_search_of_its_own_actions(generate):
     """The definition leaves out changes to checkpoint lists, which some of these logs have."""
@@ -52,7 +53,8 @@ def logs_with_open_writes(seeds):
     return [text for text in logs if '"unknown"' in text and text.count("\n") <= 11]
 
 
-@pytest.mark.parametrize("seeds", sizes(70, 400))
+@pytest.mark.long(keep=["70"])
+@pytest.mark.parametrize("seeds", [70, 400])
 def test_ruling_out_old_writes_with_one_fact_changes_no_verdict(monkeypatch, seeds):
     logs = logs_with_open_writes(seeds)
     listed = [verdict(text, strict=True) for text in logs]
@@ -110,7 +112,8 @@ def replay(seed):
     return follower.follow_all(steps).kind.value if run else "no run"
 
 
-@pytest.mark.parametrize("first", sampled([0, 100], 0))
+@pytest.mark.long(keep=["0"])
+@pytest.mark.parametrize("first", [0, 100])
 def test_the_reference_model_takes_the_runs_of_the_definition(first):
     found = {seed: replay(seed) for seed in range(first, first + 100)}
 

@@ -173,7 +173,7 @@ def test_a_long_trace_needs_a_fraction_of_its_allowance(tmp_path):
     assert within(2000 * UNITS_PER_LINE // 10, work)[0].kind is VerdictKind.CONFORMS
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_the_count_depends_neither_on_caches_nor_on_the_hash_seed():
     """Warm runs in this process spend as much as a new process with another seed."""
     work = partial(check, load_trace(SHARED))

@@ -26,7 +26,6 @@ from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
 from tests.support.oracle.trace_files import trace_file
 from tests.support.samples import TEST_DATA, matching
-from tests.support.suite.selection import sampled
 
 RULES = WINDOWS_OBSERVED_RULES
 TRACES = TEST_DATA / "traces/large-or-incomplete"
@@ -64,7 +63,7 @@ def test_a_sample_of_the_data_explains_the_earlier_lines(name):
     assert verdict(trace.header, [*trace.lines][:-1]).kind is VerdictKind.CONFORMS
 
 
-@pytest.mark.gate_cases("group")
+@pytest.mark.long(keep=["group"])
 @pytest.mark.parametrize("shows", ["all", "one", "group"])
 def test_a_group_of_thirty_is_decided(shows):
     """The legal trace conforms. An unwritten value and an outdated one are violations."""
@@ -85,7 +84,6 @@ def test_a_group_of_thirty_is_decided(shows):
     assert [report.violation.line for report in wrong] == [run.lines[-1].number] * 2
 
 
-@pytest.mark.thorough
 def test_a_large_group_with_clock_skew_rejects_an_unwritten_value():
     """Views need the order of the lines, but the coarsest bound does not."""
     run = GroupRun(Random(2), RULES, 16, "one")
@@ -155,11 +153,8 @@ def assert_views_accept(header, lines, rules):
                 continue
 
 
-@pytest.mark.gate_cases("live-pair")
-@pytest.mark.thorough
-@pytest.mark.parametrize(
-    "name", sampled(READINGS, "mscs-page", "windows-observed", "vcs-regrep", "live-pair")
-)
+@pytest.mark.long(keep=["live-pair"])
+@pytest.mark.parametrize("name", READINGS)
 @settings(max_examples=12)
 @given(seed=seeds)
 @example(seed=7)  # A request returns 997 because of a dependent that the view omits.
@@ -173,7 +168,8 @@ def test_views_accept_legal_traces_of_every_event(name, seed):
     assert_views_accept(*random_trace(random, rules, 14), rules)
 
 
-@pytest.mark.parametrize("seed", sampled(range(15), 0, 1, 2))
+@pytest.mark.long(keep=["0", "1", "2"])
+@pytest.mark.parametrize("seed", range(15))
 def test_views_accept_legal_traces_of_a_group(seed):
     """The service is often behind, and statuses are often missing."""
     random = Random(seed)

@@ -26,7 +26,6 @@ from tests.support.oracle.factored.comparison import compare, random_rules
 from tests.support.oracle.factored.groups import GroupRun
 from tests.support.oracle.factored.traces import random_trace
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import sampled, sizes
 
 randoms = st.randoms(use_true_random=True)
 
@@ -38,9 +37,9 @@ def _small_reference():
         yield
 
 
-@pytest.mark.gate_cases("12-mscs-page", "12-windows-observed", "12-live-pair")
+@pytest.mark.long(keep=["12-mscs-page", "12-windows-observed", "12-live-pair"])
 @pytest.mark.parametrize("name", READINGS)
-@pytest.mark.parametrize("examples", sizes(12, 30))
+@pytest.mark.parametrize("examples", [12, 30])
 def test_states_and_verdict_match_the_reference_follower(name, examples):
     @settings(max_examples=examples)
     @given(random=randoms)
@@ -51,8 +50,8 @@ def test_states_and_verdict_match_the_reference_follower(name, examples):
     check()
 
 
-@pytest.mark.gate_cases("[0-4]")
-@pytest.mark.parametrize("seed", sampled(range(40), *range(20)))
+@pytest.mark.long(keep=["[0-4]"])
+@pytest.mark.parametrize("seed", range(40))
 def test_states_match_in_a_group_with_dependencies(seed):
     """A cell sees only its own resource, yet starts and stops with those that it is tied to."""
     random = Random(seed)  # noqa: S311 - repeatable
@@ -72,7 +71,7 @@ def test_states_match_in_a_group_with_dependencies(seed):
     assert reference.violation is None
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_every_event_type_is_drawn_and_compared():
     """Each type occurs in an accepted line, so the states after it are compared."""
     missing = set(get_args(events.AnyEvent))

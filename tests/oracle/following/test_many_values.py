@@ -118,7 +118,7 @@ WRONG = line(
 """A copy of a value that nobody wrote."""
 
 
-@pytest.mark.gate_cases("reading0")
+@pytest.mark.long(keep=["reading0"])
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED])
 def test_verdict_matches_the_reference_replay(reading: Reading) -> None:
     rules, kinds = rulebook(reading), set()

@@ -95,7 +95,7 @@ def test_model_steps_grow_linearly(tmp_path):
     assert steps[0] < steps[1] <= 4 * steps[0]
 
 
-@pytest.mark.gate_cases("True")
+@pytest.mark.long(keep=["True"])
 @pytest.mark.parametrize("legal", [True, False])
 def test_many_nested_roots_are_decided(tmp_path, legal):
     """Even a single value has too many states, but no line ever wrote the wrong data."""

@@ -11,14 +11,14 @@ from clusckpt_model.logs.definition import Definition, find_run
 from clusckpt_model.logs.moments import precedes
 from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
-from tests.support.suite.selection import sampled
 
 
 def definition_of(seed):
     return Definition.of(parse_trace(small_log(seed), "generated"))
 
 
-@pytest.mark.parametrize("first", sampled([0, 80, 160], 0))
+@pytest.mark.long(keep=["0"])
+@pytest.mark.parametrize("first", [0, 80, 160])
 def test_search_agrees_with_trying_everything(first):
     failures = 0
     for seed in range(first, first + 80):

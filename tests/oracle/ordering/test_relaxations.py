@@ -10,10 +10,9 @@ from clusckpt_model.logs.definition import Definition
 from tests.support.oracle.histories.model_logs import Setup, Simulation
 from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.threads import random_workload, simulate
-from tests.support.suite.selection import sampled
 
 
-@pytest.mark.gate_cases("300")
+@pytest.mark.long(keep=["300"])
 @pytest.mark.parametrize("first", [0, 300])
 def test_parts_give_the_verdict_of_the_whole(first, monkeypatch):
     monkeypatch.setattr(relaxations, "_UNITS_FOR_THE_WHOLE", 0)
@@ -38,7 +37,8 @@ def test_a_violation_in_one_group_does_not_try_the_orders_of_another():
     assert found.stuck.taken.moment.line.number == 102
 
 
-@pytest.mark.parametrize("first", sampled([0, 150], 0))
+@pytest.mark.long(keep=["0"])
+@pytest.mark.parametrize("first", [0, 150])
 def test_one_read_is_refuted_only_in_a_log_without_a_run(first):
     refuted = 0
     for seed in range(first, first + 150):

@@ -10,7 +10,7 @@ from tests.support.project.documents import DOCS, page
 ADAPTER = page("examples/adapter.py")
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_the_adapter_passes_a_run_that_tests_capture_and_restore():
     report = clusckpt.conform(
         [
@@ -26,7 +26,7 @@ def test_the_adapter_passes_a_run_that_tests_capture_and_restore():
     assert (report.verdict, report.faults, report.required_not_tested) == ("conforms", (), ())
 
 
-@pytest.mark.gate_cases("no capture")
+@pytest.mark.long(keep=["no capture"])
 @pytest.mark.parametrize(
     ("correct", "wrong", "rule"),
     [

@@ -11,7 +11,6 @@ from importlib import import_module
 import pytest
 
 from tests.support.project.public_names import MODULES, public_names
-from tests.support.suite.selection import sampled
 
 NEVER_CONSTRUCTED = {
     "CheckpointSystem": ("set_value", "read_key", "online", "offline", "move"),
@@ -109,7 +108,52 @@ def assert_public_imports(source):
             assert imported <= set(public_names(import_module(node.module)))
 
 
-@pytest.mark.parametrize("name", sampled(WITH_EXAMPLE, *QUICK_EXAMPLES))
+@pytest.mark.long(
+    keep=[
+        "Copier",
+        "MemoryCopier",
+        "ReferenceCluster",
+        "check",
+        "collision_graph",
+        "collisions_in",
+        "conform",
+        "initial_state",
+        "load_cluster",
+        "load_trace",
+        "replay",
+        "resource_graph",
+        "review",
+        "review_html",
+        "rulebook",
+        "step",
+        "colliding_design",
+        "two_nodes",
+        "Logger",
+        "powershell",
+        "typed",
+        "CheckpointOracle",
+        "SmallCluster",
+        "clusters",
+        "events",
+        "registry_trees",
+        "registry_values",
+        "Bounds",
+        "check_invariant",
+        "for_all",
+        "invariant",
+        "load_queries",
+        "reachable",
+        "step_property",
+        "there_exists",
+        "Product",
+        "Reading",
+        "departures",
+        "dimension",
+        "reading",
+        "watch",
+    ]
+)
+@pytest.mark.parametrize("name", WITH_EXAMPLE)
 def test_the_example_runs_in_an_empty_folder_with_public_names_only(name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     test = doctest.DocTestParser().get_doctest(WITH_EXAMPLE[name].__doc__, {}, name, None, None)

@@ -152,8 +152,7 @@ def test_the_demo_fails_if_its_machine_finds_nothing(monkeypatch):
     assert "Unexpected: it is not true that the bug was found" in done.stdout
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
+@pytest.mark.long
 def test_the_demo_fails_if_its_replicator_has_no_bug(monkeypatch):
     """The violation comes from the planted bug: with a restore that replaces, none is found."""
 

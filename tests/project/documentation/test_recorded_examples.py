@@ -59,7 +59,7 @@ def test_the_correct_agent_conforms_without_an_assumption(name, options):
     assert "CKPT-RESTORE-BEFORE-ONLINE" in result.stdout
 
 
-@pytest.mark.gate_cases("*-strict")
+@pytest.mark.long(keep=["*-strict"])
 @MODES
 @pytest.mark.parametrize("name", FAULTY)
 def test_a_lost_setting_is_a_violation(name, options):

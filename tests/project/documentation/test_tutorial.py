@@ -11,7 +11,6 @@ import pytest
 
 from tests.support.commands import run
 from tests.support.samples import matching
-from tests.support.suite.selection import repeated
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 PAGES = [REPOSITORY / "docs/tutorial.md", *matching(REPOSITORY, "docs/how-to/*.md")]
@@ -62,9 +61,22 @@ def matches(shown, output):
 LIKE_OTHER_TESTS = {"test-a-property", "test-with-hypothesis", "verify-an-implementation"}
 
 
+@pytest.mark.long(
+    keep=[
+        "tutorial",
+        "README",
+        "diagnose-a-lost-setting",
+        "install",
+        "log-an-application",
+        "query-invariants",
+        "review-a-design",
+        "test-a-slow-system",
+        "use-the-oracle",
+    ]
+)
 @pytest.mark.parametrize(
     "path",
-    [repeated(page) if page.stem in LIKE_OTHER_TESTS else page for page in PAGES],
+    PAGES,
     ids=lambda path: path.stem,
 )
 def test_a_reader_can_follow_the_page(path, tmp_path, monkeypatch):

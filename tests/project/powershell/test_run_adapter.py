@@ -107,7 +107,7 @@ def test_initialize_returns_identity_and_capabilities() -> None:
     assert capabilities["observes"] == ["states", "owners", "registry", "checkpoints", "groups"]
 
 
-@pytest.mark.gate_cases("True")
+@pytest.mark.long(keep=["True"])
 @pytest.mark.parametrize("wildcards", [True, False])
 def test_value_follows_its_resource_to_another_node(*, wildcards: bool) -> None:
     """Names may contain wildcards, and the responses contain only what was requested."""
@@ -187,7 +187,7 @@ NAMES = (
 NAMES += ("\u00e9", "e\u0301")
 
 
-@pytest.mark.gate_cases("True")
+@pytest.mark.long(keep=["True"])
 @pytest.mark.parametrize("wildcards", [True, False])
 def test_checkpoint_names_are_literal(*, wildcards: bool) -> None:
     """Each removal takes exactly one checkpoint, whatever its name would match."""

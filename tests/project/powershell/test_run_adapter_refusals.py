@@ -30,7 +30,12 @@ def send(requests, registry, cluster=HERE, setup="", **arguments):
     return result, [response.get("error", {}).get("message", "") for response in responses]
 
 
-@pytest.mark.gate_cases("True-*Sub", "False-*WOW6432Node*")
+@pytest.mark.long(
+    keep=[
+        "True-Software\\\\Acme-Software\\\\Acme\\\\Sub",
+        "False-Software\\\\Acme-Software\\\\WOW6*",
+    ]
+)
 @pytest.mark.parametrize(
     ("root", "existing"), [(KEY, KEY), (KEY, SUB), (KEY, KEY_32), (KEY_32, KEY)]
 )
@@ -67,7 +72,7 @@ def test_copy_in_an_older_journal_is_restored():
     assert result.registry["N1"] == {KEY: {"Old": 1}}
 
 
-@pytest.mark.gate_cases("Paused-*")
+@pytest.mark.long(keep=["Paused-*"])
 @pytest.mark.parametrize(("state", "start_type"), [("Down", 4), ("Down", 2), ("Paused", 2)])
 def test_stopped_node_is_left_alone(state, start_type):
     """No request and no cleanup step starts the node or changes its service."""
@@ -95,6 +100,7 @@ def test_disabled_service_of_a_running_node_stays_disabled():
     assert (result.nodes["N2"], result.registry["N2"][SERVICE]) == ("Up", {"Start": 4})
 
 
+@pytest.mark.long(keep=["AllowNodeCrash", "None"])
 @pytest.mark.parametrize("switch", ["AllowNodeCrash", "AllowRoleFailover", None])
 def test_crash_is_declared_and_made_only_with_its_own_switch(switch):
     """A client that ignores the declared calls cannot stop a node either."""

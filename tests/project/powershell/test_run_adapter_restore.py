@@ -24,7 +24,6 @@ from tests.support.powershell.adapter import (
     START,
 )
 from tests.support.powershell.harness import ENVIRONMENT, LONG_RUN, final_state, prepare, run
-from tests.support.suite.selection import sizes
 
 WINDOWS = {SERVICE: {"Start": 3}, r"Software\WOW6432Node\Microsoft": {"Kept": "yes"}}
 BEFORE = {node: {**tree, **WINDOWS} for node, tree in REGISTRY.items()}
@@ -63,7 +62,7 @@ def send(*events, ending=(), majority=False, **arguments):
     )
 
 
-@pytest.mark.gate_cases("end of input")
+@pytest.mark.long(keep=["end of input"])
 @pytest.mark.parametrize("ending", [[("shutdown", {})], []], ids=["shutdown", "end of input"])
 def test_a_crash_is_undone(untouched, ending):
     """The node, its start type, its groups and the keys are back."""
@@ -111,7 +110,7 @@ def test_a_foreign_key_is_not_checkpointed():
     assert "outside AllowedRoots" in send(ClusterResourceControl("R [1]", ADD, FOREIGN)).output
 
 
-@pytest.mark.gate_cases("*Else", "*Microsoft")
+@pytest.mark.long(keep=["*Else", "*Microsoft"])
 @pytest.mark.parametrize(
     "root",
     [FOREIGN, FOREIGN + r"\Sub", r"Software\Microsoft", r"System\CurrentControlSet\Services"],
@@ -136,9 +135,8 @@ WITHOUT_CMDLETS = {
 }
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
-@pytest.mark.parametrize("cases", sizes(SOME_CASES, ()), ids=["some cases", "all cases"])
+@pytest.mark.long
+@pytest.mark.parametrize("cases", [SOME_CASES, ()], ids=["some cases", "all cases"])
 def test_the_quick_suite_passes_and_leaves_no_change(untouched, tmp_path, monkeypatch, cases):
     """Only cases that no cmdlet can run are skipped."""
     for name, value in (ENVIRONMENT | LONG_RUN).items():

@@ -53,7 +53,7 @@ def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> RunResult:
     return left
 
 
-@pytest.mark.gate_cases("*it*")
+@pytest.mark.long(keep=["*it*"])
 @pytest.mark.parametrize("wildcards", [True, False])
 @pytest.mark.parametrize("name", ["R", "[R] 'it''s' *"])
 def test_value_follows_its_resource_to_another_node(name: str, *, wildcards: bool) -> None:
@@ -78,7 +78,7 @@ def test_value_follows_its_resource_to_another_node(name: str, *, wildcards: boo
     }
 
 
-@pytest.mark.gate_cases("?R?-*")
+@pytest.mark.long(keep=["?R?-*"])
 @pytest.mark.parametrize("wildcards", [True, False])
 @pytest.mark.parametrize("name", ["R", "[R]"])
 def test_only_an_unambiguous_checkpoint_is_removed(name: str, *, wildcards: bool) -> None:

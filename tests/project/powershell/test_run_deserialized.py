@@ -85,7 +85,7 @@ def test_collector_prints_the_command_with_its_arguments(tmp_path):
     ]
 
 
-@pytest.mark.gate_cases("switches1")
+@pytest.mark.long(keep=["switches1"])
 @pytest.mark.parametrize("switches", [(), ("Apply",), ("Back", "Apply")])
 def test_repair_script_prints_the_command(switches):
     """The repair and the undo stop before the first prompt, and the dry run warns."""

@@ -33,7 +33,7 @@ def test_nothing_is_started_after_a_move_to_the_other_node():
     assert "Where-Object Name -eq 'GB' | Move-ClusterGroup -Node 'N1'" in result.output
 
 
-@pytest.mark.gate_cases("same node", "container")
+@pytest.mark.long(keep=["same node", "container"])
 @pytest.mark.parametrize(
     ("cluster", "options"),
     [

@@ -134,7 +134,7 @@ def test_the_failover_of_a_later_group_does_not_keep_a_service_offline(script):
     assert (result.status, result.resources["C"].checkpoints) == (1, [X])
 
 
-@pytest.mark.gate_cases("both")
+@pytest.mark.long(keep=["both"])
 @pytest.mark.parametrize("source", ["design", "output", "both", "groups"])
 def test_a_name_with_a_no_break_space_is_repaired(script, source):
     name = "B\u00a0B"

@@ -16,7 +16,6 @@ from clusckpt_spec.formats.cluster import (
 )
 from tests.support.powershell.harness import HERE, RunResult, run
 from tests.support.powershell.repairs import BOX, NODES, OWN, REGISTRY, SHARED, design, script_for
-from tests.support.suite.selection import sizes
 
 ONLY_IN_THE_STORED_COPY = r"""
 $global:StandIn.Registry.N1['Software\X'].Account = @{ Kind = 'String'; Content = 'data-of-A' }
@@ -163,10 +162,9 @@ def harm(case, result, *, is_race):
     }
 
 
-@pytest.mark.gate_cases("11-rename-stop", "11-undo-move")
-@pytest.mark.thorough
+@pytest.mark.long(keep=["11-rename-stop"])
 @pytest.mark.parametrize("pair", [*product(CASES, FAULTS)], ids="-".join)
-@pytest.mark.parametrize("stride", sizes(11, 1))
+@pytest.mark.parametrize("stride", [11, 1])
 def test_no_fault_makes_the_script_lose_data(pair, stride, record_property):
     """The rules hold in the run with the fault, in each rerun and in the undo."""
     name, faults = pair
@@ -186,8 +184,7 @@ def test_no_fault_makes_the_script_lose_data(pair, stride, record_property):
     assert [(s.fault, s.at) for s in finishing if s.runs[-1].status != 0] == []
 
 
-@pytest.mark.gate_cases("same-node-*")
-@pytest.mark.thorough
+@pytest.mark.long(keep=["same-node-*"])
 @pytest.mark.parametrize(
     ("name", "fault", "guard", "without", "problem"),
     [

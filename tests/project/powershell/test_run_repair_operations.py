@@ -51,7 +51,7 @@ def run_as_file(folder, cluster, hook=""):
     )
 
 
-@pytest.mark.gate_cases("Ctrl-C", "success")
+@pytest.mark.long(keep=["Ctrl-C"])
 @pytest.mark.skipif(sys.platform == "win32", reason="sends SIGINT")
 @pytest.mark.parametrize(
     ("action", "status", "printed"),

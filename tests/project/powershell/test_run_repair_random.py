@@ -25,7 +25,6 @@ from tests.support.powershell.stale_clusters import (
     overlap,
     written_files,
 )
-from tests.support.suite.selection import sampled
 
 STALE = "the cluster differs from the reviewed design"
 RULE_3 = "would overwrite the data of"
@@ -211,8 +210,8 @@ def assert_complete(case, result, consent="no"):
         assert (f"{group} has no node to fail over to" in result.output) == is_stuck
 
 
-@pytest.mark.gate_cases("1", "7")
-@pytest.mark.parametrize("seed", sampled(range(300), 1, 2, 5, 7, 11))
+@pytest.mark.long(keep=["1", "7"])
+@pytest.mark.parametrize("seed", range(300))
 def test_a_script_repairs_everything_or_changes_nothing(tmp_path, record_property, seed):
     random = Random(seed)  # noqa: S311 - repeatable
     case = drawn_case(random, tmp_path, random.choice([HARMLESS, CHANGES]))
@@ -238,7 +237,8 @@ def interrupted_runs(random, case):
         $global:StandIn.Hook = $null"""
 
 
-@pytest.mark.parametrize("seed", sampled(range(20), 3, 6))
+@pytest.mark.long(keep=["3", "6"])
+@pytest.mark.parametrize("seed", range(20))
 def test_a_rerun_on_any_node_accepts_the_earlier_steps(tmp_path, seed):
     random = Random(seed)  # noqa: S311 - repeatable
     case = drawn_case(random, tmp_path, HARMLESS)
@@ -252,7 +252,8 @@ def test_a_rerun_on_any_node_accepts_the_earlier_steps(tmp_path, seed):
         assert_rightly_refused(case, result)
 
 
-@pytest.mark.parametrize("seed", sampled(range(20), 4))
+@pytest.mark.long(keep=["4"])
+@pytest.mark.parametrize("seed", range(20))
 def test_the_undo_accepts_the_earlier_steps(tmp_path, seed):
     """Only rule 3 can stop it, because it restores the collision."""
     random = Random(seed)  # noqa: S311 - repeatable

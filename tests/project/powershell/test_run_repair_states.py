@@ -119,7 +119,7 @@ def test_an_offline_role_is_repaired_and_starts_only_with_consent(consent, nodes
     assert online(result) == expected
 
 
-@pytest.mark.gate_cases("rename--Back", "move-")
+@pytest.mark.long(keep=["rename--Back", "move-"])
 @pytest.mark.parametrize("option", ["", "-Back"])
 @pytest.mark.parametrize("layout", [RENAMED, MOVED], ids=["rename", "move"])
 def test_a_failure_that_the_script_caused_does_not_block_it(layout, option):

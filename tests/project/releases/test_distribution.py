@@ -16,7 +16,6 @@ from packaging.utils import canonicalize_name
 from packaging.version import Version
 
 from tests.support.suite.programs import python_package
-from tests.support.suite.selection import repeated
 
 REPOSITORY = Path(__file__).resolve().parents[3]
 PINNED = re.compile(r"^(?P<name>[a-z0-9-]+)==(?P<version>[^ \n]+)", re.MULTILINE)
@@ -173,6 +172,7 @@ def test_the_wheel_has_every_file_of_the_packages(unpacked: Path) -> None:
             assert packed.read_bytes() == path.read_bytes()
 
 
+@pytest.mark.long(keep=["arguments1", "arguments2"])
 @pytest.mark.parametrize(
     "arguments", [("demo", "--quick"), ("rules", "CKPT-CAPTURE-ONLINE"), ("prove", "--help")]
 )
@@ -213,10 +213,8 @@ EXAMPLES = {
 }
 
 
-@pytest.mark.gate_cases("graph", "review", "state")
-@pytest.mark.parametrize(
-    "name", [repeated(name) if name in {"stateful", "queries"} else name for name in EXAMPLES]
-)
+@pytest.mark.long(keep=["graph", "review", "state"])
+@pytest.mark.parametrize("name", EXAMPLES)
 def test_examples_run_from_the_wheel(unpacked, tmp_path, name):
     """Each runs in a copy of docs/examples outside the checkout."""
     arguments, status, expected = EXAMPLES[name]
@@ -265,8 +263,7 @@ from clusckpt.pytest_plugin import CheckpointOrakel
 """
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
+@pytest.mark.long
 def test_mypy_finds_only_the_mistakes_in_a_users_program(unpacked, tmp_path):
     python_package("mypy")
     (tmp_path / "program.py").write_text(TYPED_PROGRAM, encoding="utf-8")

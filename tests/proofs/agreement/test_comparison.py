@@ -11,7 +11,6 @@ from clusckpt_model.state import ClusterState
 from clusckpt_proofs.agreement import FINITE_SCOPES, Comparison, FiniteScope, compare
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.readings import READINGS
-from tests.support.suite.selection import case, repeated
 
 PINNED = {
     "one node, backup": (2526, 282, 42978, 1780),
@@ -69,12 +68,39 @@ SLOW = {
 }
 
 
+@pytest.mark.long(
+    keep=[
+        "two nodes, one key",
+        "nested roots",
+        "a key beside nested ones",
+        "nested roots, saved",
+        "shared root",
+        "open handles",
+        "lost copies",
+        "open handles on two nodes",
+        "lost copies of nested roots",
+        "lost copies of two resources",
+        "failover of two resources",
+        "ms-cmrp, hindrances",
+        "observed, hindrances",
+    ]
+)
+@pytest.mark.gate(
+    keep=[
+        "nested roots",
+        "a key beside nested ones",
+        "open handles",
+        "open handles on two nodes",
+        "lost copies of nested roots",
+        "lost copies of two resources",
+        "failover of two resources",
+        "ms-cmrp, hindrances",
+        "observed, hindrances",
+    ]
+)
 @pytest.mark.parametrize(
     "scope",
-    [
-        repeated(scope) if scope.name in LARGE else case(scope, thorough=scope.name in SLOW)
-        for scope in FINITE_SCOPES
-    ],
+    FINITE_SCOPES,
     ids=lambda scope: scope.name,
 )
 def test_model_and_transition_system_agree(scope: FiniteScope) -> None:

@@ -47,15 +47,17 @@ PINNED = {
 SCOPES = {scope.name: scope for scope in ALL_SCOPES if scope.specification is not CHECKPOINTS}
 
 
-@pytest.mark.gate_cases(
-    "lists*",
-    "calls",
-    "two containers",
-    "containers, new keys",
-    "containers, two stops",
-    "containers, two nodes",
-    "containers, *-*",
-    "containers, kb174070",
+@pytest.mark.long(
+    keep=[
+        "lists*",
+        "calls",
+        "two containers",
+        "containers, new keys",
+        "containers, two stops",
+        "containers, two nodes",
+        "containers, *-*",
+        "containers, kb174070",
+    ]
 )
 @pytest.mark.parametrize("scope", SCOPES.values(), ids=SCOPES)
 def test_model_and_side_system_agree(scope: FiniteScope) -> None:

@@ -10,7 +10,6 @@ from z3 import And, Not
 
 from clusckpt_proofs import check_invariant
 from tests.support.oracle.idle_alternatives import NODES, draw_design
-from tests.support.suite.selection import repeated, sampled
 
 
 @pytest.fixture(autouse=True)
@@ -41,8 +40,9 @@ def verdicts(path, table, reading, seed):
     return [check_invariant(claim, reading, design=path, steps=1).verdict for claim in claims]
 
 
-@pytest.mark.parametrize("seeds", [[2], repeated(range(6))], ids=["one", "many"])
-@pytest.mark.parametrize("reading", sampled(["windows-observed", "live-pair"], "windows-observed"))
+@pytest.mark.long(keep=["*-observed-one"])
+@pytest.mark.parametrize("seeds", [[2], range(6)], ids=["one", "many"])
+@pytest.mark.parametrize("reading", ["windows-observed", "live-pair"])
 @pytest.mark.parametrize("table", [alone, possible])
 def test_a_query_gets_the_right_answer_or_none(tmp_path, table, reading, seeds):
     answers = Counter()

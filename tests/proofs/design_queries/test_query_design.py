@@ -32,7 +32,6 @@ from clusckpt_spec.system.system import TransitionSystem
 from tests.support.commands import run
 from tests.support.proofs.design_queries import WRITES, not_overwritten
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import case, sizes
 
 EXAMPLES = Path(__file__).parents[3] / "docs/examples"
 GROUPED = TEST_DATA / "queries/group-prevents-collision.yaml"
@@ -85,7 +84,6 @@ def test_counterexample_uses_names_and_placement():
     )
 
 
-@pytest.mark.thorough
 def test_group_prevents_collision():
     """A resource that is not selected still restricts its group."""
     result = check_invariant(OWN_DATA, design=GROUPED, resources=["a", "B"])
@@ -96,7 +94,7 @@ def test_group_prevents_collision():
     assert "any number" not in str(result)
 
 
-@pytest.mark.gate_cases("mscs-page", "windows-observed")
+@pytest.mark.long(keep=["mscs-page", "windows-observed"])
 @pytest.mark.parametrize("reading", READINGS)
 def test_initial_states_satisfy_the_invariants(reading):
     """A proof about a design assumes every shipped invariant and lemma."""
@@ -231,8 +229,8 @@ def test_a_resource_stays_on_its_hosts():
     assert {check_unsat(after_action(system, a, claim)).result for a in actions} == {"holds"}
 
 
-@pytest.mark.gate_cases("faults")
-@pytest.mark.parametrize("without", [(), case("faults", thorough=True)])
+@pytest.mark.long(keep=["faults"])
+@pytest.mark.parametrize("without", [(), "faults"])
 def test_invariants_stay_inductive_with_separate_hosts(without):
     """Under live-pair, a proof about a design assumes changed invariants."""
     specification = for_designs(specification_without(excluded_actions(without)))
@@ -381,7 +379,7 @@ def test_counterexample_has_the_keys_of_other_resources():
     assert check_invariant(covers_all, design=design, resources="Payroll").verdict == "unreachable"
 
 
-@pytest.mark.gate_cases("other[!2]-*")
+@pytest.mark.long(keep=["*-proved", "other1-fields1-not inductive"])
 @pytest.mark.parametrize(
     ("other", "fields", "verdict"),
     [
@@ -404,7 +402,8 @@ def test_unknown_checkpoints_of_others_decide_nothing(tmp_path, other, fields, v
     assert check_invariant(ALONE, design=design, resources="A", steps=0).verdict == verdict
 
 
-@pytest.mark.parametrize("count", sizes(2, 5))
+@pytest.mark.long(keep=["2"])
+@pytest.mark.parametrize("count", [2, 5])
 def test_a_failed_induction_on_a_large_design_is_unknown(tmp_path, monkeypatch, count):
     """Only parts of it were searched for a run, so "not inductive" would claim too much."""
     monkeypatch.setattr("clusckpt_proofs.queries.design.MAX_SIZE", count - 1)
@@ -430,7 +429,7 @@ def test_aliases_of_a_key_collide(tmp_path, keys, selected):
     assert check_invariant(ALONE, design=design, resources=selected).verdict == "violated"
 
 
-@pytest.mark.gate_cases("disk0-*")
+@pytest.mark.long(keep=["disk0-*"])
 @pytest.mark.parametrize(("disk", "status"), [(["East", "West"], 1), (["East"], 3)])
 def test_group_returns_only_to_an_owner_that_can_host_it(tmp_path, disk, status):
     """A starts on West with Disk, which is not selected. A move back finds its restored data."""
@@ -449,6 +448,7 @@ def test_group_returns_only_to_an_owner_that_can_host_it(tmp_path, disk, status)
     assert result.status == status
 
 
+@pytest.mark.long(keep=["dependencies0-0"])
 @pytest.mark.parametrize(("dependencies", "status"), [([], 0), (["Disk"], 3)])
 def test_counterexample_respects_dependencies(tmp_path, dependencies, status):
     """A resource with a root comes online before Disk only if it does not depend on it."""

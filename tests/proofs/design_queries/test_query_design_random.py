@@ -14,7 +14,6 @@ from clusckpt_proofs.queries import invariant, load_queries
 from clusckpt_spec.readings import READINGS
 from tests.support.design.runs import observe, random_design
 from tests.support.proofs.design_queries import WRITES, not_overwritten
-from tests.support.suite.selection import sampled
 
 (OWN_DATA,) = load_queries(Path(__file__).parents[3] / "docs/examples/own_data.py")
 
@@ -75,17 +74,17 @@ def compare(path, reading, seed, names, steps):
         assert result.verdict in allowed, f"{name}, {selected}, {path.read_text()}\n{result}"
 
 
-@pytest.mark.gate_cases("0-*", "8-live-pair")
-@pytest.mark.parametrize("reading", sampled(READINGS, "mscs-page", "windows-observed", "live-pair"))
-@pytest.mark.parametrize("seed", sampled([0, 1, 2, 8], 0, 8))
+@pytest.mark.long(keep=["0-mscs-page", "0-windows-observed", "0-live-pair", "8-live-pair"])
+@pytest.mark.parametrize("reading", READINGS)
+@pytest.mark.parametrize("seed", [0, 1, 2, 8])
 def test_verdicts_agree_with_the_model(tmp_path, reading, seed):
     """A query is violated only if a run of the whole design violates it, and else proved."""
     # Under live-pair, the last design has a collision that only replication causes.
     compare(tmp_path / "design.json", reading, seed, ("anywhere", "alone", "own data"), 3)
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("reading", sampled(READINGS))
+@pytest.mark.long
+@pytest.mark.parametrize("reading", READINGS)
 def test_verdicts_agree_with_the_model_on_more_designs(tmp_path, reading):
     """The search is deep enough for a restore on another node to change data."""
     for seed in range(4, 8):

@@ -17,8 +17,6 @@ from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.proofs.design_questions import ask, group_queries
 from tests.support.samples import TEST_DATA
 
-pytestmark = pytest.mark.thorough
-
 DATA = TEST_DATA / "queries/groups"
 
 
@@ -32,7 +30,7 @@ def is_allowed(trace):
     return check_by_the_rules(trace, other_readings=False).passed
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_no_member_stays_behind_when_its_group_moves():
     result = answer("group_move.py", "web3.json")
 
@@ -57,7 +55,7 @@ def test_the_steps_of_a_group_share_a_line_and_are_numbered_without_gaps():
     assert [*steps.lines(2)] == ["3-6. start Disk, IP", "7-8. start Site"]
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_long_plain_run_has_one_line_for_each_group_and_numbers_its_steps_without_gaps():
     result = answer("all_online.py", "pin5.json")
     ranges = re.findall(r"(?m)^ *(\d+)(?:-(\d+))?\. ", str(result))
@@ -88,7 +86,7 @@ def test_a_run_without_faults_says_that_it_rests_on_an_operator():
     assert not check_invariant(invariant(lambda s, n: s.up(n), n="node")).warnings
 
 
-@pytest.mark.gate_cases("0")
+@pytest.mark.long(keep=["0"])
 @pytest.mark.parametrize("seed", [0, 3])
 def test_random_designs_notice_members_that_move_one_by_one(tmp_path, seed, monkeypatch):
     monkeypatch.setattr(ProofFacts, "group_moves", lambda *_: {})

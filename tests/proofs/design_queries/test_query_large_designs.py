@@ -13,9 +13,6 @@ from clusckpt_spec.system.seven_rules import setting_survives
 from clusckpt_spec.system.survival import delayed_guarantee
 from tests.support.proofs.large_designs import SHOP, random_design, verdicts
 from tests.support.samples import matching
-from tests.support.suite.selection import sampled
-
-pytestmark = pytest.mark.thorough
 
 
 def ask(prefix, design=None):
@@ -23,12 +20,12 @@ def ask(prefix, design=None):
     return check_invariant(query, design=design and SHOP / design)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_twenty_resources_are_proved():
     assert ask("t5", "shop.yaml").verdict == "proved"
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_collision_is_one_group_move_and_two_starts_of_the_whole_design():
     result = ask("t5", "shop-clash.yaml")
 
@@ -71,7 +68,8 @@ def test_implication_in_a_reachability_question_leaves_it_unknown():
     assert "premise is false" in result.summary
 
 
-@pytest.mark.parametrize("seed", sampled([0, 6], 0))
+@pytest.mark.long(keep=["0"])
+@pytest.mark.parametrize("seed", [0, 6])
 def test_query_agrees_with_review(tmp_path, seed):
     found, expected = verdicts(tmp_path, random_design(seed, 5 + 2 * seed, 4))
 

@@ -21,9 +21,6 @@ from clusckpt_proofs.queries.design import Design
 from clusckpt_proofs.queries.design_runs import DesignRun
 from tests.support.proofs.design_questions import ask, queries
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import repeated, sampled, sizes
-
-pytestmark = pytest.mark.thorough
 
 DATA = TEST_DATA / "queries"
 QUERIES = {query.name: query for query in load_queries(DATA / "design-review/queries.py")}
@@ -34,7 +31,14 @@ def answer(query, design, **options):
     return check_invariant(chosen, design=DATA / f"design-review/{design}.json", **options)
 
 
-@pytest.mark.gate_cases("some_*", "app0_*", "all_keep_*", "*-five-*", "only_*-eight-*")
+@pytest.mark.long(
+    keep=[
+        "some_resource_is_free_of_*",
+        "app0_stays_off_n4-four-proved",
+        "n4_can_be_retired-five-violated",
+        "only_pay_and_bill_collide-eight-proved",
+    ]
+)
 @pytest.mark.parametrize(
     ("query", "design", "verdict"),
     [
@@ -61,9 +65,10 @@ def queries_about_owners(design, seed):
     return itertools.islice(queries(design, seed), 6)
 
 
+@pytest.mark.long(keep=["29-queries_about_owners"])
 @pytest.mark.parametrize(
     ("seed", "source"),
-    [(29, queries_about_owners), *(repeated(seed, queries) for seed in (2, 7, 29))],
+    [(29, queries_about_owners), *((seed, queries) for seed in (2, 7, 29))],
 )
 def test_random_designs_get_the_direct_answer(tmp_path, seed, source):
     answers = ask(tmp_path, seed, source)
@@ -73,7 +78,8 @@ def test_random_designs_get_the_direct_answer(tmp_path, seed, source):
     assert {entry[1] for entry in found} == {"proved", "violated", "reachable", "unreachable"}
 
 
-@pytest.mark.parametrize("seed", sampled([2, 5, 29, 36], 36))
+@pytest.mark.long(keep=["36"])
+@pytest.mark.parametrize("seed", [2, 5, 29, 36])
 def test_random_designs_notice_a_forgotten_collision(tmp_path, seed, monkeypatch):
     monkeypatch.setattr(Design, "is_alone", lambda *_, **__: True)
 
@@ -155,7 +161,8 @@ def test_group_moves_in_one_step_of_a_counterexample():
     assert answer(apart, "eight", steps=3).verdict != "violated"
 
 
-@pytest.mark.parametrize("design", sizes("five", "forty"))
+@pytest.mark.long(keep=["five"])
+@pytest.mark.parametrize("design", ["five", "forty"])
 def test_run_that_is_false_of_the_whole_design_is_no_answer(monkeypatch, design):
     """A part with one resource satisfies the formula, but the design never does."""
     query = reachable(lambda s: for_all(lambda r: s.owner(r) == "N1", r="resource"))
@@ -166,8 +173,9 @@ def test_run_that_is_false_of_the_whole_design_is_no_answer(monkeypatch, design)
     assert answer(query, design, steps=1).verdict == "reachable"
 
 
+@pytest.mark.long(keep=["eight-*"])
 @pytest.mark.parametrize(("node", "verdict"), [("N1", "reachable"), ("N4", "unreachable")])
-@pytest.mark.parametrize("design", sizes("eight", "forty"))
+@pytest.mark.parametrize("design", ["eight", "forty"])
 def test_every_group_can_leave_a_node(design, node, verdict):
     query = reachable(lambda s: for_all(lambda r: s.owner(r) != node, r="resource"))
 
@@ -187,7 +195,7 @@ def test_counterexample_is_short_and_plain():
     assert len(result.counterexample) <= 10
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_overwrite_is_shown_by_plain_restores():
     result = answer("all_keep_their_data", "eight")
 

@@ -17,7 +17,8 @@ def answer(query, design, reading="mscs-page", **options):
     return check_invariant(claim, design=design, reading=reading, **options)
 
 
-@pytest.mark.parametrize("roles", [0, pytest.param(20, marks=pytest.mark.repeated)])
+@pytest.mark.long(keep=["0"])
+@pytest.mark.parametrize("roles", [0, 20])
 def test_a_plain_run_refutes_it_and_the_model_confirms_the_data(roles, tmp_path):
     design = clusckpt.load_cluster(EXAMPLES / "cluster.yaml")
     names = [f"Role{number}" for number in range(roles)]
@@ -42,7 +43,7 @@ def test_a_plain_run_refutes_it_and_the_model_confirms_the_data(roles, tmp_path)
     )
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("query", "design", "reading", "verdict"),
     [
@@ -57,7 +58,7 @@ def test_the_answers_of_the_guide(query, design, reading, verdict):
     assert answer(query, EXAMPLES / design, reading).verdict == verdict
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_the_search_refutes_it_if_both_groups_start_on_one_node(tmp_path):
     """No plain run does, because both copies then start equal."""
     text = (EXAMPLES / "cluster.yaml").read_text("utf-8").replace("owner: N2", "owner: N1")

@@ -17,7 +17,6 @@ from clusckpt_spec.system.clause import Action, Transition
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.terms import Term
 from tests.support.proofs.undecided import undecided
-from tests.support.suite.selection import case
 
 COUNTS = {
     "mscs-page": (59, 1227, 647, 28, 60, 0, 167, 109),
@@ -58,17 +57,13 @@ def _prove_beyond_the_page(reading: Reading) -> Iterator[Verdict]:
         yield from discharge_all(remaining[position] for position in batch)
 
 
-@pytest.mark.gate_cases("mscs-page")
+@pytest.mark.long(keep=["mscs-page"])
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE", "CKPT-IN-BACKUP", "CKPT-INSTANCES")
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL", "CKPT-KB-SAVE-AT-OFFLINE", "CKPT-KB-RESTORE-AT-ONLINE")
 @pytest.mark.parametrize(
     "reading",
-    [
-        case(reading, thorough=reading.name != "mscs-page")
-        for reading in PROVED_READINGS
-        if reading is not WINDOWS_OBSERVED
-    ],
+    [reading for reading in PROVED_READINGS if reading is not WINDOWS_OBSERVED],
     ids=lambda one: one.name,
 )
 def test_every_obligation_holds(reading: Reading) -> None:

@@ -20,7 +20,6 @@ def _some() -> list[list[Term]]:
     return [one.refutation() for one in every if one.refutation is not None]
 
 
-@pytest.mark.thorough
 def test_text_does_not_depend_on_other_terms_or_order() -> None:
     first = [text(terms, "unsat") for terms in _some()]
     again = [text(terms, "unsat") for terms in reversed(_some())]

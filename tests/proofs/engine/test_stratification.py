@@ -12,12 +12,11 @@ from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
-from tests.support.suite.selection import case
 
 
 @pytest.mark.parametrize(
     "specification",
-    [case(CHECKPOINTS, thorough=True), CALLS, LISTS, CONTAINERS],
+    [CHECKPOINTS, CALLS, LISTS, CONTAINERS],
     ids=lambda one: one.name,
 )
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)

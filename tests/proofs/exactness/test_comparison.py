@@ -17,7 +17,6 @@ FIGURES = ["mscs-page", "603", "413", "413", "413", "88944", "0"]
 SHARED = Design(Naming.NATIVE, Forest.ONE, ((0,), (0,)), ((0, 1), (1,)))
 
 
-@pytest.mark.thorough
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_exactly_the_flagged_resources_lose_data(capsys: pytest.CaptureFixture[str]) -> None:
     """The transition system and the model confirm the analysis on every small design."""
@@ -27,6 +26,7 @@ def test_exactly_the_flagged_resources_lose_data(capsys: pytest.CaptureFixture[s
     assert [one.strip() for one in figures.strip("│").split("│")] == FIGURES
 
 
+@pytest.mark.long(keep=["kb174070"])
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("reading", [KB174070, WINDOWS_OBSERVED], ids=lambda one: one.name)
 def test_results_agree_under_other_readings(reading: Reading) -> None:

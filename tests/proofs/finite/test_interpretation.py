@@ -64,7 +64,7 @@ def test_interpreted_clauses_reproduce_the_witness_run(name: str) -> None:
     assert wrong == []
 
 
-@pytest.mark.gate_cases("move")
+@pytest.mark.long(keep=["move"])
 @pytest.mark.parametrize("action", ["delete", "move", "remove_checkpoint"])
 def test_original_actions_violate_no_claim(action: str) -> None:
     """This holds in every valid state of the small instance."""

@@ -10,7 +10,7 @@ from tests.support.samples import TEST_DATA
 (SCENARIO,) = load_queries(TEST_DATA / "queries/published_scenario.py")
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_published_scenario_is_found():
     """Microsoft's A[0]/A[1] scenario needs no bounds."""
     result = check_invariant(SCENARIO)

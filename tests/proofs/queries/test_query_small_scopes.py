@@ -17,7 +17,7 @@ def two_copies_change_only_at_a_database_restore(s, t, r, q, p, j, k, i):
     return Implies(both, Not(t.running(r)))
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_run_of_seven_steps_with_two_resources_is_found():
     result = check_invariant(two_copies_change_only_at_a_database_restore, "mscs-page")
 

@@ -33,13 +33,13 @@ def queries(*names):
     return pytest.mark.parametrize("query", found, ids=lambda query: query.name)
 
 
-@pytest.mark.gate_cases("copy_under_root", "a_key_has_one_origin", "backup_is_blank_until_taken")
+@pytest.mark.long(keep=["copy_under_root", "a_key_has_one_origin", "backup_is_blank_until_taken"])
 @queries("true.py", "blind_true.py")
 def test_a_true_query_is_proved(query):
     assert check_invariant(query).verdict == "proved"
 
 
-@pytest.mark.gate_cases("conflict_free_resource_never_diverges", "nested_copies_always_agree")
+@pytest.mark.long(keep=["conflict_free_resource_never_diverges", "nested_copies_always_agree"])
 @queries("blind_false.py")
 def test_a_false_query_is_violated(query):
     assert check_invariant(query).verdict == "violated"
@@ -64,6 +64,7 @@ def test_the_message_has_the_part_with_the_names_of_its_author():
     assert "`status(r)` that its formula lacks" in check_invariant(UNUSED_TERM).summary
 
 
+@pytest.mark.long(keep=["two names"])
 @pytest.mark.parametrize(
     "formula",
     [
@@ -72,7 +73,6 @@ def test_the_message_has_the_part_with_the_names_of_its_author():
     ],
     ids=["two names", "a named premise"],
 )
-@pytest.mark.gate_cases("two names")
 def test_the_names_of_a_design_hide_no_mistake(formula):
     assert check_invariant(invariant(formula, r="resource"), design=DESIGN).verdict == "unknown"
 
@@ -97,7 +97,7 @@ def test_a_premise_that_only_an_option_excludes_is_no_mistake():
     assert "never met without crash" in str(result)
 
 
-@pytest.mark.gate_cases("None")
+@pytest.mark.long(keep=["None"])
 @pytest.mark.parametrize("design", [None, DESIGN], ids=["None", "design"])
 def test_a_premise_that_nothing_meets_is_a_mistake(design):
     query = invariant(

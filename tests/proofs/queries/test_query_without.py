@@ -27,7 +27,6 @@ def test_example_is_proved_with_its_assumption():
     ] == [("proved", [assumption], [])] * 2
 
 
-@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("query", "without", "cause", "bounds"),
     [

@@ -23,7 +23,6 @@ from clusckpt_proofs.queries.replay import SENTENCES, describe
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.symbols import Role
-from tests.support.suite.selection import sampled
 
 SMALL = Bounds(1, 1, 1, 3)
 HOW_TO = Path(__file__).parents[3] / "docs/how-to/query-invariants.md"
@@ -45,7 +44,8 @@ def test_a_step_property_needs_a_step():
     assert (result.verdict, len(result.steps)) == ("violated", 1)
 
 
-@pytest.mark.parametrize("has_lemma", sampled([1, 0], 1))
+@pytest.mark.long(keep=["1"])
+@pytest.mark.parametrize("has_lemma", [1, 0])
 def test_step_property_is_proved_with_a_lemma(has_lemma):
     """Without the lemma, induction fails from an unreachable state."""
 

@@ -74,7 +74,6 @@ def _replaced(directory: Path, path: str, change: Callable[[str], str]) -> Manif
     return msgspec.structs.replace(manifest, files=files)
 
 
-@pytest.mark.thorough
 def test_each_kind_of_certificate_passes(written: Path) -> None:
     """Solvers and runs give the expected results. `.ci/recheck` checks every file."""
     manifest = load(written)

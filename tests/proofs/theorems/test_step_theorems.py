@@ -16,14 +16,11 @@ from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import OFFLINE, ONLINE, declare, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
-from tests.support.suite.selection import case
 
 
+@pytest.mark.long
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-TREE-REPLACED", "CKPT-OFFLINE-OVERWRITTEN")
-@pytest.mark.parametrize(
-    "reading", [MSCS_PAGE, case(WINDOWS_OBSERVED, thorough=True)], ids=lambda one: one.name
-)
-@pytest.mark.repeated
+@pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED], ids=lambda one: one.name)
 def test_step_theorems_hold_for_every_action(reading: Reading) -> None:
     verdicts = [one.verdict() for one in step_theorem_obligations(CHECKPOINTS, reading)]
 

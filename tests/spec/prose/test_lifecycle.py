@@ -25,11 +25,10 @@ from clusckpt_spec.prose.lifecycle import (
     Lane,
     picture,
 )
-from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, MSCS_READINGS, Reading
+from clusckpt_spec.readings import MSCS_READINGS, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.compiler import Concrete, Program
 from clusckpt_spec.system.symbols import STATUS, Scope
-from tests.support.suite.selection import sampled
 
 STATUSES: tuple[str, ...] = tuple(
     STATUS.constructor(at).name().replace("_", " ") for at in range(STATUS.num_constructors())
@@ -223,26 +222,26 @@ def lane_of(reading: Reading) -> Lane:
     return lane
 
 
-under_each_reading = pytest.mark.parametrize(
-    "reading", sampled(MSCS_READINGS, MSCS_PAGE, MS_CMRP), ids=lambda one: one.name
-)
+under_each_reading = pytest.mark.parametrize("reading", MSCS_READINGS, ids=lambda one: one.name)
 
 
 def test_diagram_states_match_the_transition_system() -> None:
     assert set(RESOURCE.states) == set(STATUSES)
 
 
-@pytest.mark.gate_cases("mscs-page")
+@pytest.mark.long(keep=["mscs-page"])
 @under_each_reading
 def test_resource_arrows_match_the_transitions(reading: Reading) -> None:
     assert drawn(RESOURCE, reading) == seen(reading).resource
 
 
+@pytest.mark.long(keep=["mscs-page"])
 @under_each_reading
 def test_checkpoint_arrows_match_the_transitions(reading: Reading) -> None:
     assert drawn(lane_of(reading), reading) == seen(reading).checkpoint
 
 
+@pytest.mark.long(keep=["mscs-page"])
 @under_each_reading
 def test_loops_are_drawn_where_they_happen(reading: Reading) -> None:
     """Restores, failed restores and saves leave a resource in the state that has the loop."""
@@ -257,6 +256,7 @@ def test_loops_are_drawn_where_they_happen(reading: Reading) -> None:
     assert loops == {one for one in seen(reading).loops if one[0] in kinds}
 
 
+@pytest.mark.long(keep=["mscs-page", "ms-cmrp"])
 @under_each_reading
 def test_copies_change_only_as_drawn(reading: Reading) -> None:
     inside = [one for one in seen(reading).copies if one[0][1] != one[0][2] or _is_loop(one[0])]
@@ -271,7 +271,8 @@ def _is_loop(move: Move) -> bool:
     return move[0] in {"write", "delete_tree"} and move[1] == move[2]
 
 
-@pytest.mark.parametrize("lane", sampled(CHECKPOINT_LANES, AT_ONCE), ids=lambda lane: lane.name)
+@pytest.mark.long(keep=["at-once"])
+@pytest.mark.parametrize("lane", CHECKPOINT_LANES, ids=lambda lane: lane.name)
 def test_every_arrow_effect_occurs_in_some_step(lane: Lane) -> None:
     changed = {move for reading in lane.readings for move, _ in seen(reading).copies}
     expected = {
@@ -285,6 +286,7 @@ def test_every_arrow_effect_occurs_in_some_step(lane: Lane) -> None:
     assert expected - changed == {("restore_database", UNLISTED, UNLISTED)}
 
 
+@pytest.mark.long(keep=["mscs-page", "ms-cmrp"])
 @under_each_reading
 def test_restored_tree_is_the_copy(reading: Reading) -> None:
     """After an arrow labelled restored, the tree on the owner equals the stored copy."""

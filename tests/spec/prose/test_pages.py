@@ -145,7 +145,7 @@ def test_overview_lists_no_unused_symbol() -> None:
     assert [name for name, _ in rows if not re.search(rf"\b{name}\b", used)] == []
 
 
-@pytest.mark.thorough
+@pytest.mark.gate
 def test_pages_are_deterministic() -> None:
     """Another process, with a different set order, writes the same pages."""
     program = "from clusckpt_spec.prose.pages import files; print(*files().values(), sep='')"

@@ -107,7 +107,7 @@ def test_check_ends_although_z3_loses_its_timeout(handler):
     assert run(LOST_TIMEOUT.format(handler=handler)) == ("unknown\n2 + x\n", "")
 
 
-@pytest.mark.gate_cases("z3.Context()")
+@pytest.mark.long(keep=["z3.Context()"])
 @pytest.mark.parametrize("context", ["z3.main_ctx()", "z3.Context()"])
 def test_no_term_is_freed_during_a_check(context: str) -> None:
     """Terms that another thread releases are queued, in any context that is checked."""

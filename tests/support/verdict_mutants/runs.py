@@ -46,10 +46,8 @@ def temporary_copy(changed: Mapping[str, str]) -> Iterator[Path]:
         yield copy
 
 
-def run_pytest(
-    copy: Path, arguments: Sequence[str], seconds: int, marks: str = "not thorough and not repeated"
-) -> tuple[Outcome, str]:
-    """Run pytest until its first failure, for at most `seconds` of CPU time.
+def run_pytest(copy: Path, arguments: Sequence[str], seconds: int) -> tuple[Outcome, str]:
+    """Run tests of the gate until the first failure, for at most `seconds` of CPU time.
 
     PYTHONPATH precedes the editable installation, so the tests import the copy.
     """
@@ -60,7 +58,7 @@ def run_pytest(
         "COLUMNS": "300",
     }
     limited = ["sh", "-c", f'ulimit -c 0; ulimit -S -t {seconds}; exec "$@"', "sh"]
-    options = ["-xq", "--tb=no", "-rfE", "-m", marks]
+    options = ["-xq", "--tb=no", "-rfE", "-m", "not long"]
     result = subprocess.run(  # noqa: S603 - the tests are our own
         [*limited, sys.executable, "-m", "pytest", *options, *arguments],
         cwd=copy,

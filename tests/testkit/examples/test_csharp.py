@@ -9,12 +9,10 @@ import pytest
 import clusckpt
 from tests.support.suite.programs import program
 
-# `thorough` keeps it out of the runs on other versions of the dependencies, which lack .NET.
-pytestmark = [pytest.mark.repeated, pytest.mark.thorough]
-
 RESTORE = "registries[node][path] = Clone(values);"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("restore", "verdict"),
     [(RESTORE, "conforms"), ("registries[node][path] = new Key();", "violates")],

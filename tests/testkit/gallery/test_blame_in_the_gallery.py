@@ -6,7 +6,7 @@ from typer.testing import CliRunner
 from clusckpt.cli.app import app
 
 
-@pytest.mark.gate_cases("choose*", "merge*")
+@pytest.mark.long(keep=["choose*", "merge*"])
 @pytest.mark.parametrize(
     "name",
     [

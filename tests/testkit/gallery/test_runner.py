@@ -67,7 +67,7 @@ def test_a_bug_is_caught(name: str) -> None:
     assert 0 < one.calls <= 10
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_late_restore_is_caught_although_it_ends_before_the_call_returns() -> None:
     """Only some orders of two nested restores lose data, and the system's seed selects them."""
     name = "restore after online"
@@ -79,6 +79,7 @@ def test_late_restore_is_caught_although_it_ends_before_the_call_returns() -> No
     assert any(run_case(case, Budget(16)).is_as_it_should_be for case in cases)
 
 
+@pytest.mark.long(keep=["small cluster lists backwards"])
 @pytest.mark.parametrize("name", ODD)
 def test_valid_variants_pass(name: str) -> None:
     one = run_case(GALLERY_CASES[name], Budget(ODD[name]))

@@ -16,7 +16,6 @@ from clusckpt_spec.formats.adapter import InputKind
 from clusckpt_spec.formats.values import RawValue
 from tests.support.model.machines import bounded
 from tests.support.stateful.replicators import machine_for
-from tests.support.suite.selection import sizes
 
 EXAMPLES = Path(__file__).parents[3] / "docs" / "examples"
 Replicator = runpy.run_path(str(EXAMPLES / "replicator.py"))["Replicator"]
@@ -45,7 +44,7 @@ class AsciiOnly(Deleting):
         return tree | {"values": {name: v for name, v in tree["values"].items() if name.isascii()}}
 
 
-@pytest.mark.gate_cases("options1-Replicator")
+@pytest.mark.long(keep=["options1-Replicator"])
 @pytest.mark.parametrize("system", [Replicator, Deleting])
 @pytest.mark.parametrize("options", [{"budget": 35}, {"suite": "quick", "allow": ["crashes"]}])
 def test_a_correct_copier_conforms(system, options):
@@ -55,14 +54,15 @@ def test_a_correct_copier_conforms(system, options):
     assert report.excluded_inputs == (("empty-keys",) if system is Replicator else ())
 
 
-@pytest.mark.parametrize("examples", sizes(5, 25))
+@pytest.mark.long(keep=["5"])
+@pytest.mark.parametrize("examples", [5, 25])
 def test_a_correct_copier_passes_on_clusters_with_dependencies(examples):
     machine = type("Machine", (machine_for(Deleting),), {"cluster": clusters()})
 
     run_state_machine_as_test(machine, settings=bounded(examples, 30))
 
 
-@pytest.mark.gate_cases("options0")
+@pytest.mark.long(keep=["options0"])
 @pytest.mark.parametrize("options", [{"budget": 15}, {"suite": "quick"}])
 def test_an_exclusion_gets_past_a_defect_and_is_reported(options):
     failed = clusckpt.conform(AsciiOnly, shrink=False, exclude=["nuls"], **options)
@@ -90,6 +90,7 @@ class Plain(Deleting):
         super().set_value(node, key, name, value)
 
 
+@pytest.mark.long(keep=["options1-undecided"])
 @pytest.mark.parametrize(
     ("options", "verdict"), [({"budget": 35}, "conforms"), ({"suite": "quick"}, "undecided")]
 )

@@ -9,17 +9,18 @@ from clusckpt import ReferenceCluster, conform
 from clusckpt.files.errors import UnusableInput
 from clusckpt.stateful import CheckpointMachine, clusters
 from tests.support.model.machines import bounded
-from tests.support.suite.selection import sizes
 
 
-@pytest.mark.parametrize("budget", sizes(12, 30))
+@pytest.mark.long(keep=["12"])
+@pytest.mark.parametrize("budget", [12, 30])
 def test_it_passes_conform(budget):
     report = conform(ReferenceCluster, budget=budget)
 
     assert report.passed, str(report)
 
 
-@pytest.mark.parametrize("examples", sizes(10, 30))
+@pytest.mark.long(keep=["10"])
+@pytest.mark.parametrize("examples", [10, 30])
 def test_it_passes_the_machine(examples):
     class Machine(CheckpointMachine):
         cluster, artifacts, create_system = clusters(), None, ReferenceCluster
@@ -27,7 +28,7 @@ def test_it_passes_the_machine(examples):
     run_state_machine_as_test(Machine, settings=bounded(examples, 30))
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_example_shrinks_the_collision():
     with pytest.raises(AssertionError, match="lost its data") as failure:
         runpy.run_path("docs/examples/test_two_instances.py", run_name="__main__")

@@ -55,7 +55,7 @@ def run_vectors(subject, reading, command):
     return subprocess.run(arguments, capture_output=True, text=True, check=False)  # noqa: S603 - our runner
 
 
-@pytest.mark.gate_cases("smoke test*", "faulty_adapter.py, mscs-page", "blind*, mscs-page")
+@pytest.mark.long(keep=["smoke test*", "faulty_adapter.py, mscs-page", "blind*, mscs-page"])
 @pytest.mark.parametrize("case", CASES)
 def test_the_verdicts_agree(case):
     name, reading, budget, status, subjects = CASES[case]

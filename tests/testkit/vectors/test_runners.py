@@ -118,7 +118,7 @@ def test_runners_are_short(name: str, limit: int) -> None:
     assert max(map(len, lines)) <= 100
 
 
-@pytest.mark.gate_cases("capture-*")
+@pytest.mark.long(keep=["capture-*"])
 @pytest.mark.parametrize(
     ("subject", "reading"),
     [("capture", "mscs-page"), ("codes", "mscs-page"), ("failures", "windows-observed")],

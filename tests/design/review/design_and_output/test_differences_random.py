@@ -21,7 +21,6 @@ from tests.support.design.review.design_and_output import (
     output_text,
     plans_in,
 )
-from tests.support.suite.selection import sampled
 
 KEYS = ["Software\\A", "Software\\A\\Sub", "Software\\B", "Software\\C"]
 WARNED_KEYS = ["System\\CurrentControlSet\\Services\\Acme", "Cluster\\Acme"]
@@ -106,7 +105,8 @@ def severity(resources, finding):
     return SEVERITIES[min(counts)] if counts else None
 
 
-@pytest.mark.parametrize("seed", sampled([0, 1], 0))
+@pytest.mark.long(keep=["*-0"])
+@pytest.mark.parametrize("seed", [0, 1])
 @pytest.mark.parametrize("kind", KINDS)
 def test_one_change_is_listed_and_no_collision_of_either_file_is_lost(
     tmp_path, monkeypatch, kind, seed
@@ -218,7 +218,8 @@ def with_repair(designed, repair):
     return changed
 
 
-@pytest.mark.parametrize("seed", sampled([0, 1, 2], 0))
+@pytest.mark.long(keep=["0"])
+@pytest.mark.parametrize("seed", [0, 1, 2])
 def test_up_to_three_changes_keep_the_script_warnings_and_severities_of_each_file(tmp_path, seed):
     random, reached = Random(seed), Counter()  # noqa: S311 - repeatable
     paths = [tmp_path / "design.json", tmp_path / "output.txt"]

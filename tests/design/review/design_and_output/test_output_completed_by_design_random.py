@@ -25,7 +25,6 @@ from tests.support.design.review.partial_inputs import (
     written_files,
 )
 from tests.support.powershell.repairs import applied_on
-from tests.support.suite.selection import repeated
 
 MAX_DRAWS = 5000
 
@@ -42,8 +41,9 @@ def cases(folder, seed, draw=true_cluster):
         yield files, designed, actual, after
 
 
+@pytest.mark.long(keep=["2-*"])
 @pytest.mark.parametrize("draw", [true_cluster, cluster_with_containers])
-@pytest.mark.parametrize(("seed", "count"), [(2, 40), repeated(1, 1000)])
+@pytest.mark.parametrize(("seed", "count"), [(2, 40), (1, 1000)])
 def test_no_format_has_an_internal_error(tmp_path, draw, seed, count):
     for (files, *_), form in zip(islice(cases(tmp_path, seed, draw), count), cycle(ReviewFormat)):
         done = run("review", *files, "--format", form.value)
@@ -65,8 +65,9 @@ def hiding_facts(pair, designed, actual):
             yield f"does not show [^.]*the possible owners of [^.;]*{name}"
 
 
+@pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("draw", [true_cluster, cluster_with_containers])
-@pytest.mark.parametrize(("seed", "count"), [(0, 200), repeated(1, 1000)])
+@pytest.mark.parametrize(("seed", "count"), [(0, 200), (1, 1000)])
 def test_a_pass_of_a_cluster_that_collides_names_the_false_fact(
     tmp_path, monkeypatch, draw, seed, count
 ):
@@ -94,8 +95,9 @@ def resource_pairs(entries):
     return {tuple(sorted(root.resource for root in entry.roots)) for entry in entries}
 
 
+@pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("form", [*WHOLE_FORMS, "script"])
-@pytest.mark.parametrize(("seed", "count"), [(0, 60), repeated(1, 500)])
+@pytest.mark.parametrize(("seed", "count"), [(0, 60), (1, 500)])
 def test_a_review_of_containers_agrees_with_brute_force(tmp_path, monkeypatch, form, seed, count):
     """Each collision is found or undecided, and a pair is undecided only if the files allow one."""
     monkeypatch.setattr(findings, "MAX_REPAIRS", 0)
@@ -121,8 +123,9 @@ def applied(folder, script, actual):
     return applied_on(nodes or NODES, script, read_design(written_files(folder, actual)).cluster)
 
 
+@pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("strategy", ["names", "owners"])
-@pytest.mark.parametrize(("seed", "count"), [(0, 2), repeated(1, 8)])
+@pytest.mark.parametrize(("seed", "count"), [(0, 2), (1, 8)])
 def test_a_script_changes_nothing_in_a_cluster_without_collision(tmp_path, strategy, seed, count):
     scripts = (
         (script_of(*files, "--repair", strategy), actual)
@@ -154,8 +157,9 @@ def harmless_omissions(folder, seed, strategy):
             yield script_of(*files, "--repair", strategy), actual
 
 
+@pytest.mark.long(keep=["0-2-owners"])
 @pytest.mark.parametrize("strategy", ["names", "owners"])
-@pytest.mark.parametrize(("seed", "count"), [(0, 2), repeated(1, 8)])
+@pytest.mark.parametrize(("seed", "count"), [(0, 2), (1, 8)])
 def test_a_script_repairs_despite_members_that_do_not_matter(tmp_path, strategy, seed, count):
     scripts = harmless_omissions(tmp_path, seed, strategy)
     for _ in range(count):

@@ -145,8 +145,8 @@ def check_seed(seed, folder):
     return counts
 
 
+@pytest.mark.long(keep=["?", "500137"])
 @pytest.mark.filterwarnings("ignore:ReferenceCluster.*checkpoints of the alternative")
-@pytest.mark.gate_cases("?", "500137")
 @pytest.mark.parametrize("seed", [*range(200), 500137])
 def test_review_agrees_with_a_plain_evaluation(seed, tmp_path):
     check_seed(seed, tmp_path)
@@ -215,13 +215,13 @@ def check_export(seed, folder):
     assert passes or not hidden
 
 
-@pytest.mark.gate_cases("?", "1?")
+@pytest.mark.long(keep=["?", "1?"])
 @pytest.mark.parametrize("seed", range(100))
 def test_an_edit_of_dependencies_passes_only_if_no_pair_can_meet(seed, tmp_path):
     check_edit(seed, tmp_path)
 
 
-@pytest.mark.gate_cases("?")
+@pytest.mark.long(keep=["?"])
 @pytest.mark.parametrize("seed", range(40))
 def test_an_export_without_the_usual_types_passes_only_with_its_source(seed, tmp_path):
     check_export(seed, tmp_path)

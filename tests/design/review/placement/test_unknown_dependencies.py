@@ -16,7 +16,6 @@ from clusckpt_spec.formats.cluster import (
 )
 from tests.support.commands import run
 from tests.support.samples import TEST_DATA
-from tests.support.suite.selection import sampled
 
 NODES = "A", "B", "C"
 TYPES = "Physical Disk", "Physical Disk", "IP Address", "IPv6 Address", "Generic Service", ""
@@ -99,7 +98,8 @@ def compare(seed, *, is_nested=False):
     return passed, doubted
 
 
-@pytest.mark.parametrize("seed", sampled(range(5), 0))
+@pytest.mark.long(keep=["*-0"])
+@pytest.mark.parametrize("seed", range(5))
 @pytest.mark.parametrize("is_nested", [False, True], ids=["flat", "nested"])
 def test_no_review_passes_if_some_expression_gives_a_collision(seed, is_nested):
     passed, doubted = compare(seed, is_nested=is_nested)

@@ -13,7 +13,10 @@ from tests.support.samples import TEST_DATA, matching
 DATA = TEST_DATA / "scripts"
 DESIGN = DATA / "registry-edits/design.yaml"
 SAMPLES = DATA / "registry-edits/stop-edit-start"
-DEPENDS_ON_CONDITIONS = [SAMPLES / "helper-state.ok.ps1", SAMPLES / "separate-ifs.ok.ps1"]
+DEPENDS_ON_CONDITIONS = [
+    SAMPLES / f"{name}.ok.ps1"
+    for name in ("helper-state", "separate-ifs", "09-guard-get-itemproperty", "guard-gci")
+]
 
 
 def scripts(paths):

@@ -48,13 +48,13 @@ def test_the_catalogue_has_a_value_that_each_bug_changes(bug):
     assert any(BUGS[bug](*row) != row for row in rows)
 
 
-@pytest.mark.gate_cases("normalized_name")
+@pytest.mark.long(keep=["normalized_name"])
 @pytest.mark.parametrize("bug", BUGS)
 def test_conform_finds_the_bug_in_its_first_programs(bug):
     assert conform(with_bug(bug), budget=10, shrink=False).verdict == "violates"
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("number", "bug"),
     [(0, "long_dword"), (1, "expands"), (2, "default_name"), (3, "short_type")],
@@ -70,7 +70,7 @@ def test_machine_shrinks_to_one_value_and_prints_a_test(number, bug):
         run_pasted(note.splitlines()[1:], with_bug(bug))
 
 
-@pytest.mark.gate_cases("long_dword*")
+@pytest.mark.long(keep=["long_dword*"])
 @pytest.mark.parametrize(
     ("bug", "kind", "shown"),
     [
@@ -96,7 +96,7 @@ def test_a_predicate_gets_past_a_bug():
     assert "match a predicate" in str(report)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_predicate_gets_past_a_bug_on_every_route():
     tool, served = with_bug("line_feed"), [sys.executable, converting_replicator.__file__]
     reports = [

@@ -76,7 +76,7 @@ def test_one_run_shows_three_defects_as_text():
     assert report.values_not_tried == 0
 
 
-@pytest.mark.gate_cases("0")
+@pytest.mark.long(keep=["0"])
 @pytest.mark.parametrize("seed", range(8))
 def test_the_list_has_exactly_the_planted_faults(seed):
     """The plain counterpart is the plan of the faults itself."""
@@ -103,7 +103,7 @@ def test_the_list_has_exactly_the_planted_faults(seed):
     assert {v.error for v in report.damaged_values} == {"", "KeyError: 'exception'"}
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_kinds_of_change_come_first_then_types_and_the_rest_is_counted():
     class CutsRawData(Correct):
         def save(self, key, name, value):
@@ -124,7 +124,7 @@ class Raises(Correct):
         return [(name, value)]
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_values_beyond_the_limit_on_resets_are_counted_as_not_tried():
     report = conform(Raises, keep_going=True, shrink=True, max_shrinks=2)
 
@@ -139,7 +139,7 @@ def test_without_keep_going_an_exception_is_not_split():
     assert (report.damaged_values, report.values_not_tried) == ((), len(catalogue()))
 
 
-@pytest.mark.gate_cases("exception")
+@pytest.mark.long(keep=["exception"])
 @pytest.mark.parametrize("fault", ["exception", "loss"])
 def test_nothing_is_listed_if_an_ordinary_value_fails_too(fault):
     class Broken(Correct):
@@ -153,7 +153,7 @@ def test_nothing_is_listed_if_an_ordinary_value_fails_too(fault):
     assert "an ordinary value failed too" in str(report)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_value_that_spoils_the_whole_copy_is_found_by_splitting():
     class Swallows(Correct):
         def capture(self, node, root):
@@ -165,7 +165,7 @@ def test_a_value_that_spoils_the_whole_copy_is_found_by_splitting():
     assert (damaged.symptom, damaged.written) == ("missing", "a\u2028b")
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_damage_at_the_move_hides_no_exception_of_the_second_restore():
     class FailsOverOldData(ThreeDefects):
         def restore(self, node, root, copy):
@@ -178,7 +178,7 @@ def test_damage_at_the_move_hides_no_exception_of_the_second_restore():
     assert any("awkward data, exception" in line for line in report.caveats())
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_the_awkward_data_follows_a_series_of_exceptions():
     class CannotFail(ThreeDefects):
         def fail(self, _resource):
@@ -213,7 +213,7 @@ def test_a_predicate_that_excludes_every_value_buys_no_pass():
     assert conform(LosesEverything, budget=3).verdict == "undecided"
 
 
-@pytest.mark.gate_cases("text")
+@pytest.mark.long(keep=["text"])
 @pytest.mark.parametrize(
     ("exclusion", "types", "count"),
     [
@@ -258,7 +258,7 @@ def test_a_predicate_that_keeps_only_unwritable_values_buys_no_pass():
     assert conform(KeepsUnknownTypes).verdict == "undecided"
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_no_reset_has_an_excluded_value():
     class RejectsNumbers(Correct):
         excluded_inputs = (lambda _key, _name, value: isinstance(value, int),)
@@ -336,7 +336,7 @@ def test_an_empty_key_gets_no_excluded_value():
     assert start_without(exclusions, start).registry == {"N1": {ROOT: {"Port": "x"}}}
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_damage_that_depends_on_a_position_lists_one_value():
     class DropsLast(Correct):
         def capture(self, node, root):
@@ -366,7 +366,7 @@ def test_the_machine_fails_if_a_predicate_excludes_every_value():
         run_machine(LosesEverything)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_the_machine_warns_of_an_excluded_type():
     run_machine(LosesAllText)
 
@@ -419,7 +419,7 @@ def test_a_shrunk_failure_of_the_first_copy_is_described_plainly():
     assert "the first stored copy was taken at the set-up" in text
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_line_break_of_unicode_is_no_further_call_of_the_trace():
     class ChangesBreak(Correct):
         def save(self, _key, name, value):
@@ -431,7 +431,7 @@ def test_a_line_break_of_unicode_is_no_further_call_of_the_trace():
     assert all(map(json.loads, report.findings[0].trace))
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_renamed_value_is_reported_as_missing_and_as_new():
     class Renames(Correct):
         def save(self, _key, name, value):

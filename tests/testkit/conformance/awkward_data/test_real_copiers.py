@@ -146,7 +146,7 @@ def test_a_wide_key_finds_a_single_batch_of_subkeys(copier):
     assert violates(copier, wide_programs(START, ())) == (copier is not Correct)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("copier", [DefaultName, ListLosesMark, SkipsEqualBytes, OneBatchOfSubkeys])
 def test_a_budget_of_10_finds_the_defect(copier):
     assert conform(copier, shrink=False).verdict == "violates"
@@ -156,7 +156,7 @@ def test_a_class_that_excludes_large_trees_gets_no_wide_key():
     assert not [*wide_programs(START, ["large-trees"])]
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_garbled_key_is_shrunk_and_its_values_are_listed():
     report = conform(GarblesKeys, keep_going=True)
 
@@ -165,7 +165,7 @@ def test_a_garbled_key_is_shrunk_and_its_values_are_listed():
     assert {value.symptom for value in report.damaged_values} == {"missing", "new"}
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_the_text_names_each_of_three_exceptions():
     text = str(conform(ThreeExceptions, keep_going=True, shrink=False))
 
@@ -202,7 +202,7 @@ def test_the_hint_excludes_no_single_value():
     assert "lambda" not in text
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_part_of_one_write_is_no_mix_of_two_versions():
     (finding,) = conform(DropsSlashes).findings
 

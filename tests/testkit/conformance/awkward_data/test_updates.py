@@ -55,7 +55,7 @@ def test_the_first_program_has_only_data_that_no_kind_excludes():
     assert not any(kinds_of(write.key, write.name, write.value) for write in writes)
 
 
-@pytest.mark.gate_cases("IgnoresOrder", "HyphenAppends", "Incremental", "StalePositions")
+@pytest.mark.long(keep=["IgnoresOrder", "HyphenAppends", "Incremental", "StalePositions"])
 @pytest.mark.parametrize("copier", [copiers.Incremental, *FAULTY])
 def test_conform_finds_the_bug(copier):
     expected = "violates" if copier in FAULTY else "conforms"
@@ -63,14 +63,14 @@ def test_conform_finds_the_bug(copier):
     assert conform(copier, budget=10, shrink=False).verdict == expected
 
 
-@pytest.mark.gate_cases("PositionsAsText")
+@pytest.mark.long(keep=["PositionsAsText"])
 @pytest.mark.parametrize("copier", FAULTY)
 def test_the_machine_finds_the_bug(copier):
     with pytest.raises(RuleBroken):
         machine_summary(create_system=copier)
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_failure_is_shrunk_and_its_exclusion_gets_past_it():
     report = conform(copiers.QuotedUpdate, budget=10)
 
@@ -79,7 +79,7 @@ def test_a_failure_is_shrunk_and_its_exclusion_gets_past_it():
     assert conform(copiers.QuotedUpdate, budget=10, exclude=["punctuation-in-names"]).passed
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_no_exclusion_is_named_for_a_bug_of_ordinary_lists():
     report = conform(copiers.FirstItemOnly, budget=10)
 

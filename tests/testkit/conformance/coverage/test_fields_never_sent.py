@@ -10,7 +10,7 @@ from clusckpt.testkit.conformance.generators.strategies import callable_events
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.readings import MSCS_PAGE
-from tests.support.suite.selection import REPOSITORY, sizes
+from tests.support.suite.selection import REPOSITORY
 
 METHODS = {"ObserveParams": "observe", "ResetParams": "reset"}
 
@@ -57,8 +57,8 @@ class Recorder(ModelSystem):
         return super().observe(wanted)
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("options", sizes({"budget": 40}, {}), ids=["first programs", "whole run"])
+@pytest.mark.long(keep=["first programs"])
+@pytest.mark.parametrize("options", [{"budget": 40}, {}], ids=["first programs", "whole run"])
 def test_the_manual_lists_the_fields_that_a_default_run_never_sends(options):
     system = Recorder()
     report = clusckpt.conform(system, readings=[MSCS_PAGE], **options)

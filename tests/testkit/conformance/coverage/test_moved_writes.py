@@ -24,7 +24,6 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.classes.plain_cluster import cluster_class
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
-from tests.support.suite.selection import sizes
 from tests.support.testkit.conformance.adapters import adapter_command
 from tests.support.testkit.conformance.error_paths import session_on
 from tests.support.testkit.conformance.limited_systems import NoRestore
@@ -163,7 +162,8 @@ def executions(budget):
     return found
 
 
-@pytest.mark.parametrize("budget", sizes(9, 80))
+@pytest.mark.long(keep=["9"])
+@pytest.mark.parametrize("budget", [9, 80])
 def test_generated_programs_agree_with_the_plain_version(budget):
     traces = [execution.trace for execution in executions(budget)]
     expected = [plain_moved_write(trace) for trace in traces]
@@ -172,7 +172,8 @@ def test_generated_programs_agree_with_the_plain_version(budget):
     assert set(expected) == {False, True}
 
 
-@pytest.mark.parametrize("budget", sizes(9, 80))
+@pytest.mark.long(keep=["9"])
+@pytest.mark.parametrize("budget", [9, 80])
 def test_no_generated_program_shows_a_moved_write_if_nothing_is_restored(budget):
     session = session_on(ObjectSystem(NoRestore), ("registry",))
     traces = [session.run_program(execution.program).trace for execution in executions(budget)]
@@ -199,7 +200,7 @@ MISSING = {
 }
 
 
-@pytest.mark.gate_cases("*-smoke test", "no-move-quick")
+@pytest.mark.long(keep=["*-smoke test", "no-move-quick"])
 @pytest.mark.parametrize("suite", SUITES)
 @pytest.mark.parametrize("name", MISSING)
 def test_a_run_without_a_moved_write_is_undecided_and_names_what_is_missing(name, suite):
@@ -210,14 +211,15 @@ def test_a_run_without_a_moved_write_is_undecided_and_names_what_is_missing(name
     assert_facts(text, *["does not observe registry"] if is_skipped else MISSING[name])
 
 
-@pytest.mark.gate_cases("*-smoke test")
+@pytest.mark.long(keep=["*-smoke test"])
 @pytest.mark.parametrize("suite", SUITES)
 @pytest.mark.parametrize("name", ["adapter.py", "no-stored"])
 def test_an_adapter_that_moves_a_write_passes(name, suite):
     assert conform(name, *SUITES[suite])[0] == 0
 
 
-@pytest.mark.parametrize("budget", sizes(1, 10))
+@pytest.mark.long(keep=["1"])
+@pytest.mark.parametrize("budget", [1, 10])
 def test_a_class_with_only_the_required_methods_passes(budget):
     assert clusckpt.conform(cluster_class(methods=()), budget=budget).passed
 
@@ -281,7 +283,7 @@ class OnlyText(Correct):
 RUNS = {"budget 9": {"budget": 9}, "budget 10": {"budget": 10}, "quick": {"suite": "quick"}}
 
 
-@pytest.mark.gate_cases("*-budget 9")
+@pytest.mark.long(keep=["*-budget 9"])
 @pytest.mark.parametrize("options", RUNS)
 @pytest.mark.parametrize("copier", [LosesAllText, NoQword, OnlyText])
 def test_only_an_exclusion_of_all_text_prevents_a_pass(copier, options):

@@ -79,7 +79,7 @@ def test_the_fixed_programs_find_the_bug_in_a_class_that_shows_only_data(bug):
     assert any(run.violation for run in fixed_runs(type("Hidden", (bug, ShowsOnlyData), {})))
 
 
-@pytest.mark.gate_cases("mscs-page", "windows-observed")
+@pytest.mark.long(keep=["mscs-page", "windows-observed"])
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 def test_the_reference_makes_every_call_and_passes(reading):
     runs = [*fixed_runs(partial(ReferenceCluster, reading=reading), reading)]
@@ -89,7 +89,7 @@ def test_the_reference_makes_every_call_and_passes(reading):
         assert all(len(run.trace.lines) == len(run.program.events) for run in runs)
 
 
-@pytest.mark.gate_cases("ShowsOnlyData")
+@pytest.mark.long(keep=["ShowsOnlyData"])
 @pytest.mark.parametrize("kind", [ReferenceCluster, FullReplicator, *VARIANTS])
 def test_a_valid_class_passes_the_programs_and_the_walks(kind):
     random_runs = [*walks(kind, seed=0, count=10)]
@@ -99,7 +99,7 @@ def test_a_valid_class_passes_the_programs_and_the_walks(kind):
     assert called >= {"back_up", "restore_backup", "delete_resource", "add_crypto_checkpoint"}
 
 
-@pytest.mark.gate_cases("*-2")
+@pytest.mark.long(keep=["*-2"])
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.parametrize(
     "bug",

@@ -49,8 +49,8 @@ def methods_in(runs):
     return {method_of(line.event) for execution in runs for line in execution.trace.lines}
 
 
-@pytest.mark.gate_cases(
-    "SkipsCapture*", "SkipsSave: second*", "*: third node", "BackupOmits: deleted value"
+@pytest.mark.long(
+    keep=["SkipsCapture*", "SkipsSave: second*", "*: third node", "BackupOmits: deleted value"]
 )
 @pytest.mark.parametrize("fault", PAIRS.values(), ids=PAIRS)
 def test_the_fault_of_each_pair_is_found(fault):
@@ -59,12 +59,14 @@ def test_the_fault_of_each_pair_is_found(fault):
     assert runs[-1].violation
 
 
-@pytest.mark.gate_cases(
-    "RemovalNestedRoots",
-    "LoadKeepsLaterCopy",
-    "LoadKeepsLaterRoots",
-    "DeletionKeepsCopies",
-    "LoadDeletion",
+@pytest.mark.long(
+    keep=[
+        "RemovalNestedRoots",
+        "LoadKeepsLaterCopy",
+        "LoadKeepsLaterRoots",
+        "DeletionKeepsCopies",
+        "LoadDeletion",
+    ]
 )
 @pytest.mark.parametrize("bug", bugs.BUGS + database_bugs.BUGS, ids=lambda bug: bug.__name__)
 def test_a_bug_that_was_written_without_the_programs_is_found(bug):
@@ -86,7 +88,7 @@ def test_the_class_without_a_fault_gets_every_call_and_passes():
     assert not untested
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 def test_the_reference_passes_under_each_reading(reading):
     runs, _ = duty_runs(partial(ReferenceCluster, reading=reading), reading)
@@ -196,7 +198,7 @@ def test_an_added_key_must_be_watched_although_another_instance_watches_it(is_ap
     assert duty_runs(OneWatch, rules=[RuleID.KB_CAPTURE_AT_ADD])[0][-1].violation
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_no_open_choice_excuses_a_first_copy_from_another_instance():
     class TakesOtherCopy(Cluster):
         def _first_copy(self, r, root):
@@ -240,7 +242,7 @@ class NoCrash(Cluster):
     crash = None
 
 
-@pytest.mark.gate_cases("TwoNodes*")
+@pytest.mark.long(keep=["TwoNodes*"])
 @pytest.mark.parametrize(
     ("kind", "shape"),
     [(TwoNodes, Shape.THIRD_NODE), (NoDeepKeys, Shape.DEEP_SUBKEY), (NoCrash, Shape.CRASH)],
@@ -260,7 +262,7 @@ def test_a_refusal_drops_only_its_shape_and_does_not_prevent_a_pass(kind, shape)
     assert with_bug.verdict == "violates"
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_an_exception_for_a_third_resource_is_in_the_report_of_a_pass():
     class TwoSlots(Cluster):
         def __init__(self, cluster, registry):
@@ -291,7 +293,7 @@ def test_only_the_duties_of_the_selected_rules_run():
     assert duty_runs(Cluster, rules=[RuleID.NOT_PASSED_TO_DLL])[0] == []
 
 
-@pytest.mark.gate_cases("*False")
+@pytest.mark.long(keep=["*False"])
 @pytest.mark.parametrize(
     ("rule", "is_restored"), [(RuleID.RESTORE_DATABASE, False), (RuleID.IN_BACKUP, True)]
 )
@@ -322,15 +324,15 @@ def test_a_missed_capture_is_reported_as_one_after_shrinking(bug):
     assert "CAPTURE-ONLINE" in finding.rule
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_failure_counts_the_programs_so_far_and_not_the_runs_that_shrink_it():
     report = clusckpt.conform(bugs.CaptureSecondRoot, budget=10)
 
     assert report.programs == 10 < report.executions
 
 
+@pytest.mark.long(keep=["features0"])
 @pytest.mark.parametrize("features", [("containers",), ("containers", "backups", "lists")])
-@pytest.mark.gate_cases("features0")
 def test_a_class_without_deletion_is_given_no_container_twice(features):
     class Strict(Correct):
         checkpoint_features = features

@@ -37,8 +37,8 @@ RESTORE = events.RestoreClusterDatabase(BACKUP, "N1")
 BACK_UP = events.BackupClusterDatabase(BACKUP)
 
 
-@pytest.mark.gate_cases(
-    "create an existing name-*-0", "back up over*-takes_effect-0", "move-clears-0"
+@pytest.mark.long(
+    keep=["create an existing name-*-0", "back up over*-takes_effect-0", "move-clears-0"]
 )
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("bug", [clears, takes_effect])
@@ -73,7 +73,7 @@ def test_the_wrong_generation_violates(bug, case):
     assert session_on(Refusing()).run_program(programs()[case]).judgement.consistent
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("observes", [("registry",), EVERYTHING], ids=["registry", "everything"])
 def test_a_system_that_refuses_whatever_it_may_passes_every_case(observes):
     session = session_on(Refusing(), observes)
@@ -171,7 +171,7 @@ def test_the_backup_folder_is_never_used_with_its_subfolders():
     assert [*map(paths_of, of_a_class)] == [{BACKUP}, {BACKUP}]
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize(("budget", "verdict"), [(49, "conforms"), (50, "violates")])
 def test_they_run_from_a_budget_of_50(budget, verdict):
     document = clusckpt.conform(Refusing(BACK_UP, clears), budget=budget, shrink=False)

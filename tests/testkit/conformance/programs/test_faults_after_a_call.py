@@ -52,10 +52,12 @@ def tried(fault, is_trigger, programs, view):
     return can_be_seen, False
 
 
-@pytest.mark.gate_cases(
-    "back up to a new path-CapturesStop-registry",
-    "back up to a new path-MergesAnOlderCopy-copies",
-    "create an existing name-CapturesStopUntilARestart-copies",
+@pytest.mark.long(
+    keep=[
+        "back up to a new path-CapturesStop-registry",
+        "back up to a new path-MergesAnOlderCopy-copies",
+        "create an existing name-CapturesStopUntilARestart-copies",
+    ]
 )
 @pytest.mark.parametrize("view", VIEWS)
 @pytest.mark.parametrize("fault", [CapturesStop, CapturesStopUntilARestart, MergesAnOlderCopy])
@@ -72,7 +74,7 @@ def test_a_fault_after_a_refusal_is_found_exactly_if_a_read_can_show_it(refused,
     assert [case for case, (_, is_found) in results.items() if is_found] == visible
 
 
-@pytest.mark.gate_cases("*stopped first*-registry", "*one path after a change-CapturesStop-copies")
+@pytest.mark.long(keep=["*stopped first*-registry", "*one path after a change-CapturesStop-copies"])
 @pytest.mark.parametrize("view", VIEWS)
 @pytest.mark.parametrize("fault", [FaultAfterACall, CapturesStop, MergesAnOlderCopy])
 @pytest.mark.parametrize("case", HISTORIES)
@@ -109,7 +111,7 @@ def nodes_left_down(program):
     return down
 
 
-@pytest.mark.gate_cases("2-True")
+@pytest.mark.long(keep=["2-True"])
 @pytest.mark.parametrize("can_join", [True, False])
 @pytest.mark.parametrize("count", [2, 3])
 def test_every_crashed_node_joins_again(count, can_join):

@@ -110,8 +110,7 @@ def run_machine(system, **members):
     return "".join(take_reports())
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
+@pytest.mark.long
 def test_default_run_of_conform_has_every_history():
     runs = []
     report = clusckpt.conform(recording(runs), seed=0)
@@ -128,7 +127,6 @@ def test_a_short_run_counts_the_histories_that_it_left_out():
     assert (report.small_histories, report.possible_histories) == (0, 256)
 
 
-@pytest.mark.thorough
 def test_default_run_of_the_machine_has_every_history():
     runs = []
     text = run_machine(recording(runs))
@@ -246,7 +244,6 @@ def test_fixed_programs_find(bug):
     assert any(execute(system, capabilities, p, rules).violation for p, *_ in likely_first)
 
 
-@pytest.mark.thorough
 def test_machine_on_drawn_clusters_has_two_nodes_down(monkeypatch):
     monkeypatch.setattr("clusckpt.stateful.fixed_programs.BEFORE_HISTORIES", 0)
     with pytest.raises(clusckpt.stateful.RuleBroken):

@@ -56,7 +56,7 @@ LIMITS = [
 ]
 
 
-@pytest.mark.gate_cases("Keeps256Versions*", "Holds1000Keys*")
+@pytest.mark.long(keep=["Keeps256Versions*", "Holds1000Keys*"])
 @pytest.mark.parametrize(("kind", "error", "size"), LIMITS)
 def test_conform_finds_a_limit_and_names_the_size(kind, error, size):
     report = clusckpt.conform(kind, budget=10, shrink=False)

@@ -121,7 +121,7 @@ def test_only_its_report_says_so_and_has_no_test_to_paste(found):
     assert (NOT_READ_BETWEEN in ordinary, PASTE_TITLE in ordinary) == (False, True)
 
 
-@pytest.mark.gate_cases("SaveForgetsTheBuffer-9")
+@pytest.mark.long(keep=["SaveForgetsTheBuffer-9"])
 @pytest.mark.parametrize(("kind", "budget"), [(SaveForgetsTheBuffer, 9), (BuffersWrites, 10)])
 def test_a_smoke_test_and_a_correct_buffer_pass_with_the_whole_budget(kind, budget):
     document = report(result_of(kind, None, Budget(budget)))

@@ -170,7 +170,7 @@ def test_excluded_names_are_left_out():
     assert max(len(resource.registry_checkpoints) for resource in resources) == 3
 
 
-@pytest.mark.gate_cases("[0-3]-*")
+@pytest.mark.long(keep=["1-system1-windows-observed"])
 @pytest.mark.usefixtures("_at_once")
 @pytest.mark.parametrize(
     ("number", "system", "reading"),

@@ -73,12 +73,12 @@ def test_a_dropped_write_is_named(call, checkpoint_oracle):
     assert checkpoint_oracle.judgement.deciding_report.violation.rule == "CKPT-LOCAL-REGISTRY"
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_a_list_with_three_zero_bytes_in_a_row_is_sent():
     assert report(_SplitsAtThreeZeros).verdict == "violates"
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize(("name", "status"), [("First500", 1), ("Good", 0)])
 def test_a_served_class_gets_the_wide_key_and_the_check_of_extra_values(name, status):
     done = run(
@@ -95,7 +95,7 @@ def test_a_served_class_gets_the_wide_key_and_the_check_of_extra_values(name, st
     assert "extra values were not checked" not in done.stdout
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_two_merged_names_are_named():
     done = run("conform", "--", program("node"), TEST_DATA / "classes/faulty-copiers/uppercase.js")
 

@@ -119,7 +119,7 @@ def test_a_trace_can_record_only_the_open_choices(tmp_path):
     assert "A1 eventual" in done.stderr
 
 
-@pytest.mark.gate_cases("observes1")
+@pytest.mark.long(keep=["observes1"])
 @pytest.mark.parametrize("observes", [None, ("registry", "stored")])
 def test_the_printed_command_reproduces_each_violation(observes, only, tmp_path):
     """This holds for findings and refuted readings, in a folder whose name needs quoting."""
@@ -139,7 +139,7 @@ def test_the_printed_command_reproduces_each_violation(observes, only, tmp_path)
         assert any(line.endswith(record.check) for line in text(document))
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 def test_the_printed_command_names_a_reading_file(only, tmp_path, monkeypatch):
     """The quick suite saves its findings in its default folder."""
     only("captured-while-online")

@@ -35,8 +35,7 @@ def only(monkeypatch):
     )
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
+@pytest.mark.long
 def test_quick_suite_tests_the_seven_rules_within_its_limits():
     system = Mock(wraps=ModelSystem(WINDOWS_OBSERVED))
     options = QuickOptions(frozenset(case.disruption for case in CASES))

@@ -70,7 +70,7 @@ def test_a_planted_bug_is_caught_for_its_rule(name: str) -> None:
     assert result.consistent == ()
 
 
-@pytest.mark.gate_cases("windows-observed*", "ms-cmrp*")
+@pytest.mark.long(keep=["ms-cmrp-3"])
 @pytest.mark.parametrize(
     ("reading", "programs"),
     [(MSCS_PAGE, 24), (KB174070, 16), (WINDOWS_OBSERVED, 16), (MS_CMRP, 3)],

@@ -110,7 +110,7 @@ def command(language: str, folder: Path, examples: Path = FOLDER) -> tuple[str |
             return (compiled(examples, folder),)
 
 
-@pytest.mark.gate_cases("c")
+@pytest.mark.long(keep=["c"])
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
 def test_adapters_in_other_languages_conform(language: str, start: Start, tmp_path: Path) -> None:
     """Each conforms to `mscs-page`; unsupported calls are skipped and reported."""

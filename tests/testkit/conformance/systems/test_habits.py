@@ -42,7 +42,7 @@ def adapter(habit="none", bug="none", form="named"):
     return [sys.executable, "-S", habits.__file__, habit, bug, form]
 
 
-@pytest.mark.gate_cases("*-named")
+@pytest.mark.long(keep=["*-named"])
 @pytest.mark.parametrize("form", habits.EXAMPLES)
 @pytest.mark.parametrize("habit", habits.HABITS)
 def test_each_habit(habit, form):
@@ -117,7 +117,7 @@ def test_the_vector_runner_reads_whole_trees(bug, status):
     assert ("fail " if status else "pass ") in ended.stdout
 
 
-@pytest.mark.repeated
+@pytest.mark.long
 @pytest.mark.parametrize("form", habits.EXAMPLES)
 def test_both_examples_pass_the_awkward_data(form):
     report = clusckpt.conform(adapter("omits what is absent", form=form), budget=20)

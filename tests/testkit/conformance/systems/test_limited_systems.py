@@ -78,7 +78,7 @@ def few_cases(monkeypatch):
     monkeypatch.setattr(quick, "CASES", [case for case in CASES if case.name in names])
 
 
-@pytest.mark.gate_cases("refused[23]")
+@pytest.mark.long(keep=["refused[23]"])
 @pytest.mark.usefixtures("few_cases")
 @pytest.mark.parametrize("refused", [*((name,) for name in FEATURES), FEATURES[2:]])
 def test_refusal_skips_only_its_case_and_shows_the_message(refused):

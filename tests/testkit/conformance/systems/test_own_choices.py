@@ -39,7 +39,6 @@ from clusckpt_spec.formats.trace import OwnChoice
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.samples import TEST_DATA, matching
-from tests.support.suite.selection import sampled
 from tests.support.testkit.conformance.databases import save_program
 
 DATA = TEST_DATA / "traces/open-choices"
@@ -142,9 +141,23 @@ def test_each_ambiguity_has_a_topic():
     assert set().union(*TOPICS.values()) == PROGRAMS.keys()
 
 
-@pytest.mark.gate_cases("A2[568] *")
-@pytest.mark.thorough
-@pytest.mark.parametrize("choices", sampled(PAIRS, *RELATED), ids=label)
+@pytest.mark.long(
+    keep=[
+        "A25 fatal, A26 all-or-nothing",
+        "A25 fatal, A28 good-copy-kept",
+        "A25 fatal, A27 fatal",
+        "A25 fatal, A30 at-move",
+        "A25 fatal, A31 eager",
+        "A26 all-or-nothing, A28 good-copy-kept",
+        "A26 all-or-nothing, A27 fatal",
+        "A26 all-or-nothing, A30 at-move",
+        "A26 all-or-nothing, A31 eager",
+        "A28 good-copy-kept, A27 fatal",
+        "A28 good-copy-kept, A30 at-move",
+        "A28 good-copy-kept, A31 eager",
+    ]
+)
+@pytest.mark.parametrize("choices", PAIRS, ids=label)
 def test_each_pair_of_choices_conforms(choices):
     """Both situations occur in one program, in either order, and then the group moves."""
     first, second = (PROGRAMS[name] for name in choices)
@@ -156,9 +169,8 @@ def test_each_pair_of_choices_conforms(choices):
         assert report.kind == "conforms", report
 
 
-@pytest.mark.repeated
-@pytest.mark.thorough
-@pytest.mark.parametrize("seed", sampled([0, 1, 3, 5], 3))
+@pytest.mark.long
+@pytest.mark.parametrize("seed", [0, 1, 3, 5])
 def test_many_choices_at_once_pass_generated_programs(seed):
     choices = dict(Random(seed).sample(CHOICES, 12))  # noqa: S311 - seeded
     rules = rulebook(choosing(choices, PRODUCT_READINGS[-1 - seed % 3]))
