@@ -15,7 +15,6 @@ from clusckpt_spec.readings import KB174070, MSCS_PAGE, READINGS
 from tests.support.commands import run, unwrapped
 from tests.support.messages import assert_facts
 from tests.support.oracle.by_the_rules import check_by_the_rules
-from tests.support.suite.selection import repeated
 
 KEY = "Software\\A"
 OTHER = "Software\\B"
@@ -75,7 +74,7 @@ def test_every_method_and_reading_is_covered():
 @pytest.mark.long(
     keep=["kb174070-0", "ms-cmrp-0", "windows-observed-0", "vcs-regrep-0", "live-pair-0"]
 )
-@pytest.mark.parametrize("seed", [0, *map(repeated, range(1, 6))])
+@pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("reading", READINGS)
 def test_a_random_trace_passes_in_python_and_from_a_file(reading, seed, tmp_path):
     path = tmp_path / "trace.jsonl"
