@@ -43,7 +43,8 @@ class _Cluster:
             "resources": self.resources,
         }
         registry = {key: {"v": 0} for key in (*self.values, *self._others)}
-        yield {"format": "clusckpt-trace/1", "cluster": cluster, "registry": {"N1": registry}}
+        nodes = {"N1": registry, "N2": {}}
+        yield {"format": "clusckpt-trace/1", "cluster": cluster, "registry": nodes}
         for resource in self.resources:
             name = resource["name"]
             seen = {"states": {name: "Online"}}

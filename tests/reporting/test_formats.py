@@ -57,7 +57,7 @@ def test_html_counts_omitted_lines_of_a_long_trace(tmp_path: Path) -> None:
 def test_html_shows_only_the_selected_reading(tmp_path: Path) -> None:
     """The report has only that reading's verdict, and its command names the reading."""
     status, page = check(
-        written(tmp_path, "good.jsonl", trace(ONLINE, write("new"), (MOVE, holding("N2", "new")))),
+        written(tmp_path, "good.jsonl", trace(ONLINE, write("a"), (MOVE, holding("N2", "a")))),
         *("--format", "html", "--reading", "windows-observed"),
     )
 

@@ -99,7 +99,8 @@ def test_what_an_unread_start_restored_tests_no_later_step(status_of, rule, call
 
 def test_a_read_after_the_second_arrival_tests_the_restore(status_of):
     calls = [ONLINE, MOVE, BACK, MOVE]
-    text = programs.trace_text(FullReplicator, CLUSTER, calls, programs.whole_trees, range(3))
+    cluster = CLUSTER(registry={"N1": {KEY: {"PORT": 1}}, "N2": {}})
+    text = programs.trace_text(FullReplicator, cluster, calls, programs.whole_trees, range(3))
 
     assert status_of(text, RESTORE) == 0
 

@@ -7,7 +7,8 @@ from tests.support.simulation.cluster import COPIES_NOTHING
 from tests.support.simulation.runs import Run
 
 VIEWS = ("application", "operator", "requests and polls")
-SEEDS = range(36)
+SEEDS = [*range(36), 59, 123]
+"""In the last two runs, the application writes, dies and starts again on its own node."""
 
 
 def verdict_of(seed, fault):

@@ -136,11 +136,12 @@ def test_an_undated_death_names_the_lost_write():
     assert report.decisive.startswith("line 7 shows that the write of line 6 was lost, which is")
 
 
-def test_the_procedure_for_editing_a_key_tests_something():
-    edit = "1 Started A N1 1, 2 Stopped A N1, 50 remove A, 51 set N1 7, 52 add A, 60 Started A N1"
+def test_the_procedure_for_editing_a_key_tests_something_on_another_node():
+    edit = "1 Started A N1 1, 2 Stopped A N1, 50 remove A, 51 set N1 7, 52 add A, 60 Started A"
 
-    assert report_on(f"{edit} 7").verdict == "conforms"
-    assert report_on(f"{edit} 1").verdict != "conforms"
+    assert report_on(f"{edit} N2 7").verdict == "conforms"
+    assert report_on(f"{edit} N1 7").reason == "nothing-tested"  # It stays without a copy too.
+    assert report_on(f"{edit} N1 1").verdict != "conforms"
 
 
 @pytest.mark.parametrize("form", ["text", "json", "junit", "html"])

@@ -26,7 +26,7 @@ VERDICTS = {0: "conforms", 1: "violates", 3: "undecided"}
 
 ASSUMED = "unless the cluster was slow"
 UNDATED = "died or failed well before the first line that shows that"
-UNTESTED = "none of Microsoft's seven rules is tested"
+UNTESTED = "none of Microsoft's rules 2 to 7 is tested"
 BETWEEN_POLLS = "between two polls"
 IDLE = "of the alternative"
 IDLE_LOGS = "idle-a.bad", "idle-failback.bad", "idle-a.ok", "idle-first-copy.ok"
@@ -259,7 +259,7 @@ def test_the_time_of_a_failure_decides_whether_it_explains_a_loss(second, verdic
 def test_a_write_a_move_and_a_read_decide_an_empty_log(is_kept, verdict):
     start = {"call": "OnlineClusterResource", "resource": "App", "returned": 0}
     lines = start, write("N1", 2), move("N2"), read("N2", 2 if is_kept else 1)
-    advice = "record a write, a move, and then a read"
+    advice = "record a write of a value that no node has had, a move, and then a read"
 
     assert verdict_after("untested-a.bad", advice, dict(enumerate(lines, 2))) == verdict
 

@@ -13,7 +13,7 @@ from tests.support.checking.plain_doubts import HEADER, draw_lines, plain_verdic
 
 REASONS = {
     "every write is outside": "outside",
-    "seven rules is tested": "untested",
+    "rules 2 to 7 is tested": "untested",
     "no read shows a write that survived": "only losses",
     "leaves out": "ambiguous",
 }

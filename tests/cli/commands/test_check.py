@@ -238,7 +238,7 @@ def test_trace_without_observations_reports_no_rule_tested(tmp_path: Path) -> No
 
     verdict, cause, *_, tested, unobserved, by_number = _run(path).stdout.splitlines()
     assert verdict == f"undecided {path}: nothing-tested"
-    assert cause.startswith("  cause    no read shows a written value on another node")
+    assert cause.startswith("  cause    no read shows a newly written value")
     assert_facts(tested, "  rules tested   none", "no return value or observation")
     assert by_number == "  Microsoft's rules tested: none"
     assert_facts(

@@ -48,7 +48,7 @@ def draw_program(random, rule):
         writes = [("delete_value", "N1", KEY, "PORT")]
     crash = [WAIT, ("crash", "N1")]
     arrival = random.choice([[MOVE], crash, [OFFLINE, MOVE, ONLINE]])
-    restart = random.choice([crash, [WAIT, ("fail", "R"), ONLINE]])
+    restart = random.choice([crash, [WAIT, ("fail", "R"), ONLINE, MOVE]])
     used = random.choice([[], [ONLINE, _write(random, "N1"), OFFLINE]])
     recreate = [("delete_resource", "R"), ("create_resource", "R", "G")]
     roll_back = [OFFLINE, ("restore_backup", "N1"), ONLINE]
