@@ -44,6 +44,20 @@ providers._get_local_constants = lambda: _NO_CONSTANTS  # noqa: SLF001 - see abo
 # Hypothesis keeps pytest from rewriting it, so a nested pytest would warn that it comes too late.
 hypothesis.__doc__ += "PYTEST_DONT_REWRITE"
 
+_GENERATING = "tests/routes/", "tests/stateful/", "tests/testkit/"
+_AWKWARD_PROGRAMS = [
+    *(
+        f"{module}.{kind}_programs"
+        for module in (
+            "clusckpt.stateful.fixed_runner",
+            "clusckpt.testkit.conformance.suites.search_loop",
+        )
+        for kind in ("wide", "long", "update")
+    ),
+    "clusckpt.stateful.fixed_runner.catalogue_programs",
+    "clusckpt.testkit.conformance.suites.awkward_search.catalogue_programs",
+]
+
 collect_ignore = [
     "data/queries",  # they are query files, and some import their neighbours
     "data/classes/downstream-project",  # test_other_project.py runs its tests
@@ -87,12 +101,23 @@ def generous_patience(monkeypatch):
 
 
 @pytest.fixture
-def no_awkward_data():
-    """Leave out the awkward data and the large programs, which take most of a short run."""
-    from tests.support.stateful.machine_runs import without_catalogue  # noqa: PLC0415 - slow
+def no_slices(monkeypatch):
+    """Do not minimize a violating trace, which takes a third of a check."""
+    monkeypatch.setattr("clusckpt.checking.additions.with_slice", lambda checked, _: checked)
 
-    with without_catalogue():
-        yield
+
+@pytest.fixture
+def awkward_data():
+    """Let `conform` and the machine run their awkward data and large programs, as users do."""
+
+
+@pytest.fixture(autouse=True)
+def _no_awkward_data(request):
+    """Leave those programs out unless a test asks for them. They take most of a short run."""
+    if request.node.nodeid.startswith(_GENERATING) and "awkward_data" not in request.fixturenames:
+        monkeypatch = request.getfixturevalue("monkeypatch")
+        for name in _AWKWARD_PROGRAMS:
+            monkeypatch.setattr(name, lambda *_, **__: [])
 
 
 @pytest.fixture(autouse=True, scope="session")

@@ -14,6 +14,8 @@ from tests.benchmarks.width import save
 from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.samples import TEST_DATA
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 DATA = TEST_DATA / "traces/documented-outcomes"
 ROOT = "Software\\App"
 

@@ -9,6 +9,8 @@ from tests.support.model.choice_histories import HISTORIES, reading_with, timed,
 from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 CHOICES = [
     f"{name} {choice.name}"
     for name, ambiguity in AMBIGUITIES.items()

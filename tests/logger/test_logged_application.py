@@ -15,6 +15,8 @@ import pytest
 from tests.support.checking.logging_application import PLAIN_PYTHON, export_logger
 from tests.support.commands import run
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 PROCESS = r"""
 import json, sys, time
 from contextlib import nullcontext

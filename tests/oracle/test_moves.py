@@ -31,6 +31,8 @@ from clusckpt_spec.formats.trace import (
 from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.samples import TEST_DATA
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 HISTORIES = TEST_DATA / "traces/pacemaker-moves-and-crashes"
 RULES = WINDOWS_OBSERVED_RULES
 OUTRIGHT, VIOLATES = "outright", "violates"

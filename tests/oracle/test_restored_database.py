@@ -9,7 +9,11 @@ from tests.support.commands import run
 KEY = "Software\\App"
 FORMS = {"conform": {"conform": {"settled": True}}, "untimed": {}, "timed": {"skew": 0}}
 
-pytestmark = [pytest.mark.parametrize("form", FORMS), pytest.mark.parametrize("node", ["N1", "N2"])]
+pytestmark = [
+    pytest.mark.parametrize("form", FORMS),
+    pytest.mark.parametrize("node", ["N1", "N2"]),
+    pytest.mark.usefixtures("no_slices"),
+]
 
 
 def call(kind, **fields):

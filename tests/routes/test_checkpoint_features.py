@@ -21,7 +21,7 @@ from clusckpt.testkit.tested_rules import LATE_RESTORE
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.stateful import full_replicator
 from tests.support.stateful.full_replicator import FullReplicator
-from tests.support.stateful.machine_runs import machine_summary, run_pasted_test, without_catalogue
+from tests.support.stateful.machine_runs import machine_summary, run_pasted_test
 from tests.support.suite.selection import REPOSITORY
 
 KEY, BOX = "Software\\Acme", "1\\\\Box"
@@ -31,12 +31,6 @@ KEY, BOX = "Software\\Acme", "1\\\\Box"
 def oracle():
     with closing(CheckpointOracle()) as own:
         yield own
-
-
-@pytest.fixture(autouse=True)
-def _without_awkward_data():
-    with without_catalogue():
-        yield
 
 
 def changed(base=ReferenceCluster, **members):

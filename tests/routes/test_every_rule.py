@@ -24,7 +24,7 @@ from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID
 from tests.support.stateful import full_replicator
 from tests.support.stateful.full_replicator import FullReplicator
-from tests.support.stateful.machine_runs import machine_summary, run_pasted_test, without_catalogue
+from tests.support.stateful.machine_runs import machine_summary, run_pasted_test
 from tests.support.suite.selection import REPOSITORY
 from tests.support.testkit.conformance.plain_bugs import NeverCaptures
 
@@ -77,11 +77,8 @@ ROWS = {
 
 
 @pytest.fixture(autouse=True)
-def _without_awkward_data(monkeypatch, tmp_path):
-    """It takes most of the time of a short run, and no bug here needs it."""
+def _in_a_temporary_folder(monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
-    with without_catalogue():
-        yield
 
 
 def adapter(rule):

@@ -164,6 +164,7 @@ def test_only_the_input_that_a_failure_needs_is_excluded(fails, advice):
     assert [line.partition(", exclude ")[2] for line in lines] == [advice] * bool(advice)
 
 
+@pytest.mark.usefixtures("awkward_data")
 def test_a_failure_that_is_not_shrunk_names_no_exclusion():
     assert "exclude" not in str(clusckpt.conform(ParentsFirst, seed=0, shrink=False))
 
@@ -243,7 +244,6 @@ def test_pytest_prints_code_that_can_be_pasted(pytester, factory):
 
 
 @pytest.mark.long
-@pytest.mark.usefixtures("no_awkward_data")
 def test_a_pass_of_a_class_mentions_no_refusal():
     report = clusckpt.conform(Correct, budget=30)
 

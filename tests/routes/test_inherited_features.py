@@ -12,7 +12,7 @@ from clusckpt.testkit.systems.methods import FEATURES, InvalidFeatures, declared
 from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.adapter import ResetParams
-from tests.support.stateful.machine_runs import machine_summary, without_catalogue
+from tests.support.stateful.machine_runs import machine_summary
 from tests.support.stateful.replicators import machine_for
 
 ADVICE = "checkpoint_features = ()"
@@ -78,8 +78,7 @@ def test_the_machine_tests_deletion_with_the_names_that_a_subclass_knows():
             assert resource == "R1"
             super().online(resource)
 
-    with without_catalogue():
-        summary = machine_summary(create_system=Mine, examples=5, left_out=["back_up"])
+    summary = machine_summary(create_system=Mine, examples=5, left_out=["back_up"])
 
     assert "deletion (rule 4)" in summary.partition("rules tested:")[2].splitlines()[0]
 
@@ -129,7 +128,7 @@ def test_conform_says_how_to_turn_off_an_inherited_feature_that_it_used(members,
 
 
 def test_the_machine_says_how_to_turn_off_an_inherited_feature():
-    with without_catalogue(), pytest.raises(NotImplementedError) as raised:
+    with pytest.raises(NotImplementedError) as raised:
         machine_summary(create_system=subclass(generate_keys=lambda _self, *_: unimplemented()))
 
     assert sum(ADVICE in note for note in raised.value.__notes__) == 1

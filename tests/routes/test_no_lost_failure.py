@@ -26,7 +26,7 @@ from clusckpt.testkit.vectors.bundled import folder
 from clusckpt_spec.formats.values import RawValue
 from clusckpt_spec.readings import MSCS_PAGE
 from tests.support.commands import run
-from tests.support.stateful.machine_runs import machine_summary, without_catalogue
+from tests.support.stateful.machine_runs import machine_summary
 from tests.support.suite.programs import program
 
 ADAPTER = Path(__file__).parents[1] / "support/testkit/conformance/failing_adapter.py"
@@ -104,8 +104,7 @@ class WithOwnRule(CheckpointMachine):
 
 def machine_passes(base, way):
     try:
-        with without_catalogue():
-            machine_summary(base, examples=4, command=command(way), timeout=timeout(way))
+        machine_summary(base, examples=4, command=command(way), timeout=timeout(way))
     except Exception:  # noqa: BLE001 - whatever fails the user's test
         return False
     return True
@@ -184,6 +183,7 @@ def test_a_system_that_accepts_only_one_cluster_passes():
     assert (result.verdict, result.stop) == ("conforms", Stop.NO_PROGRAM_LEFT)
 
 
+@pytest.mark.usefixtures("awkward_data")
 def test_a_single_crash_at_unusual_data_is_a_fault_and_not_an_exclusion():
     faults = [Fault(FaultKind.CRASHED, "RegSetValueEx", "exit status 9", "")]
 

@@ -13,7 +13,6 @@ from tests.support.stateful.small_cluster import Correct, fold, under
 
 pytestmark = [
     pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning"),
-    pytest.mark.usefixtures("no_awkward_data"),
 ]
 
 KEY = "Software\\Acme"

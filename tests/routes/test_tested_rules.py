@@ -13,7 +13,7 @@ from clusckpt.testkit.systems.small_cluster import SmallCluster
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.stateful.full_replicator import FullReplicator
-from tests.support.stateful.machine_runs import machine_summary, without_catalogue
+from tests.support.stateful.machine_runs import machine_summary
 from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS, Adapter
 
 SUBSETS = {
@@ -102,10 +102,9 @@ def test_conform_on_a_class(subset):
 def test_the_machine(subset):
     def listed_by(kind):
         try:
-            with without_catalogue():
-                summary = machine_summary(
-                    create_system=limited(kind, subset), reading="windows-observed", examples=5
-                )
+            summary = machine_summary(
+                create_system=limited(kind, subset), reading="windows-observed", examples=5
+            )
         except RuleBroken:
             return None
         line = summary.partition("rules tested:")[2].splitlines()[0]

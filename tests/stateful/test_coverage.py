@@ -16,7 +16,7 @@ from clusckpt_spec.formats import events
 from tests.support.model.machines import bounded
 from tests.support.stateful.full_replicator import FullReplicator
 from tests.support.stateful.journal_replicator import Replicator
-from tests.support.stateful.machine_runs import machine_summary, without_catalogue
+from tests.support.stateful.machine_runs import machine_summary
 
 
 def run_machine(factory=Replicator, **attributes):
@@ -130,8 +130,7 @@ def test_pytest_prints_the_report_and_the_warning(tmp_path):
 def test_a_shared_key_is_not_tested_in_one_group():
     """A fixed program gives a second resource the same key, but the two can never be apart."""
     kind = type("System", (FullReplicator,), {"checkpoint_features": ["deletion"]})
-    with without_catalogue():
-        summary = machine_summary(create_system=kind, large_trees=False)
+    summary = machine_summary(create_system=kind, large_trees=False)
 
     assert summary.count("(rule 6)") == 1
     assert "shared key (rule 6): this needs two resources with one key, in groups" in summary
@@ -139,8 +138,7 @@ def test_a_shared_key_is_not_tested_in_one_group():
 
 def test_a_shared_key_is_tested_on_the_clusters_that_the_summary_advises():
     drawn = clusters(dependencies=False)
-    with without_catalogue():
-        summary = machine_summary(create_system=Replicator, cluster=drawn, large_trees=False)
+    summary = machine_summary(create_system=Replicator, cluster=drawn, large_trees=False)
 
     assert "CKPT-INSTANCES" in summary.splitlines()[0]
 

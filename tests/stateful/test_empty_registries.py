@@ -5,7 +5,7 @@ from hypothesis.stateful import rule
 
 from clusckpt.stateful import CheckpointMachine
 from tests.support.stateful.full_replicator import FullReplicator
-from tests.support.stateful.machine_runs import machine_summary, without_catalogue
+from tests.support.stateful.machine_runs import machine_summary
 
 
 class Plain(FullReplicator):
@@ -29,8 +29,7 @@ def test_programs_with_empty_registries_are_skipped_if_the_system_needs_its_data
         assert registry["N1"]["Software\\App"]["Port"]
         return Plain(cluster, registry)
 
-    with without_catalogue():
-        summary = machine_summary(base, 5, create_system=create, large_trees=False)
+    summary = machine_summary(base, 5, create_system=create, large_trees=False)
 
     # Two change the configuration, and three check duties on a root without a copy.
     assert "skipped 5 fixed programs with empty registries" in summary
@@ -45,5 +44,5 @@ def test_an_error_that_only_happens_to_come_with_an_empty_registry_is_a_failure(
             raise errors.pop()
         return Plain(cluster, registry)
 
-    with without_catalogue(), pytest.raises(ConnectionError):
+    with pytest.raises(ConnectionError):
         machine_summary(create_system=create, large_trees=False)

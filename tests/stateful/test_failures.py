@@ -172,6 +172,7 @@ class DropsOneName(Replicator):
         super().set_value(node, key, name, "" if name == "(Default)" else value)
 
 
+@pytest.mark.usefixtures("awkward_data")
 def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
     tested, _ = counting(DropsOneName, max_shrinks=0)
     notes = "\n".join(failure_of(tested).__notes__)

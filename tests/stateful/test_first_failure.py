@@ -44,7 +44,6 @@ def test_a_write_that_is_lost_after_a_failover_is_a_violation_of_five_calls(numb
     assert clusckpt.check(trace, other_readings=False).status == 1
 
 
-@pytest.mark.usefixtures("no_awkward_data")
 def test_conform_adopts_no_choice_for_that_lost_write():
     assert clusckpt.conform(Manager, shrink=False).verdict == "violates"
 

@@ -45,6 +45,7 @@ def reproduction(machine, steps=50):
 
 @pytest.mark.long(keep=["failover_does_not_watch"])
 @pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.usefixtures("awkward_data")
 def test_the_machine_finds_each_bug(bug):
     """The default numbers of examples and steps are enough."""
     with pytest.raises(RuleBroken):
@@ -53,6 +54,7 @@ def test_the_machine_finds_each_bug(bug):
 
 @pytest.mark.long(keep=["replay_deletes_by_prefix"])
 @pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.usefixtures("awkward_data")
 def test_conform_finds_and_shrinks_each_bug(bug):
     """The first line of a finding's trace is its header."""
     report = clusckpt.conform(partial(Replicator, bug=bug))
@@ -161,6 +163,7 @@ def test_the_quick_suite_shrinks_to_ten_calls(monkeypatch, case, bug):
 
 @pytest.mark.long(keep=["watch_recreated"])
 @pytest.mark.parametrize("bug", SEARCHED_BUGS)
+@pytest.mark.usefixtures("awkward_data")
 def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
     factory = partial(diff_replicator.Replicator, bug=bug)
     machine = machine_for(factory)
@@ -171,6 +174,7 @@ def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):
 
 @pytest.mark.long
 @pytest.mark.parametrize("bug", SEARCHED_BUGS)
+@pytest.mark.usefixtures("awkward_data")
 def test_conform_shrinks_bugs_beyond_fixed_pools_and_one_root(bug):
     (finding,) = clusckpt.conform(partial(diff_replicator.Replicator, bug=bug)).findings
 

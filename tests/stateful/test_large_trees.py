@@ -90,7 +90,7 @@ def search(machine, examples=100, steps=50):
 
 
 @pytest.mark.long
-@pytest.mark.usefixtures("machine_steps", "no_awkward_data")
+@pytest.mark.usefixtures("machine_steps")
 def test_a_skipped_subkey_is_found_at_the_defaults():
     """The printed steps name the sizes of the tree, and reproduce the failure."""
     # With some seeds, a run of many writes shows the bug before a large tree does.
@@ -105,7 +105,7 @@ def test_a_skipped_subkey_is_found_at_the_defaults():
 
 
 @pytest.mark.long(keep=["CutsValues", "CutsDepth"])
-@pytest.mark.usefixtures("always_large", "machine_steps", "no_awkward_data")
+@pytest.mark.usefixtures("always_large", "machine_steps")
 @pytest.mark.parametrize("bug", [CutsValues, CutsDepth, CutsData, DeletesOnePage])
 def test_other_limits_are_found(bug):
     """One step from a large tree is enough."""
@@ -129,6 +129,7 @@ def starts(**members):
 
 
 @pytest.mark.usefixtures("always_large")
+@pytest.mark.usefixtures("awkward_data")
 def test_large_trees_have_only_the_users_types_of_value():
     """With its own `values`, a machine adds only keys, each with a string."""
     trees = starts(values=st.just("text"))
@@ -156,6 +157,7 @@ def _prepare(self):
 
 @pytest.mark.usefixtures("always_large")
 @pytest.mark.parametrize("members", [{"large_trees": False}, {"__init__": _prepare}])
+@pytest.mark.usefixtures("awkward_data")
 def test_large_trees_can_be_absent(members):
     """They are switched off, or a reset would undo what the subclass has prepared."""
     assert max(map(len, starts(**members))) == len(["Software", "Software\\App"])

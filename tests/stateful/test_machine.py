@@ -101,6 +101,7 @@ class Complete(Replicator):
 
 
 @pytest.mark.parametrize("system", [Replicator, Complete])
+@pytest.mark.usefixtures("awkward_data")
 def test_a_correct_system_passes(system):
     """With and without optional methods."""
     run_state_machine_as_test(machine_for(system), settings=bounded(25, 30))
@@ -139,7 +140,6 @@ def test_a_missing_watcher_shows_after_a_crash():
         machine.crash("N1")
 
 
-@pytest.mark.usefixtures("no_awkward_data")
 def test_custom_rules_and_invariants_run():
 
     class Machine(machine_for(Replicator)):
@@ -183,7 +183,7 @@ def test_missing_required_method_is_named_in_the_error():
         machine_for(type("Typo", (Replicator,), {"read_key": None}))()
 
 
-@pytest.mark.usefixtures("no_awkward_data")
+@pytest.mark.usefixtures("awkward_data")
 def test_machine_confines_adapter_keys_to_the_prefix():
     """Test keys are moved under the prefix, and other keys are rejected."""
 

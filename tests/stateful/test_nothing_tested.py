@@ -10,7 +10,6 @@ from tests.support.stateful.machine_runs import machine_summary
 
 pytestmark = [
     pytest.mark.filterwarnings("ignore::clusckpt.stateful.CoverageWarning"),
-    pytest.mark.usefixtures("no_awkward_data"),
 ]
 
 

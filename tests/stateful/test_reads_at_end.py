@@ -10,8 +10,6 @@ from tests.support.commands import unwrapped
 from tests.support.stateful.machine_runs import machine_summary
 from tests.support.testkit.conformance.hidden_faults import BuffersWrites, SaveForgetsTheBuffer
 
-pytestmark = pytest.mark.usefixtures("no_awkward_data")
-
 
 def test_a_shrunk_failure_is_still_unread_and_names_its_trace(tmp_path):
     with pytest.raises(RuleBroken) as failure:

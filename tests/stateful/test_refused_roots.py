@@ -9,8 +9,6 @@ from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.shapes.cluster import Cluster, path, under
 from tests.support.stateful.machine_runs import machine_summary
 
-pytestmark = pytest.mark.usefixtures("no_awkward_data")
-
 CHOICES = {**WINDOWS_OBSERVED.choices, "A22": "refused", "A45": "not-followed"}
 NO_NESTING = replace(WINDOWS_OBSERVED, name="no-nesting", choices=CHOICES)
 

@@ -10,6 +10,8 @@ from tests.support.oracle.histories.database_logs import CASES
 from tests.support.oracle.histories.tiny_logs import tiny_log
 from tests.support.samples import TEST_DATA, matching
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 DATA = TEST_DATA / "traces/edits-and-restores"
 
 

@@ -24,6 +24,8 @@ from tests.support.oracle.histories.restart_logs import (
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.samples import TEST_DATA, matching
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 DATA = TEST_DATA / "traces/edits-and-restores"
 RESTORED = "1 online A 0", "10 backup", "15 set N1 5", "200 restore N1"
 

@@ -9,6 +9,8 @@ import clusckpt
 from tests.benchmarks.width import save
 from tests.support.samples import TEST_DATA
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 SAMPLE = TEST_DATA / "traces/documented-outcomes/other-restore-logged.jsonl"
 INCIDENTS = Path(clusckpt.__file__).parent / "data" / "incidents"
 OWN, OTHER = "Software\\Acme", "Software\\Other"

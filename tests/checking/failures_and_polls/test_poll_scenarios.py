@@ -12,6 +12,8 @@ from tests.support.oracle.histories.agreement import verdict
 from tests.support.samples import TEST_DATA
 from tests.support.simulation.__main__ import verdict as default_verdict
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 FILE = TEST_DATA / "traces/polls/scenarios.json.gz"
 SCENARIOS = json.loads(gzip.decompress(FILE.read_bytes()))
 CORRECTED = {"both-role.move-fails-comes-back.ok", "op-solo.move-5942-start-fails.bad"}

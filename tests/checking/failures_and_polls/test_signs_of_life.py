@@ -10,6 +10,8 @@ import clusckpt
 from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.project.documents import DOCS
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 EXAMPLE = DOCS / "examples" / "service"
 WRITTEN = "1 Started A N1 1, 2 set N1 5, 3 Stopped A N1, 5 Started A N2 5, 10 set N2 6"
 """The capture of the 6 is due at second 40."""

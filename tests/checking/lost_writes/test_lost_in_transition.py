@@ -12,6 +12,8 @@ from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.simulation.runs import VIEWS, Run
 from tests.support.simulation.stray_writes import PlainLog
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 NOTE = re.compile(
     r"lost the write of <trace 1>:(\d+), as <trace 1>:(\d+) shows; that (?:is|may be) "
 )

@@ -14,6 +14,8 @@ from tests.support.oracle.histories.tiny_logs import KEY, tiny_log
 from tests.support.samples import TEST_DATA, matching
 from tests.support.simulation.runs import LAYOUTS, LOSING_FAULTS, Run
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 DATA = TEST_DATA / "traces/lost-writes"
 BEST_FIRST = ["conforms", "undecided", "violates"]
 

@@ -11,6 +11,8 @@ from tests.support.checking.bug_scenarios import BUGS, Scenario, outcome, outcom
 from tests.support.messages import assert_facts
 from tests.support.samples import TEST_DATA
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 DATA = TEST_DATA / "traces/rule-coverage"
 KEY = "Software\\Acme"
 

@@ -12,6 +12,8 @@ from tests.support.messages import assert_facts
 from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.samples import TEST_DATA, matching
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 DATA = TEST_DATA / "traces/shared-keys"
 KEY = "Software\\Acme"
 VIOLATIONS = {

@@ -8,6 +8,8 @@ from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.histories.tiny_logs import KEY, guard_examples, tiny_log
 from tests.support.samples import TEST_DATA, matching
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 DATA = TEST_DATA / "traces/starts-and-deaths"
 BOX = "1\\Provider\\Box"
 

@@ -17,6 +17,8 @@ from tests.support.commands import unwrapped
 from tests.support.samples import TEST_DATA
 from tests.support.simulation.saved_forms import write_files
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 DATA = TEST_DATA / "traces/unlogged-writers"
 EXPECTED = {
     "edit-passive-node.ok": "unexpected-line",

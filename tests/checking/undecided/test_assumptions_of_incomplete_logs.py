@@ -8,6 +8,8 @@ from clusckpt.files.traces.trace_file import parse_trace
 from tests.support.oracle.histories.recreations import generated
 from tests.support.samples import TEST_DATA
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 LOGS = TEST_DATA / "traces/edits-and-restores"
 
 

@@ -7,6 +7,8 @@ import pytest
 import clusckpt
 from clusckpt.files.traces.trace_file import parse_trace
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 KEY, BOX = "Software\\Site", "1\\\\Box"
 ONLINE = {"call": "OnlineClusterResource", "resource": "Payroll", "returned": 0}
 RECREATE = {"call": "RecreateCheckpoints", "resource": "Agent A", "returned": 0}

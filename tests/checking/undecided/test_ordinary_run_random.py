@@ -11,6 +11,8 @@ from clusckpt_spec.readings import READINGS
 from tests.support.oracle.by_the_rules import check_by_the_rules
 from tests.support.oracle.factored.traces import random_trace
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 
 def compare(name, seed, check=check):
     """Check one random trace in both modes and with the reference follower."""

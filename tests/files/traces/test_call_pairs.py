@@ -24,6 +24,8 @@ from tests.support.oracle.trace_files import trace_file
 from tests.support.project.schemas import validator_for
 from tests.support.samples import TEST_DATA
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 HEADER = (TEST_DATA / "traces/logging-libraries/header.jsonl").read_text()
 KEY = "Software\\Litware"
 

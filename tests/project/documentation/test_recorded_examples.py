@@ -9,6 +9,8 @@ from tests.support.commands import run
 from tests.support.project.documents import DOCS, page
 from tests.support.samples import matching
 
+pytestmark = pytest.mark.usefixtures("no_slices")
+
 EXAMPLES = DOCS / "examples"
 CORRECT = ["pacemaker/traces/moves.jsonl", "pacemaker/traces/failures.jsonl"]
 FAULTY = {

@@ -18,6 +18,7 @@ RESTORE = "registries[node][path] = Clone(values);"
     [(RESTORE, "conforms"), ("registries[node][path] = new Key();", "violates")],
     ids=["correct", "loses every value"],
 )
+@pytest.mark.usefixtures("awkward_data")
 def test_the_example_gets_its_verdict(restore, verdict, tmp_path, monkeypatch):
     dotnet = program("dotnet")
     monkeypatch.setenv("DOTNET_CLI_HOME", str(tmp_path))

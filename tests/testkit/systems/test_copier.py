@@ -47,6 +47,7 @@ class AsciiOnly(Deleting):
 @pytest.mark.long(keep=["options1-Replicator"])
 @pytest.mark.parametrize("system", [Replicator, Deleting])
 @pytest.mark.parametrize("options", [{"budget": 35}, {"suite": "quick", "allow": ["crashes"]}])
+@pytest.mark.usefixtures("awkward_data")
 def test_a_correct_copier_conforms(system, options):
     report = clusckpt.conform(system, require=["CKPT-CAPTURE-ONLINE"], **options)
 
@@ -64,6 +65,7 @@ def test_a_correct_copier_passes_on_clusters_with_dependencies(examples):
 
 @pytest.mark.long(keep=["options0"])
 @pytest.mark.parametrize("options", [{"budget": 15}, {"suite": "quick"}])
+@pytest.mark.usefixtures("awkward_data")
 def test_an_exclusion_gets_past_a_defect_and_is_reported(options):
     failed = clusckpt.conform(AsciiOnly, shrink=False, exclude=["nuls"], **options)
     passed = clusckpt.conform(AsciiOnly, exclude=["non-ascii-names"], **options)
@@ -94,6 +96,7 @@ class Plain(Deleting):
 @pytest.mark.parametrize(
     ("options", "verdict"), [({"budget": 35}, "conforms"), ({"suite": "quick"}, "undecided")]
 )
+@pytest.mark.usefixtures("awkward_data")
 def test_conform_sends_no_excluded_input(options, verdict):
     """The keys of the quick suite have hyphens, so it can write nothing."""
     report = clusckpt.conform(Plain, **options)
@@ -101,6 +104,7 @@ def test_conform_sends_no_excluded_input(options, verdict):
     assert (report.verdict, report.faults) == (verdict, ()), str(report)
 
 
+@pytest.mark.usefixtures("awkward_data")
 def test_the_machine_sends_no_excluded_input():
     members = {"cluster": clusters(dependencies=False)}
     run_state_machine_as_test(type("M", (machine_for(Plain),), members), settings=bounded(25, 30))

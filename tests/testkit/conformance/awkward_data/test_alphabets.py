@@ -35,6 +35,8 @@ from clusckpt_spec.formats.events import MoveClusterGroup
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.stateful.diff_replicator import Replicator
 
+pytestmark = pytest.mark.usefixtures("awkward_data")
+
 
 def drawn(draw, count=2000):
     """Return seeded draws."""

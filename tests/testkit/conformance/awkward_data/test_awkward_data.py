@@ -20,6 +20,8 @@ from tests.support.model.machines import bounded
 from tests.support.stateful import converting_replicator
 from tests.support.stateful.converting_replicator import BUGS, Replicator, has_line_feed
 
+pytestmark = pytest.mark.usefixtures("awkward_data")
+
 
 def with_bug(name):
     return type("Tool", (Replicator,), {"bug": name})

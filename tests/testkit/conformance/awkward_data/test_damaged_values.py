@@ -24,6 +24,8 @@ from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.values import RawValue
 
+pytestmark = pytest.mark.usefixtures("awkward_data")
+
 ROOT = "Software\\App"
 AWKWARD = [(ROOT + below, name, value) for below, name, value in catalogue()[len(ORDINARY) :]]
 FEW = settings(max_examples=6, phases=[Phase.generate], suppress_health_check=list(HealthCheck))

@@ -21,6 +21,8 @@ from tests.support.commands import unwrapped
 from tests.support.messages import assert_facts
 from tests.support.stateful.faulty_copiers import Correct
 
+pytestmark = pytest.mark.usefixtures("awkward_data")
+
 START = plain_start(2, "x64")
 
 

@@ -12,6 +12,8 @@ from clusckpt_spec.formats.events import RegDeleteTree, RegDeleteValue, RegSetVa
 from tests.support.stateful import incremental_copiers as copiers
 from tests.support.stateful.machine_runs import machine_summary
 
+pytestmark = pytest.mark.usefixtures("awkward_data")
+
 START = plain_start(2, "x64")
 FAULTY = copiers.Incremental.__subclasses__()
 

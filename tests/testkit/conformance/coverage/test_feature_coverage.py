@@ -94,7 +94,6 @@ def test_interrupt_gives_a_partial_report() -> None:
         (ModelSystem(WINDOWS_OBSERVED), []),
     ],
 )
-@pytest.mark.usefixtures("no_awkward_data")
 def test_declared_call_that_always_fails_gives_undecided(
     system: ModelSystem, missing: list[str]
 ) -> None:

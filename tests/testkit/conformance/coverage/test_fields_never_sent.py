@@ -59,6 +59,7 @@ class Recorder(ModelSystem):
 
 @pytest.mark.long(keep=["first programs"])
 @pytest.mark.parametrize("options", [{"budget": 40}, {}], ids=["first programs", "whole run"])
+@pytest.mark.usefixtures("awkward_data")
 def test_the_manual_lists_the_fields_that_a_default_run_never_sends(options):
     system = Recorder()
     report = clusckpt.conform(system, readings=[MSCS_PAGE], **options)

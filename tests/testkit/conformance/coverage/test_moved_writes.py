@@ -286,6 +286,7 @@ RUNS = {"budget 9": {"budget": 9}, "budget 10": {"budget": 10}, "quick": {"suite
 @pytest.mark.long(keep=["*-budget 9"])
 @pytest.mark.parametrize("options", RUNS)
 @pytest.mark.parametrize("copier", [LosesAllText, NoQword, OnlyText])
+@pytest.mark.usefixtures("awkward_data")
 def test_only_an_exclusion_of_all_text_prevents_a_pass(copier, options):
     report = clusckpt.conform(copier, **RUNS[options])
 

@@ -43,7 +43,6 @@ def limited(nodes):
     )
 
 
-@pytest.mark.usefixtures("no_awkward_data")
 def test_refused_programs_do_not_count_against_the_budget():
     """The simplest programs have two nodes."""
     document = limited(None)

@@ -12,6 +12,8 @@ from tests.support.messages import assert_facts
 from tests.support.stateful.machine_runs import machine_summary
 from tests.support.stateful.many_writes import Correct
 
+pytestmark = pytest.mark.usefixtures("awkward_data")
+
 
 class Keeps256Versions(Correct):
     """Its table of versions silently stays as it is when it is full."""

@@ -17,7 +17,6 @@ from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.objects import ObjectSystem
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from tests.support.commands import unwrapped
-from tests.support.stateful.machine_runs import without_catalogue
 from tests.support.testkit.conformance.databases import save_program
 from tests.support.testkit.conformance.error_paths import START, session_on
 from tests.support.testkit.conformance.hidden_faults import BuffersWrites, SaveForgetsTheBuffer
@@ -68,8 +67,7 @@ def test_no_data_is_read_between_the_reset_and_the_last_call():
 
 def result_of(kind, folder, budget, **settings):
     system = ObjectSystem(kind, plain_clusters=True)
-    with without_catalogue():
-        return run(system, system.initialize(), Plan(budget=budget, database=folder, **settings))
+    return run(system, system.initialize(), Plan(budget=budget, database=folder, **settings))
 
 
 @pytest.fixture(scope="module")

@@ -8,7 +8,7 @@ from clusckpt.testkit.conformance import Budget, Plan, report, run
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.stateful.full_replicator import FullReplicator
-from tests.support.stateful.machine_runs import machine_summary, without_catalogue
+from tests.support.stateful.machine_runs import machine_summary
 from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS, Adapter
 
 
@@ -93,7 +93,7 @@ class NumbersCopiesByCount(FullReplicator):
 
 
 def test_the_machine_replaces_the_first_of_three_checkpoints():
-    with without_catalogue(), pytest.raises(RuleBroken):
+    with pytest.raises(RuleBroken):
         machine_summary(create_system=NumbersCopiesByCount, reading="windows-observed")
 
 

@@ -9,7 +9,6 @@ from clusckpt_model.rules import MSCS_PAGE_RULES
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.register import RuleID
-from tests.support.stateful.machine_runs import without_catalogue
 from tests.support.testkit.conformance.databases import save_program
 from tests.support.testkit.conformance.faulty_system import DeafParty
 
@@ -32,8 +31,7 @@ class Counting(DeafParty):
 def programs_run(database):
     system = Counting("OnlineClusterResource", "MoveClusterGroup")
     plan = Plan((MSCS_PAGE,), Budget(BUDGET), database=database)
-    with without_catalogue():
-        run(system, system.initialize(), plan)
+    run(system, system.initialize(), plan)
     return system.programs
 
 

@@ -211,6 +211,7 @@ def test_the_machine_fills_the_quorum_of_an_adapter(monkeypatch):
 
 
 @pytest.mark.usefixtures("_at_once")
+@pytest.mark.usefixtures("awkward_data")
 def test_a_machine_keeps_to_the_users_own_clusters():
     seen = set()
 

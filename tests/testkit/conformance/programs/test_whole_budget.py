@@ -2,8 +2,6 @@
 
 from unittest.mock import patch
 
-import pytest
-
 from clusckpt.testkit.conformance import Plan, run
 from clusckpt.testkit.conformance.suites.session import Session
 from tests.support.testkit.conformance.faulty_system import DeafParty
@@ -17,7 +15,6 @@ CALLS = (
 )
 
 
-@pytest.mark.usefixtures("no_awkward_data")
 def test_the_error_paths_of_a_default_run_use_none_of_its_budget():
     used = []  # for each program, its case and the budget that was used before it
     run_program = Session.run_program

@@ -80,6 +80,7 @@ def test_a_list_with_three_zero_bytes_in_a_row_is_sent():
 
 @pytest.mark.long
 @pytest.mark.parametrize(("name", "status"), [("First500", 1), ("Good", 0)])
+@pytest.mark.usefixtures("awkward_data")
 def test_a_served_class_gets_the_wide_key_and_the_check_of_extra_values(name, status):
     done = run(
         "conform",

@@ -54,7 +54,6 @@ def events_of(result: Result) -> tuple[AnyEvent, ...]:
 
 
 @pytest.mark.parametrize("name", CAUGHT)
-@pytest.mark.usefixtures("no_awkward_data")
 def test_a_planted_bug_is_caught_for_its_rule(name: str) -> None:
     """The bug is found within a stated number of programs, and a short program reproduces it."""
     bug = planted_bug(name)
@@ -133,7 +132,6 @@ def test_violation_of_every_reading_is_reported() -> None:
     assert result.findings[0].readings == ("windows-observed", "mscs-page")
 
 
-@pytest.mark.usefixtures("no_awkward_data")
 def test_the_same_seed_gives_the_same_run() -> None:
     """The programs, their results and the shrunk program depend only on the seed."""
     plan = Plan((MSCS_PAGE,), Budget(8), seed=3)
@@ -188,7 +186,6 @@ def test_saved_programs_count_towards_the_budget(tmp_path: Path) -> None:
     assert result.programs == 1
 
 
-@pytest.mark.usefixtures("no_awkward_data")
 def test_keep_going_finds_other_rules() -> None:
     """A run that continues reports each rule once, and finds more rules than one that stops."""
     rules = frozenset({RuleID.CAPTURE_ONLINE, RuleID.DELETE_STATES})

@@ -112,6 +112,7 @@ def command(language: str, folder: Path, examples: Path = FOLDER) -> tuple[str |
 
 @pytest.mark.long(keep=["c"])
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
+@pytest.mark.usefixtures("awkward_data")
 def test_adapters_in_other_languages_conform(language: str, start: Start, tmp_path: Path) -> None:
     """Each conforms to `mscs-page`; unsupported calls are skipped and reported."""
     result = result_of(start(*command(language, tmp_path)), Plan((MSCS_PAGE,), Budget(12)))

@@ -119,6 +119,7 @@ def test_the_vector_runner_reads_whole_trees(bug, status):
 
 @pytest.mark.long
 @pytest.mark.parametrize("form", habits.EXAMPLES)
+@pytest.mark.usefixtures("awkward_data")
 def test_both_examples_pass_the_awkward_data(form):
     report = clusckpt.conform(adapter("omits what is absent", form=form), budget=20)
 

@@ -125,7 +125,6 @@ def test_printed_pass_is_the_text_report_and_names_the_gaps():
 
 
 @pytest.mark.parametrize("system", [WithCodes, WithStates])
-@pytest.mark.usefixtures("no_awkward_data")
 def test_class_gets_no_credit_for_rules_that_it_cannot_break(system):
     """It has no DLL, and owners do not show whether a resource is online."""
     document = clusckpt.conform(system, suite="quick")
