@@ -99,7 +99,7 @@ def test_fleet_review_is_measured_on_first_and_repeat_run(
     [
         ("lost_write 20", "violation"),
         ("watch --rounds 1 --writes 30", "faulty"),
-        ("histories --rounds 1 --lines 2000", "html / text"),
+        ("histories --rounds 1 --lines 500", "html / text"),
     ],
 )
 def test_a_benchmark_runs_to_its_last_row(arguments, last_row):

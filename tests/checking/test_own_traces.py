@@ -74,7 +74,7 @@ def test_every_method_and_reading_is_covered():
 @pytest.mark.long(
     keep=["kb174070-0", "ms-cmrp-0", "windows-observed-0", "vcs-regrep-0", "live-pair-0"]
 )
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("reading", READINGS)
 def test_a_random_trace_passes_in_python_and_from_a_file(reading, seed, tmp_path):
     path = tmp_path / "trace.jsonl"

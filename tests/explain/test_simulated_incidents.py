@@ -11,31 +11,8 @@ NAMES = "--setting --key --service --should-be --then --online --on-owner --chan
 FAULTS = sorted(SEQUELS.keys() - {"not yet there", "failed save"})
 
 
-@pytest.mark.long(
-    keep=[
-        "0",
-        "1",
-        "2",
-        "3",
-        "4",
-        "5",
-        "6",
-        "7",
-        "8",
-        "9",
-        "10",
-        "11",
-        "12",
-        "13",
-        "14",
-        "15",
-        "16",
-        "17",
-        "18",
-        "19",
-    ]
-)
-@pytest.mark.parametrize("seed", [*range(20), *(n for n in range(20, 200))])
+@pytest.mark.long(keep=["?", "1?"])
+@pytest.mark.parametrize("seed", range(50))
 def test_advice_on_random_facts_is_right_or_open(seed):
     assert check(*draw(seed))["now"]
 

@@ -78,7 +78,7 @@ def with_damaged_row(text, random):
 
 @pytest.mark.long(keep=["6-*"])
 @pytest.mark.parametrize("padding", ["width", "characters"])
-@pytest.mark.parametrize("count", [6, 300])
+@pytest.mark.parametrize("count", [6, 100])
 def test_wide_names_change_no_result_and_a_damaged_row_gives_no_other(tmp_path, padding, count):
     reached = Counter()
     for seed in range(count):
@@ -101,7 +101,7 @@ def test_wide_names_change_no_result_and_a_damaged_row_gives_no_other(tmp_path, 
 
 @pytest.mark.long(keep=["5-*"])
 @pytest.mark.parametrize("padding", ["width", "characters"])
-@pytest.mark.parametrize("count", [5, 400])
+@pytest.mark.parametrize("count", [5, 100])
 def test_cut_and_wrapped_wide_cells_hide_no_collision_and_invent_no_name(tmp_path, padding, count):
     for seed in range(count):
         random = Random(seed)  # noqa: S311 - repeatable

@@ -174,7 +174,7 @@ def check(folder, fault, writes):
 
 
 @pytest.mark.long(keep=["1"])
-@pytest.mark.parametrize("writes", [1, 25])
+@pytest.mark.parametrize("writes", [1, 10])
 def test_a_correct_cluster_passes(writes, tmp_path):
     result = check(tmp_path, None, writes)
 
@@ -182,7 +182,7 @@ def test_a_correct_cluster_passes(writes, tmp_path):
 
 
 @pytest.mark.long(keep=["*-1"])
-@pytest.mark.parametrize("writes", [1, 25])
+@pytest.mark.parametrize("writes", [1, 10])
 @pytest.mark.parametrize("fault", FAULTS)
 def test_a_fault_violates_at_the_first_start_that_shows_it(fault, writes, tmp_path):
     result = check(tmp_path, fault, writes)

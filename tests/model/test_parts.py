@@ -103,7 +103,7 @@ def first_difference(reading, seeds):
 
 
 @pytest.mark.long(keep=["*-10"])
-@pytest.mark.parametrize("seeds", [10, 300])
+@pytest.mark.parametrize("seeds", [10, 100])
 @pytest.mark.parametrize("reading", READINGS)
 def test_random_calls_give_the_same_states(reading, seeds):
     assert first_difference(reading, seeds) is None

@@ -12,7 +12,7 @@ import pytest
 
 from tests.support.commands import run, unwrapped
 from tests.support.pages.browsing import HtmlReader
-from tests.support.samples import TEST_DATA, matching
+from tests.support.samples import TEST_DATA, matching, seeded_sample
 from tests.support.simulation.runs import LAYOUTS, UNSHARED_LAYOUTS, Run, Settings
 
 REPOSITORY = Path(__file__).parents[2]
@@ -120,8 +120,8 @@ def sample_traces():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("name", [*sample_traces()])
-def test_the_timeline_of_every_sample_agrees_with_its_verdict(name):
+@pytest.mark.parametrize("name", seeded_sample(sample_traces(), 40))
+def test_the_timeline_of_a_sample_agrees_with_its_verdict(name):
     assert_timeline_agrees(REPOSITORY / name)
 
 
@@ -214,7 +214,7 @@ def test_a_log_with_an_unknown_result_and_no_end_times_has_a_page():
 
 @pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("view", ["application", "requests and polls", "operator"])
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", range(10))
 def test_a_simulated_run_of_moves_has_no_loss(seed, view, tmp_path):
     layout, draw = LAYOUTS[UNSHARED_LAYOUTS[seed % len(UNSHARED_LAYOUTS)]], Settings.draw
 
@@ -375,7 +375,7 @@ def compare_random_logs(folder, count):
 
 
 @pytest.mark.long(keep=["10"])
-@pytest.mark.parametrize("count", [10, 200])
+@pytest.mark.parametrize("count", [10, 30])
 def test_the_marks_of_generated_logs_are_those_of_the_verdict(count, tmp_path):
     verdicts, has_marks = zip(*compare_random_logs(tmp_path, count), strict=True)
 

@@ -183,6 +183,7 @@ def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
 
 @pytest.mark.parametrize("system", [NeverSaves, DropsOneName])
 @pytest.mark.usefixtures("machine_steps")
+@pytest.mark.usefixtures("awkward_data")
 def test_the_next_run_goes_on_shrinking(monkeypatch, system):
     """Hypothesis would take the saved example as fully shrunk."""
     unseeded = hypothesis.core.get_random_for_wrapped_test

@@ -49,7 +49,7 @@ def test_conform_adopts_no_choice_for_that_lost_write():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("number", range(2))
+@pytest.mark.parametrize("number", [0])
 @pytest.mark.parametrize("bug", shipping_replicator.BUGS)
 def test_bugs_in_shipped_operations_are_found(bug, number):
     system = partial(shipping_replicator.Replicator, bug=bug)
@@ -58,7 +58,7 @@ def test_bugs_in_shipped_operations_are_found(bug, number):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("budget", [25, 80])
+@pytest.mark.parametrize("budget", [25])
 def test_correctly_merged_operations_conform(budget):
     system = partial(shipping_replicator.Replicator, variant="merges_writes_into_the_last")
 

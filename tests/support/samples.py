@@ -1,6 +1,7 @@
 """Find the sample inputs in `tests/data`. Its README.md is the index."""
 
 from pathlib import Path
+from random import Random
 
 TEST_DATA = Path(__file__).resolve().parents[1] / "data"
 
@@ -18,3 +19,10 @@ def matching(folder, *patterns):
             raise FileNotFoundError(message)
         found += paths
     return sorted(found)
+
+
+def seeded_sample(cases, count):
+    """Return some of many similar cases in their order, the same ones in each run."""
+    cases = [*cases]
+    chosen = Random(0).sample(range(len(cases)), count)  # noqa: S311 - no secret
+    return [cases[index] for index in sorted(chosen)]

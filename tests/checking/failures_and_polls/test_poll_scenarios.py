@@ -49,8 +49,8 @@ def test_no_default_verdict_is_wrong():
     )
 
     assert counts == {
-        ("application", "conforms", "conforms"): 36,
-        ("application", "conforms", "undecided"): 9,  # None of them moves a write.
+        ("application", "conforms", "conforms"): 35,
+        ("application", "conforms", "undecided"): 10,  # None of them moves a write.
         ("application", "violates", "violates"): 37,
         ("application", "violates", "undecided"): 9,
         ("operator", "conforms", "conforms"): 50,

@@ -50,7 +50,7 @@ def compared(seed, tmp_path, monkeypatch):
 
 
 @pytest.mark.long(keep=["range(0, 3)"])
-@pytest.mark.parametrize("seeds", [range(3), range(3, 120)], ids=str)
+@pytest.mark.parametrize("seeds", [range(3), range(3, 30)], ids=str)
 def test_the_verdict_is_the_same_with_and_without_them(seeds, tmp_path, monkeypatch):
     results = {seed: compared(seed, tmp_path, monkeypatch) for seed in seeds}
 

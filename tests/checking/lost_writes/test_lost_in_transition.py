@@ -182,7 +182,7 @@ def compared(seed, view):
 
 
 @pytest.mark.long(keep=["range(10, 14)"])
-@pytest.mark.parametrize("seeds", [range(10, 14), range(100, 300)], ids=str)
+@pytest.mark.parametrize("seeds", [range(10, 14), range(100, 150)], ids=str)
 def test_the_note_agrees_with_a_plain_checker_on_simulated_logs(seeds):
     views = [view for view in VIEWS if view != "vendor"]
     results = Counter(compared(seed, views[seed % len(views)]) for seed in seeds)

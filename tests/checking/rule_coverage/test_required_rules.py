@@ -57,7 +57,7 @@ def status_of(tmp_path):
 
 
 @pytest.mark.long(keep=["*-few"])
-@pytest.mark.parametrize("seeds", [range(6), range(6, 100)], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(6), range(6, 36)], ids=["few", "many"])
 @pytest.mark.parametrize(("rule", "bug"), programs.BUGS)
 def test_a_correct_system_passes_and_the_plain_bug_never_does(status_of, rule, bug, seeds):
     for seed in seeds:

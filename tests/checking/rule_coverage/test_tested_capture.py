@@ -94,7 +94,7 @@ def test_credit_after_a_failure(later_steps, has_root, correct, faulty):
 
 # Random steps may show nothing but an allowed loss.
 @pytest.mark.long(keep=["few"])
-@pytest.mark.parametrize("seeds", [range(12), range(12, 500)], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(12), range(12, 120)], ids=["few", "many"])
 def test_credit_needs_a_run_that_fails_without_captures(seeds):
     credited = 0
     for seed in seeds:

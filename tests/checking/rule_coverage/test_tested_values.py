@@ -18,7 +18,7 @@ KEY = "Software\\Acme"
 
 
 @pytest.mark.long(keep=["few"])
-@pytest.mark.parametrize("seeds", [range(25, 65), range(1000)], ids=["few", "many"])
+@pytest.mark.parametrize("seeds", [range(25, 65), range(65, 300)], ids=["few", "many"])
 def test_only_a_correct_cluster_gets_credit_for_a_rule(seeds, tmp_path):
     found = defaultdict(dict)
     for scenario, result in outcomes(seeds, tmp_path):

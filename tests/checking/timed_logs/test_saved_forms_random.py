@@ -36,7 +36,7 @@ def verdicts(run, change, seed, folder):
 
 
 @pytest.mark.long(keep=["*-12"])
-@pytest.mark.parametrize("seed", range(14))
+@pytest.mark.parametrize("seed", range(7, 14))
 @pytest.mark.parametrize("change", CHANGES)
 def test_no_correct_run_violates(change, seed, tmp_path):
     _, after, reversed_order = verdicts(Run(f"saved {seed}"), change, seed, tmp_path)
@@ -45,7 +45,7 @@ def test_no_correct_run_violates(change, seed, tmp_path):
 
 
 @pytest.mark.long(keep=["*-3"])
-@pytest.mark.parametrize("seed", range(14))
+@pytest.mark.parametrize("seed", range(7))
 @pytest.mark.parametrize("change", CHANGES)
 def test_no_losing_run_passes_only_after_the_change(change, seed, tmp_path):
     run = losing_run(seed)

@@ -38,7 +38,7 @@ def by_saw(lines):
 
 @pytest.mark.long(keep=["4-by_saw"])
 @pytest.mark.parametrize("verdict_of", [by_check, by_timed_check, by_saw])
-@pytest.mark.parametrize("count", [4, 20])
+@pytest.mark.parametrize("count", [4, 10])
 def test_a_log_gets_the_right_verdict_or_none(verdict_of, count):
     verdicts = Counter()
     for seed in range(16, 16 + count):

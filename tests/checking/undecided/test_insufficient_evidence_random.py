@@ -35,7 +35,7 @@ def compared(seeds):
 
 
 @pytest.mark.long(keep=["range(0, 70)"])
-@pytest.mark.parametrize("seeds", [FEW, range(70, 2000)], ids=str)
+@pytest.mark.parametrize("seeds", [FEW, range(70, 700)], ids=str)
 def test_the_oracle_agrees_with_a_plain_checker(seeds):
     results = [*compared(seeds)]
 

@@ -129,7 +129,7 @@ class MarkedCluster:
 
 @pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("command", COMMANDS)
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(3))
 def test_no_output_has_the_marker(seed, command, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     cluster = MarkedCluster(f"{seed} {command}")

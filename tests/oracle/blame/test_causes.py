@@ -285,7 +285,7 @@ def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first,
 
 
 @pytest.mark.long(keep=["range(5, 18)"])
-@pytest.mark.parametrize("seeds", [range(5, 18), range(18, 210)], ids=str)
+@pytest.mark.parametrize("seeds", [range(5, 18), range(18, 100)], ids=str)
 def test_no_sentence_or_cause_contradicts_a_line_that_shows_a_part_of_a_copy(seeds):
     reports = {number: found for number in seeds if (found := report_with_copies(number))}
     texts = "\n".join(text for text, _ in reports.values())

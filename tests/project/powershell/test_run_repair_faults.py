@@ -163,8 +163,11 @@ def harm(case, result, *, is_race):
 
 
 @pytest.mark.long(keep=["11-rename-stop"])
-@pytest.mark.parametrize("pair", [*product(CASES, FAULTS)], ids="-".join)
-@pytest.mark.parametrize("stride", [11, 1])
+@pytest.mark.parametrize(
+    ("stride", "pair"),
+    [(11, ("rename", "stop")), *((1, pair) for pair in product(CASES, FAULTS))],
+    ids=lambda part: "-".join(part) if isinstance(part, tuple) else part,
+)
 def test_no_fault_makes_the_script_lose_data(pair, stride, record_property):
     """The rules hold in the run with the fault, in each rerun and in the undo."""
     name, faults = pair

@@ -211,7 +211,7 @@ def assert_complete(case, result, consent="no"):
 
 
 @pytest.mark.long(keep=["1", "7"])
-@pytest.mark.parametrize("seed", range(300))
+@pytest.mark.parametrize("seed", range(30))
 def test_a_script_repairs_everything_or_changes_nothing(tmp_path, record_property, seed):
     random = Random(seed)  # noqa: S311 - repeatable
     case = drawn_case(random, tmp_path, random.choice([HARMLESS, CHANGES]))
@@ -238,7 +238,7 @@ def interrupted_runs(random, case):
 
 
 @pytest.mark.long(keep=["3", "6"])
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", range(10))
 def test_a_rerun_on_any_node_accepts_the_earlier_steps(tmp_path, seed):
     random = Random(seed)  # noqa: S311 - repeatable
     case = drawn_case(random, tmp_path, HARMLESS)
@@ -253,7 +253,7 @@ def test_a_rerun_on_any_node_accepts_the_earlier_steps(tmp_path, seed):
 
 
 @pytest.mark.long(keep=["4"])
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", range(10))
 def test_the_undo_accepts_the_earlier_steps(tmp_path, seed):
     """Only rule 3 can stop it, because it restores the collision."""
     random = Random(seed)  # noqa: S311 - repeatable

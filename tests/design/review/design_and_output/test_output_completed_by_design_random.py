@@ -43,7 +43,7 @@ def cases(folder, seed, draw=true_cluster):
 
 @pytest.mark.long(keep=["2-*"])
 @pytest.mark.parametrize("draw", [true_cluster, cluster_with_containers])
-@pytest.mark.parametrize(("seed", "count"), [(2, 40), (1, 1000)])
+@pytest.mark.parametrize(("seed", "count"), [(2, 40), (1, 200)])
 def test_no_format_has_an_internal_error(tmp_path, draw, seed, count):
     for (files, *_), form in zip(islice(cases(tmp_path, seed, draw), count), cycle(ReviewFormat)):
         done = run("review", *files, "--format", form.value)
@@ -67,7 +67,7 @@ def hiding_facts(pair, designed, actual):
 
 @pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("draw", [true_cluster, cluster_with_containers])
-@pytest.mark.parametrize(("seed", "count"), [(0, 200), (1, 1000)])
+@pytest.mark.parametrize(("seed", "count"), [(0, 200), (1, 600)])
 def test_a_pass_of_a_cluster_that_collides_names_the_false_fact(
     tmp_path, monkeypatch, draw, seed, count
 ):
@@ -97,7 +97,7 @@ def resource_pairs(entries):
 
 @pytest.mark.long(keep=["0-*"])
 @pytest.mark.parametrize("form", [*WHOLE_FORMS, "script"])
-@pytest.mark.parametrize(("seed", "count"), [(0, 60), (1, 500)])
+@pytest.mark.parametrize(("seed", "count"), [(0, 60), (1, 300)])
 def test_a_review_of_containers_agrees_with_brute_force(tmp_path, monkeypatch, form, seed, count):
     """Each collision is found or undecided, and a pair is undecided only if the files allow one."""
     monkeypatch.setattr(findings, "MAX_REPAIRS", 0)

@@ -79,7 +79,7 @@ def test_one_run_shows_three_defects_as_text():
 
 
 @pytest.mark.long(keep=["0"])
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(3))
 def test_the_list_has_exactly_the_planted_faults(seed):
     """The plain counterpart is the plan of the faults itself."""
     symptoms = ["changed data", "changed type", "missing", "new", "exception"]

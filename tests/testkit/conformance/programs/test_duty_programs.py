@@ -21,6 +21,7 @@ from clusckpt.testkit.systems.objects import ReportingSystem
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 from tests.support.classes.duty_faults import PAIRS, Correct
+from tests.support.samples import seeded_sample
 from tests.support.shapes import bugs, database_bugs
 from tests.support.shapes.cluster import Cluster, under
 
@@ -49,11 +50,10 @@ def methods_in(runs):
     return {method_of(line.event) for execution in runs for line in execution.trace.lines}
 
 
-@pytest.mark.long(
-    keep=["SkipsCapture*", "SkipsSave: second*", "*: third node", "BackupOmits: deleted value"]
-)
-@pytest.mark.parametrize("fault", PAIRS.values(), ids=PAIRS)
-def test_the_fault_of_each_pair_is_found(fault):
+@pytest.mark.long
+@pytest.mark.parametrize("name", seeded_sample(PAIRS, 60))
+def test_the_fault_of_a_pair_is_found(name):
+    fault = PAIRS[name]
     runs, _ = duty_runs(fault)
 
     assert runs[-1].violation

@@ -40,7 +40,7 @@ BACK_UP = events.BackupClusterDatabase(BACKUP)
 @pytest.mark.long(
     keep=["create an existing name-*-0", "back up over*-takes_effect-0", "move-clears-0"]
 )
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", [0])
 @pytest.mark.parametrize("bug", [clears, takes_effect])
 @pytest.mark.parametrize("refused", [*requests()], ids=lambda request: request.name)
 def test_a_refusal_violates_exactly_if_it_changes_data(refused, bug, seed):

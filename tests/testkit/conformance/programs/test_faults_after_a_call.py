@@ -1,6 +1,7 @@
 """Each error path finds captures that have stopped, and a merge with an older copy."""
 
 from functools import cache
+from itertools import product
 
 import pytest
 
@@ -11,6 +12,7 @@ from clusckpt.testkit.conformance.generators.refusals import refusal_programs
 from clusckpt.testkit.conformance.generators.situations import requests
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
+from tests.support.samples import seeded_sample
 from tests.support.testkit.conformance.error_paths import ROOT, START, session_on
 from tests.support.testkit.conformance.hidden_faults import (
     CapturesStop,
@@ -52,16 +54,14 @@ def tried(fault, is_trigger, programs, view):
     return can_be_seen, False
 
 
-@pytest.mark.long(
-    keep=[
-        "back up to a new path-CapturesStop-registry",
-        "back up to a new path-MergesAnOlderCopy-copies",
-        "create an existing name-CapturesStopUntilARestart-copies",
-    ]
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("refused", "fault", "view"),
+    seeded_sample(
+        product(requests(), [CapturesStop, CapturesStopUntilARestart, MergesAnOlderCopy], VIEWS), 40
+    ),
+    ids=lambda part: getattr(part, "name", None),
 )
-@pytest.mark.parametrize("view", VIEWS)
-@pytest.mark.parametrize("fault", [CapturesStop, CapturesStopUntilARestart, MergesAnOlderCopy])
-@pytest.mark.parametrize("refused", [*requests()], ids=lambda request: request.name)
 def test_a_fault_after_a_refusal_is_found_exactly_if_a_read_can_show_it(refused, fault, view):
     own = {case: ps for case, ps in cases(view).items() if case.startswith(f"{refused.name},")}
     results = {

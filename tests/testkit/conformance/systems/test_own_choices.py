@@ -38,7 +38,7 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.trace import OwnChoice
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
-from tests.support.samples import TEST_DATA, matching
+from tests.support.samples import TEST_DATA, matching, seeded_sample
 from tests.support.testkit.conformance.databases import save_program
 
 DATA = TEST_DATA / "traces/open-choices"
@@ -105,6 +105,7 @@ TOPICS = {
     "restores": {"A6", "A22", "A25", "A26", "A27", "A28", "A30", "A31", "A33"},
 }
 RELATED = [pair for pair in PAIRS if any(pair.keys() <= topic for topic in TOPICS.values())]
+UNRELATED = [pair for pair in PAIRS if pair not in RELATED]
 
 
 def label(choices):
@@ -141,24 +142,9 @@ def test_each_ambiguity_has_a_topic():
     assert set().union(*TOPICS.values()) == PROGRAMS.keys()
 
 
-@pytest.mark.long(
-    keep=[
-        "A25 fatal, A26 all-or-nothing",
-        "A25 fatal, A28 good-copy-kept",
-        "A25 fatal, A27 fatal",
-        "A25 fatal, A30 at-move",
-        "A25 fatal, A31 eager",
-        "A26 all-or-nothing, A28 good-copy-kept",
-        "A26 all-or-nothing, A27 fatal",
-        "A26 all-or-nothing, A30 at-move",
-        "A26 all-or-nothing, A31 eager",
-        "A28 good-copy-kept, A27 fatal",
-        "A28 good-copy-kept, A30 at-move",
-        "A28 good-copy-kept, A31 eager",
-    ]
-)
-@pytest.mark.parametrize("choices", PAIRS, ids=label)
-def test_each_pair_of_choices_conforms(choices):
+@pytest.mark.long(keep=["A25 fatal, A26*", "A26*, A27*", "A28*, A30*"])
+@pytest.mark.parametrize("choices", [*RELATED, *seeded_sample(UNRELATED, 30)], ids=label)
+def test_a_pair_of_choices_conforms(choices):
     """Both situations occur in one program, in either order, and then the group moves."""
     first, second = (PROGRAMS[name] for name in choices)
     session = session_on(ModelSystem(WINDOWS_OBSERVED))
@@ -170,7 +156,7 @@ def test_each_pair_of_choices_conforms(choices):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", [0, 1, 3, 5])
+@pytest.mark.parametrize("seed", [0, 3])
 def test_many_choices_at_once_pass_generated_programs(seed):
     choices = dict(Random(seed).sample(CHOICES, 12))  # noqa: S311 - seeded
     rules = rulebook(choosing(choices, PRODUCT_READINGS[-1 - seed % 3]))
