@@ -154,6 +154,7 @@ def _after_a_crash(seen_later, count=40):
     return [header, start, *writes("N1", "v"), crash, *writes("N2", "w")[:5], *looks]
 
 
+@pytest.mark.long(keep=["seen_later4-violates", "seen_later1-conforms"])
 @pytest.mark.parametrize(
     ("seen_later", "verdict"),
     [
@@ -178,6 +179,7 @@ def test_the_guess_follows_the_later_observations(tmp_path):
     assert units(tmp_path, lost) < 2 * units(tmp_path, _after_a_crash([], 200))
 
 
+@pytest.mark.long
 def test_the_benchmark_prints_a_row_for_each_shape(capsys, monkeypatch):
     monkeypatch.setattr(line_costs, "BASE", DATA / "nothing-lost.jsonl")
 

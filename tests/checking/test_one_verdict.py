@@ -82,7 +82,7 @@ def generated(kind, seed):
     return _corrupted(trace, seed) if kind == "corrupted" else trace, reading, capabilities
 
 
-@pytest.mark.long(keep=["*-2"])
+@pytest.mark.long(keep=["corrupted-2"])
 @pytest.mark.parametrize("seed", range(6))
 @pytest.mark.parametrize("kind", ["valid", "bug", "corrupted"])
 def test_every_route_gives_the_verdict_of_conform(kind, seed, tmp_path):
@@ -99,6 +99,7 @@ def test_every_route_gives_the_verdict_of_conform(kind, seed, tmp_path):
         assert by_library(trace, reading) == expected
 
 
+@pytest.mark.long(keep=["bug-expected1"])
 @pytest.mark.parametrize(
     ("kind", "expected"),
     [("valid", {"conforms"}), ("bug", {"violates"}), ("corrupted", {"violates"})],
@@ -121,7 +122,7 @@ def _timed(trace, random):
     return Trace(header, tuple(lines))
 
 
-@pytest.mark.long(keep=["[0-5]"])
+@pytest.mark.long(keep=["5", "0", "2"])
 @pytest.mark.parametrize("seed", range(36))
 def test_the_routes_that_take_any_trace_agree_under_every_option(seed, tmp_path):
     """These traces omit most results and falsify some, so many pass only under an assumption."""
@@ -196,6 +197,7 @@ def _trace(*lines):
     return parse_trace("\n".join((header, *map(json.dumps, lines))), "trace")
 
 
+@pytest.mark.long(keep=["A6 succeeds-empty"])
 @pytest.mark.parametrize("choice", OPEN)
 def test_an_open_choice_violates_only_a_named_reading(choice, tmp_path):
     """By default it is unspecified, and `conform` records it as the implementation's own."""

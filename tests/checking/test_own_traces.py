@@ -71,9 +71,7 @@ def test_every_method_and_reading_is_covered():
 
 
 # Random calls may show nothing but an allowed loss.
-@pytest.mark.long(
-    keep=["kb174070-0", "ms-cmrp-0", "windows-observed-0", "vcs-regrep-0", "live-pair-0"]
-)
+@pytest.mark.long(keep=["ms-cmrp-0"])
 @pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("reading", READINGS)
 def test_a_random_trace_passes_in_python_and_from_a_file(reading, seed, tmp_path):
@@ -101,6 +99,7 @@ def with_unsaved_keys(reading="mscs-page"):
     return cluster
 
 
+@pytest.mark.long(keep=["junit", "text"])
 @pytest.mark.parametrize("form", ["text", "json", "junit", "html"])
 def test_the_report_says_what_the_default_rejects(form, tmp_path):
     paths = tmp_path / "page.jsonl", tmp_path / "article.jsonl"

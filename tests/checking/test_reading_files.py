@@ -26,7 +26,7 @@ def checked(trace, setting, check=clusckpt.check, **options):
     return report.status, " ".join(str(report).split())
 
 
-@pytest.mark.long(keep=["A4 at*", "A7*", "A9*", "A24*", "A29*", "A32*", "exclude*", "most*"])
+@pytest.mark.long(keep=["A4 at-first-online", "A32 registry-removed"])
 @pytest.mark.parametrize("setting", HISTORIES)
 def test_a_history_that_tells_a_choice_from_the_default(setting):
     own = traces(HISTORIES[setting], reading_with(setting))
@@ -55,6 +55,7 @@ LOST_WRITE = (
 )
 
 
+@pytest.mark.long(keep=["*-only", "A37 all-may-be-waived", "A41 listed-without-copy"])
 @pytest.mark.parametrize("setting", [*CHOICES, *FIELDS])
 def test_an_unrelated_log_with_a_lost_write_violates(setting):
     assert checked(tiny_log(*LOST_WRITE), setting, strict=True)[0] == 1

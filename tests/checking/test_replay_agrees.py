@@ -36,7 +36,7 @@ FOLDERS = [
 ]
 
 
-@pytest.mark.long(keep=["clocks", "gaps", "restarts", "rotation", "unlogged-writers"])
+@pytest.mark.long(keep=["unlogged-writers"])
 @pytest.mark.parametrize("folder", FOLDERS)
 def test_every_sample_with_times_has_one_verdict(folder):
     for path, trace in timed_samples(TRACES / folder):

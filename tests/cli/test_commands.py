@@ -328,6 +328,7 @@ def test_every_rule_can_be_shown(rule: str) -> None:
     assert document["id"] == rule
 
 
+@pytest.mark.long
 def test_prove_only_prints_the_obligations_of_one_rule() -> None:
     """Each obligation is printed on one line, with its name, rule, result and time."""
     result = _run("prove", "--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page")
@@ -339,6 +340,7 @@ def test_prove_only_prints_the_obligations_of_one_rule() -> None:
     assert first[4] == "mscs-page/calls/initial/checkpoint_code_waits_for_no_dll"
 
 
+@pytest.mark.long
 def test_prove_json_has_the_result_of_each_obligation() -> None:
     arguments = ("--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page", "--format", "json")
     verdicts = json.loads(_run("prove", *arguments).stdout)

@@ -19,6 +19,7 @@ LIST_MODULES = (
 )
 
 
+@pytest.mark.long(keep=["arguments0-0-unwanted0"])
 @pytest.mark.parametrize(
     ("arguments", "status", "unwanted"),
     [

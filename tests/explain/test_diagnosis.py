@@ -33,6 +33,7 @@ def run(*arguments):
     return answer
 
 
+@pytest.mark.long(keep=["*-open", "--then nothing -*", "*-not listed", "*-made anew"])
 @pytest.mark.parametrize(
     ("options", "expected"),
     [

@@ -41,6 +41,14 @@ def result(answer):
     return answer.causes[0].value if decided else answer.verdict.value
 
 
+@pytest.mark.long(
+    keep=[
+        "Our clustered single sign-on service say",
+        "On our new two-node cluster the Cluster ",
+        "I enabled named pipes for our clustered ",
+        "We added a trace flag to our clustered S",
+    ]
+)
 @pytest.mark.parametrize("call", load("published.yaml"), ids=lambda call: call["asked"][:40])
 def test_published_reports_get_expected_verdict_and_advice(call):
     answer = answer_to(call["asked"])
@@ -50,6 +58,7 @@ def test_published_reports_get_expected_verdict_and_advice(call):
     assert [phrase for phrase in call["says"] if phrase not in text] == []
 
 
+@pytest.mark.long(keep=["changed while stopped-I chan*", "*ode still shows the old one."])
 @pytest.mark.parametrize(("expected", "text"), labelled("traps.yaml"))
 def test_misleading_wording_does_not_mislead_the_verdict(expected, text):
     """Negation, names, order and language do not mislead."""

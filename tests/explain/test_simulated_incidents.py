@@ -11,12 +11,13 @@ NAMES = "--setting --key --service --should-be --then --online --on-owner --chan
 FAULTS = sorted(SEQUELS.keys() - {"not yet there", "failed save"})
 
 
-@pytest.mark.long(keep=["?", "1?"])
+@pytest.mark.long(keep=["3", "0", "13", "4"])
 @pytest.mark.parametrize("seed", range(50))
 def test_advice_on_random_facts_is_right_or_open(seed):
     assert check(*draw(seed))["now"]
 
 
+@pytest.mark.long(keep=["*-failback", "not saved yet-*"])
 @pytest.mark.parametrize(("cause", "then"), [(c, then) for c in FAULTS for then in SEQUELS[c]])
 def test_all_facts_give_the_cause_and_a_repair(cause, then):
     incident = Incident(cause, then, ("N2", "N3", "N1"), "below", "Net")

@@ -120,6 +120,7 @@ def test_random_input_never_crashes_a_reader(
     assert survives(reader, path)
 
 
+@pytest.mark.long(keep=["load_trace"])
 @pytest.mark.parametrize("reader", READERS, ids=lambda reader: reader.__name__)
 @given(raw=spoilt_files())
 @settings(max_examples=400)

@@ -46,6 +46,7 @@ def test_pseudonyms_preserve_review_findings(design: Path) -> None:
     assert len(review_design(changed).free) <= len(review_design(given).free)
 
 
+@pytest.mark.long(keep=["rc09-*", "rc15-*", "*-added", "clusrec-copies-made-anew"])
 @pytest.mark.parametrize("incident", matching(INCIDENTS, "*.jsonl"), ids=lambda one: one.stem)
 def test_pseudonyms_preserve_trace_verdicts(incident: Path) -> None:
     """Under every reading, an incident's trace keeps its verdict, line and rule."""

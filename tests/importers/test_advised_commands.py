@@ -63,6 +63,7 @@ def transcript(folder, command):
     return facts
 
 
+@pytest.mark.long
 def test_checkpoint_lists_are_read_as_complete(tmp_path):
     """Both kinds are complete, although the first row has no Type and Key."""
     commands = advised("Get-ClusterCheckpoint")
@@ -76,6 +77,7 @@ def test_checkpoint_lists_are_read_as_complete(tmp_path):
         assert len(facts.whole) == 2
 
 
+@pytest.mark.long(keep=["command0"])
 @pytest.mark.parametrize("command", [LIST_OWNERS, WHOSE.partition("command: ")[2]])
 def test_long_owner_list_is_read_completely(tmp_path, command):
     """PowerShell prints only four items of a list by default."""

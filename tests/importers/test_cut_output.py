@@ -238,7 +238,7 @@ def test_true_output_never_removes_a_finding(seeds):
     assert reached["with a finding", 1] > len(seeds) / 2
 
 
-@pytest.mark.long(keep=["range(0, 60)"])
+@pytest.mark.long
 @pytest.mark.parametrize("seeds", SEEDS[:2], ids=str)
 def test_true_output_gives_no_false_finding_and_no_invented_name(seeds):
     reached = Counter()
@@ -247,7 +247,7 @@ def test_true_output_gives_no_false_finding_and_no_invented_name(seeds):
     assert all(reached[status] > 3 for status in (0, 1, 3))
 
 
-@pytest.mark.long(keep=["range(0, 60)"])
+@pytest.mark.long
 @pytest.mark.parametrize("seeds", SEEDS[:2], ids=str)
 def test_the_advised_output_makes_up_for_damaged_output(seeds):
     reached = Counter()

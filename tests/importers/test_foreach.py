@@ -5,6 +5,14 @@ import pytest
 from tests.support.importers.reviews import reviewed
 
 
+@pytest.mark.long(
+    keep=[
+        "*orEach('NAME') | Sort-Object",
+        'Write-Host "Owners: $((Get-*',
+        "Get-ClusterGroup | % -Member:'NAME'",
+        "@(Get-ClusterResource).*",
+    ]
+)
 @pytest.mark.parametrize(
     "form",
     [

@@ -22,6 +22,14 @@ def reviewed(folder, *lines, design=DESIGN, name="a.ps1"):
     return review(design, saved(folder, "\n".join([*lines, ""]), name=name))
 
 
+@pytest.mark.long(
+    keep=[
+        "11-3-unknown_lines13",
+        "09-0-unknown_lines7",
+        "02c-1-unknown_lines1",
+        "03-3-unknown_lines8",
+    ]
+)
 @pytest.mark.parametrize(
     ("row", "status", "unknown_lines"),
     [
@@ -63,6 +71,7 @@ def respellings(text):
     yield text.upper()
 
 
+@pytest.mark.long(keep=["*-apart", "05-*", "11-*", "01-borrow-a-node"])
 @pytest.mark.parametrize(
     "path",
     matching(INSTALLERS, "**/*.ps1"),

@@ -33,6 +33,14 @@ def status_of(folder, script, design=APART, name="install.ps1"):
     return run("review", design, saved(folder, f"{script}\n", name=name)).returncode
 
 
+@pytest.mark.long(
+    keep=[
+        "*ources without key collision",
+        "37-*",
+        "46--1-deletes or recreates a checkpointed key",
+        "36--3-the role has no name",
+    ]
+)
 @pytest.mark.parametrize(
     ("row", "design", "status", "message"),
     [
@@ -177,6 +185,7 @@ def test_applied_change_collides(tmp_path, script):
     assert status_of(tmp_path, f"{PASSING}\n{script}") == 1
 
 
+@pytest.mark.long(keep=["Invoke-*", "*-Owners N1,N2", "*.Name = 'Other'", "Start-*"])
 @pytest.mark.parametrize(
     "script",
     [
@@ -348,6 +357,14 @@ def test_batch_file(tmp_path, line, status):
     assert status_of(tmp_path, f"{PASSING_BATCH}\n{line}", name="a.cmd") == status
 
 
+@pytest.mark.long(
+    keep=[
+        "(Get-ClusterResource Billing*",
+        "cluster res Billing /*",
+        "Move-ClusterResource Billing G1-",
+        "Set-ClusterOwnerNode -*",
+    ]
+)
 @pytest.mark.parametrize("prompt", ["PS C:\\> ", ""])
 @pytest.mark.parametrize(
     "command",
@@ -407,6 +424,7 @@ def test_recreated_root_gets_a_warning(tmp_path, lines, warns):
     assert ("recreates a checkpointed key" in text) == warns
 
 
+@pytest.mark.long(keep=["values"])
 @pytest.mark.parametrize(
     "script",
     [

@@ -80,7 +80,7 @@ def test_other_text_is_rejected(text: str) -> None:
         read_contents(FileContents("a.txt", text.encode()))
 
 
-@pytest.mark.long(keep=["200"])
+@pytest.mark.long
 @pytest.mark.parametrize("width", [200, 1])
 def test_oversized_script_is_not_known(width: int) -> None:
     """A script past the size limit blocks a clean verdict. Long lines are faster to read."""

@@ -195,6 +195,7 @@ def test_file_of_another_tool_gets_one_message(tmp_path, name, text):
     assert "is not read" in unreadable[0]["reason"]
 
 
+@pytest.mark.long(keep=["*-0", "Suspend-ClusterNode N3 -Drain-1", "Invoke-Command N3 $block-1"])
 @pytest.mark.parametrize(
     ("between", "status"),
     [

@@ -43,6 +43,7 @@ def filled(host, line):
     return HOSTS[host].replace("{}", line)
 
 
+@pytest.mark.long(keep=["*-event as XML", "$resource.*", "*-event as CSV", "*-log entry"])
 @pytest.mark.parametrize("host", HOSTS)
 @pytest.mark.parametrize("line", BLOCKING)
 def test_possible_checkpoint_edit_blocks_clean_verdict(tmp_path, host, line):

@@ -76,7 +76,7 @@ def with_damaged_row(text, random):
     return "\n".join(lines)
 
 
-@pytest.mark.long(keep=["6-*"])
+@pytest.mark.long(keep=["6-characters"])
 @pytest.mark.parametrize("padding", ["width", "characters"])
 @pytest.mark.parametrize("count", [6, 100])
 def test_wide_names_change_no_result_and_a_damaged_row_gives_no_other(tmp_path, padding, count):

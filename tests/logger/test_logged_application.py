@@ -181,7 +181,7 @@ def test_a_correct_cluster_passes(writes, tmp_path):
     assert (result.returncode, result.stdout.split()[0]) == (0, "conforms"), result.stdout
 
 
-@pytest.mark.long(keep=["*-1"])
+@pytest.mark.long(keep=["no save at a stop-1"])
 @pytest.mark.parametrize("writes", [1, 10])
 @pytest.mark.parametrize("fault", FAULTS)
 def test_a_fault_violates_at_the_first_start_that_shows_it(fault, writes, tmp_path):

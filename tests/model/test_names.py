@@ -24,7 +24,7 @@ def test_folding_keeps_letters_with_multi_character_uppercase() -> None:
     assert fold("ß") != fold("SS")
 
 
-@pytest.mark.gate
+@pytest.mark.long
 @given(st.text())
 def test_folding_is_idempotent_and_keeps_the_length(name: str) -> None:
     assert fold(fold(name)) == fold(name)

@@ -506,7 +506,13 @@ def test_the_model_obeys_the_seven_rules(rulebook, seeds, minimum):
     assert {key[1] for key in exercised if isinstance(key, tuple)} <= {*planted.FIRST_TO_FAIL}
 
 
-@pytest.mark.long(keep=["r*-0", "crypto-*-0", "code-get-*-0"])
+@pytest.mark.long(
+    keep=[
+        "r3-no-restore-while-a-node-is-down-0",
+        "r4-failed-resource-leaves-copies-0",
+        "r7-get-waits-for-a-busy-dll-0",
+    ]
+)
 @pytest.mark.gate
 @pytest.mark.parametrize("number", [0, 2])
 @pytest.mark.parametrize("name", planted.EDITS)
@@ -519,7 +525,7 @@ def test_an_edit_of_the_model_is_found_under_its_rule(name, number):
         assert str(failure.value).startswith(f"{planted.EDITS[name]['rule']} is violated")
 
 
-@pytest.mark.long(keep=["due capture*", "order*", "status*"])
+@pytest.mark.long(keep=["order-restore after online"])
 @pytest.mark.gate
 @pytest.mark.parametrize(("assertion", "name"), planted.FIRST_TO_FAIL.items())
 def test_each_assertion_is_the_first_to_fail_for_some_bug(assertion, name):
@@ -529,6 +535,14 @@ def test_each_assertion_is_the_first_to_fail_for_some_bug(assertion, name):
     assert f"events ({assertion})" in str(failure.value).splitlines()[0]
 
 
+@pytest.mark.long(
+    keep=[
+        "lose checkpoints in a backup",
+        "keep the checkpoint of a deleted resource",
+        "restore on the wrong node",
+        "hold on to a deleted root",
+    ]
+)
 @pytest.mark.gate
 @pytest.mark.parametrize("name", [name for name in planted.BUGS if name not in SHRUNK])
 def test_a_planted_bug_is_found(name):
@@ -539,8 +553,7 @@ def test_a_planted_bug_is_found(name):
         run(bug.rulebook, bug.behaviour, planted.QUICK_SEEDS.get(name, 0), UNSHRUNK)
 
 
-@pytest.mark.long(keep=["restore after online"])
-@pytest.mark.gate
+@pytest.mark.long
 @pytest.mark.parametrize("bug", planted.BUGS)
 def test_a_planted_bug_is_found_shrunk_and_named(bug):
     name, length = planted.shrunk_failure(run, planted.BUGS[bug], 0)

@@ -146,6 +146,9 @@ UNFINISHED = {
 }
 
 
+@pytest.mark.long(
+    keep=["offline on each node", "second move refused", "old owner at once", "starting"]
+)
 @pytest.mark.rule("CKPT-MOVE-GROUP")
 @pytest.mark.parametrize("name", UNFINISHED)
 def test_a_move_that_is_shown_unfinished_passes_outright(name):
@@ -170,6 +173,9 @@ WRONG = {
 }
 
 
+@pytest.mark.long(
+    keep=["stop without a move", "transfer to a third node", "back on the old node", "third node"]
+)
 @pytest.mark.rule("CKPT-MOVE-GROUP")
 @pytest.mark.parametrize("name", WRONG)
 def test_no_move_explains(name):
@@ -232,7 +238,7 @@ def test_an_owner_alone_needs_no_second_pass(returned, owner):
 LARGE = [header(8, 2), header(8, 2, chained=True), header(8, 8), header(8, 8, chained=True)]
 
 
-@pytest.mark.long(keep=["2 roots"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     "start",
     LARGE,  # Only the first runs out of budget in a second pass.
@@ -243,6 +249,9 @@ def test_polling_a_large_group(start):
     assert verdicts(trace(*POLLING, arrived(0), start=start)) == (VIOLATES, VIOLATES)
 
 
+@pytest.mark.long(
+    keep=["last6-violates-2 roots", "last5-conforms-2 roots", "*-conforms-8 roots", "last5-*"]
+)
 @pytest.mark.parametrize("start", LARGE, ids=["2 roots", "2 chained", "8 roots", "8 chained"])
 @pytest.mark.parametrize(
     ("last", "kind"),

@@ -43,7 +43,7 @@ def assert_found(run, folder):
     assert classify(check(run, folder, strict=True)) == "violates"
 
 
-@pytest.mark.long(keep=["full", "sparse", "missing"])
+@pytest.mark.long(keep=["missing"])
 @pytest.mark.parametrize("style", STYLES)
 def test_a_legal_run_passes_unconditionally(style, tmp_path):
     """A legal run passes in strict mode, and needs no assumption by default."""
@@ -53,15 +53,7 @@ def test_a_legal_run_passes_unconditionally(style, tmp_path):
     assert results == {seed: ("unconditional", []) for seed in results}
 
 
-@pytest.mark.long(
-    keep=[
-        "drops one capture-3603",
-        "ignores deleted values-27609",
-        "no save at offline-3895",
-        "never restores-417",
-        "unlogged restart-1389",
-    ]
-)
+@pytest.mark.long(keep=["drops one capture-3603"])
 @pytest.mark.parametrize(("bug", "seed"), list(zip(BUGS, BUG_SEEDS, strict=True)))
 def test_a_visible_bug_is_found(bug, seed, tmp_path):
     run = simulate(seed)
@@ -98,6 +90,7 @@ def test_a_line_between_a_change_and_its_deadline_does_not_extend_it(tmp_path):
     assert_found(run, tmp_path)
 
 
+@pytest.mark.long(keep=["276"])
 @pytest.mark.parametrize("seed", [252, 276, 362, 1110])
 def test_a_legal_run_that_once_needed_an_assumption_passes(seed, tmp_path):
     """Stopped dependents stay offline, and times do not rule out a slow start or a failover."""
@@ -113,6 +106,7 @@ def test_a_legal_run_stays_within_the_bounds():
     assert outside == []
 
 
+@pytest.mark.long
 def test_a_wrong_label_refutes_the_claims(tmp_path):
     """The campaign reports a legal run that is labeled as a bug, and the reverse."""
     legal = replace(legal_runs("full")[0], bug="never restores", visible=True)

@@ -67,6 +67,7 @@ def check(tmp_path, form, node):
     return status
 
 
+@pytest.mark.long(keep=["*-untimed-N2", "Online-1-conform-N1", "Online-1-timed-N1"])
 @pytest.mark.parametrize(("state", "port"), [("Offline", 2), ("Online", 1)])
 def test_a_resource_stays_offline_or_restarts(check, node, state, port):
     assert check(read(node, port), state=state) == 0
@@ -78,6 +79,7 @@ def test_a_restart_restores_the_copy_of_the_backup(check, node):
     assert check(read(node, 2), state="Online") == 1
 
 
+@pytest.mark.long(keep=["conform-*"])
 def test_a_later_start_restores_the_copy_of_the_backup(check, node):
     lines = write(node, 3), poll(node, "Offline"), call("OnlineClusterResource", resource="R")
 
@@ -85,7 +87,7 @@ def test_a_later_start_restores_the_copy_of_the_backup(check, node):
     assert check(*lines, read(node, 3), state="Offline") == 1
 
 
-@pytest.mark.long(keep=["*-N2"])
+@pytest.mark.long(keep=["conform-N2"])
 def test_a_later_move_starts_the_resource(check, form, node):
     """A product under test need not keep the persistent state, so its resource may stay offline."""
     other = "N2" if node == "N1" else "N1"
@@ -103,6 +105,7 @@ def test_a_reboot_may_start_the_resource(check, node):
     assert check(read(node, 2), *reboot, poll(node, "Online"), read(node, 1), state="Offline") == 0
 
 
+@pytest.mark.long(keep=["untimed-*", "conform-N2"])
 def test_a_late_restart_that_nothing_shows_does_not_excuse_a_lost_write(check, node, form):
     """A generated test allows a restart at any call, so only a state rules one out there."""
     last = [poll(node, "Offline")] if form == "conform" else []

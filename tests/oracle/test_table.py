@@ -49,6 +49,7 @@ def test_the_manual_lists_the_codes_in_the_order_of_the_table():
     assert re.findall(r"(?m)^\| `([a-z-]+)` \|", section) == [row.code for row in TABLE]
 
 
+@pytest.mark.long(keep=["nothing-*", "*-death"])
 @pytest.mark.parametrize("code", LOGS)
 def test_check_and_replay_give_the_code(code):
     log = LOGS[code]

@@ -90,6 +90,7 @@ def compare(rule, calls, right, wrong, *how):
     assert claims == {True, False}
 
 
+@pytest.mark.long(keep=["keep the checkpoint of a del*"])
 @pytest.mark.parametrize(
     ("name", "calls", "hidden"),
     [
@@ -115,6 +116,7 @@ def test_each_of_the_seven_rules_is_claimed_if_its_planted_bug_fails(name, calls
 NO_RESTORE = [f"no restore at a {time}" for time in ("start", "move", "failover", "restart")]
 
 
+@pytest.mark.long(keep=["CKPT-OFFLINE-OVERWRITTEN-quirks2-calls2"])
 @pytest.mark.parametrize(
     ("rule", "quirks", "calls"),
     [
@@ -134,6 +136,7 @@ CREATE, RESTORE = event_of("create_resource", "R", "G"), event_of("restore_backu
 BOX = sandbox.PLAIN_CONTAINERS[0]
 
 
+@pytest.mark.long(keep=["CKPT-DELETED-WITH-RESOURCE-*"])
 @pytest.mark.parametrize(
     ("rule", "bug", "calls"),
     [
@@ -209,7 +212,7 @@ def test_no_rule_about_data_is_tested_if_no_resource_starts(checkpoint_oracle):
     assert tested == (RuleID.MOVE_GROUP,)
 
 
-@pytest.mark.long(keep=["-0-cases0", "skip capture-1-cases1"])
+@pytest.mark.long(keep=["-0-cases0"])
 @pytest.mark.parametrize(
     ("quirk", "status", "cases"),
     [
@@ -256,6 +259,7 @@ def test_instances_are_only_exercised_by_different_initial_values(differs):
 NEW_KEYS = [event_of("generate_keys", "N1", BOX, "k"), event_of("add_crypto_checkpoint", "R", BOX)]
 
 
+@pytest.mark.long(keep=["CKPT-INSTANCES-calls1-hidden0"])
 @pytest.mark.parametrize("hidden", [(), ("states", "owners")])
 @pytest.mark.parametrize(
     ("rule", "calls"),

@@ -166,6 +166,9 @@ BLAME = {
 }
 
 
+@pytest.mark.long(
+    keep=["read later", "lost while offline", "copy follows an offline change", "deleted key stays"]
+)
 @pytest.mark.parametrize("name", BLAME)
 def test_blamed_rules_are_those_whose_situation_occurred(name, tmp_path):
     lines, rule, other = BLAME[name]
@@ -247,6 +250,7 @@ CRASH = {"call": "NodeCrash", "node": "N1"}
 CHANGES = [ONLINE, write(2), write(3, "w")]
 
 
+@pytest.mark.long(keep=["leave2"])
 @pytest.mark.parametrize("leave", [MOVE, SLOW_MOVE, CRASH])
 def test_got_shows_the_value_that_a_merge_left_over(leave, tmp_path):
     """`v` and `w` are right. They differ only from earlier copies and from the unrestored key."""

@@ -31,6 +31,7 @@ def test_correct_model_exits_with_0(capsys: pytest.CaptureFixture[str]) -> None:
     assert "mscs-page" in told
 
 
+@pytest.mark.long
 def test_violation_is_reported_with_rule_and_program(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

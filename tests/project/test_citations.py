@@ -216,6 +216,7 @@ def test_made_up_source_of_ambiguity_or_reading_is_rejected(listed: tuple[str, .
     assert unlisted(listed, "KB174070, KB999999 and KB245211 agree.") == {"KB999999", "kb245211"}
 
 
+@pytest.mark.long
 def test_files_refer_only_to_known_sources() -> None:
     """No source file or page has an article number, section, page or host without an entry."""
     unknown = {name: found for name, text in texts().items() if (found := unknown_references(text))}

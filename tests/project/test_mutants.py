@@ -51,6 +51,7 @@ def test_mutants_change_only_executable_code(folder: Path) -> None:
     assert list(possible_mutations(folder, ["names.py"])) == []
 
 
+@pytest.mark.long
 def test_sampled_mutants_pass_the_type_checker(folder: Path) -> None:
     """Mutants with type errors are skipped, and the same seed gives the same sample."""
     possible = list(possible_mutations(folder))
@@ -61,7 +62,7 @@ def test_sampled_mutants_pass_the_type_checker(folder: Path) -> None:
     assert one == everything[:1]
 
 
-@pytest.mark.long(keep=["changed0-trial0"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("changed", "trial"),
     [

@@ -5,6 +5,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 REPOSITORY = Path(__file__).resolve().parents[2]
 PROBE = """
 import os
@@ -37,6 +39,7 @@ def drawn(folder, *options, import_more=""):
     return examples
 
 
+@pytest.mark.long
 def test_only_the_random_profile_changes_the_examples(tmp_path):
     """The default examples depend neither on the run nor on the modules that are imported."""
     seeded = drawn(tmp_path)

@@ -517,6 +517,9 @@ def outcome_under_watch(test, base):
         return oracle.undecided_reason or PASSES
 
 
+@pytest.mark.long(
+    keep=["raises_for_an_unknown_node", "async_operation", "calls_overlap", "spy_after_watch"]
+)
 @pytest.mark.parametrize("name", HABITS)
 def test_a_habit_changes_no_verdict(name):
     test, correct, faulty, if_correct, if_faulty = HABITS[name]

@@ -15,7 +15,7 @@ def compared(seeds, share, faults):
     return {seed: one.faults for seed, one in found.items() if one.faults}, *totals
 
 
-@pytest.mark.long(keep=["range(0, 3)-*"])
+@pytest.mark.long(keep=["range(0, 3)-0.9"])
 @pytest.mark.parametrize("share", [FEW, MANY])
 @pytest.mark.parametrize("seeds", [range(3), range(100, 125)], ids=str)
 def test_a_correct_run_has_made_each_arrow_and_a_write_and_a_move_have_theirs(seeds, share):
@@ -25,7 +25,7 @@ def test_a_correct_run_has_made_each_arrow_and_a_write_and_a_move_have_theirs(se
     assert arrows > due > 0
 
 
-@pytest.mark.long(keep=["range(2, 5)-*"])
+@pytest.mark.long(keep=["range(2, 5)-0.9"])
 @pytest.mark.parametrize("share", [FEW, MANY])
 @pytest.mark.parametrize("seeds", [range(2, 5), range(200, 225)], ids=str)
 def test_a_faulty_run_has_the_arrows_of_the_correct_one_and_a_mark(seeds, share):

@@ -137,6 +137,7 @@ def hidden(driver, *selectors):
     return [selector for selector in selectors if not driver.execute_script(IS_VISIBLE, selector)]
 
 
+@pytest.mark.long(keep=["*.bad*"])
 @pytest.mark.parametrize("width", [1280, 375])
 @pytest.mark.parametrize("trace", [MERGE, MOVES], ids=lambda path: path.stem)
 def test_a_page_opens_at_its_verdict_with_a_link_to_the_violation(open_report, trace, width):
@@ -191,6 +192,7 @@ OVERFLOW = (
 )
 
 
+@pytest.mark.long(keep=["two-lost-writes-375-False"])
 @pytest.mark.parametrize(
     ("name", "width", "has_lanes"),
     [
@@ -214,6 +216,7 @@ def test_a_line_that_is_not_judged_names_the_reading_that_it_violates(open_repor
     assert "violates CKPT-RESTORE-BEFORE-ONLINE under ms-cmrp" in text
 
 
+@pytest.mark.long
 def test_a_pass_names_the_tested_rules_in_words(open_report):
     driver = open_report(1280, TEST_DATA / "traces/clocks/busy-digest-within-skew.ok.jsonl")
     text = driver.find_element(By.CSS_SELECTOR, "main").text

@@ -70,6 +70,7 @@ def press(driver, *keys):
     ActionChains(driver).send_keys(*keys).perform()
 
 
+@pytest.mark.long(keep=["wide"])
 @pytest.mark.parametrize("size", [(1280, 800), (375, 700)], ids=["wide", "narrow"])
 def test_a_diagram_opens_with_the_violating_step_and_its_details(size, opened):
     driver = opened("check", DRAWN / "moves.bad.jsonl", size=size)
@@ -88,6 +89,7 @@ def test_each_selected_step_is_visible(size, opened):
         assert driver.execute_script(HIDDEN_PARTS) == []
 
 
+@pytest.mark.long(keep=["split brain"])
 @pytest.mark.parametrize(
     ("trace", "seen", "allowed"),
     [
@@ -106,6 +108,7 @@ def test_the_violating_row_has_what_was_seen_and_allowed(trace, seen, allowed, o
     assert "states remain possible" not in text
 
 
+@pytest.mark.long
 def test_an_unreadable_file_is_listed_first_and_is_not_scrolled_past(opened):
     driver = opened("check", DRAWN / "three.bad.jsonl", DRAWN / "garbage.jsonl")
 
@@ -239,6 +242,7 @@ def test_each_kind_of_page_works_in_firefox(fleet, tmp_path):
             assert driver.execute_script(script), arguments
 
 
+@pytest.mark.long
 def test_a_phone_shows_the_result_of_each_checkpoint(opened):
     driver = opened("review", EXAMPLES / "cluster.yaml", size=(375, 700))
     result = find(driver, '.checkpoints [data-label="Result"]').rect

@@ -100,7 +100,7 @@ def faults_of(paths):
         yield f"{len(rows)} rows"
 
 
-@pytest.mark.long(keep=["keeps-offline-change"])
+@pytest.mark.long
 @pytest.mark.parametrize("copier", COPIERS)
 def test_a_run_of_the_example_service(copier, tmp_path):
     subprocess.run([sys.executable, SUPERVISOR, copier, tmp_path / "run"], check=True)  # noqa: S603 - our example
@@ -108,6 +108,7 @@ def test_a_run_of_the_example_service(copier, tmp_path):
     assert list(faults_of(sorted((tmp_path / "run").glob("*.jsonl")))) == []
 
 
+@pytest.mark.long(keep=["{}-False"])
 @pytest.mark.parametrize("is_faulty", [False, True])
 @pytest.mark.parametrize(
     "shape", [{}, {"writes": 60, "poll_period": 30}, {"resources": 3}], ids=str
@@ -116,6 +117,7 @@ def test_a_log_of_an_hour(shape, is_faulty, tmp_path):
     assert list(faults_of(write_logs(tmp_path, 1, is_faulty=is_faulty, **shape))) == []
 
 
+@pytest.mark.long(keep=["named_lines"])
 @pytest.mark.parametrize("name", ["describe_observation", "named_lines"])
 def test_that_comparison_fails_if_a_row_leaves_something_out(name, tmp_path, monkeypatch):
     monkeypatch.setattr(log_table, name, lambda _: ())
@@ -191,6 +193,7 @@ def test_a_write_after_a_poll_of_failed_is_outside_the_bar():
     assert bar.end == 10
 
 
+@pytest.mark.long
 def test_an_undecided_trace_rules_out_no_reading():
     data = TEST_DATA / "traces/lost-writes"
 

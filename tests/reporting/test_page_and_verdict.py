@@ -148,6 +148,7 @@ def title_of(*arguments):
     return html.unescape(re.search("<title>(.*?)</title>", page_of(*arguments))[1])
 
 
+@pytest.mark.long(keep=["violates conforms", "undecided conforms"])
 @pytest.mark.parametrize(
     "results",
     [
@@ -206,6 +207,7 @@ def test_a_correct_recording_with_a_kill_marks_the_losses_of_its_report(name):
     assert "Software\\Lab\\A lost " in unwrapped(run("check", path).stdout)
 
 
+@pytest.mark.long
 def test_a_log_with_an_unknown_result_and_no_end_times_has_a_page():
     path = TEST_DATA / "traces/polls/failovers-and-errors/vendor-steps-unknown-write.bad.jsonl"
 
@@ -296,6 +298,14 @@ HISTORIES = {
 """The lines of a correct cluster, and the numbers of those that are marked as lost."""
 
 
+@pytest.mark.long(
+    keep=[
+        "an offline change",
+        "another instance's uncaptured write",
+        "a stale tree",
+        "an uncaptured write",
+    ]
+)
 @pytest.mark.parametrize("name", HISTORIES)
 def test_only_data_that_a_restore_destroys_is_lost(name, tmp_path):
     lines, losses = HISTORIES[name]
@@ -374,7 +384,7 @@ def compare_random_logs(folder, count):
         yield assert_marks_agree(path)
 
 
-@pytest.mark.long(keep=["10"])
+@pytest.mark.long
 @pytest.mark.parametrize("count", [10, 30])
 def test_the_marks_of_generated_logs_are_those_of_the_verdict(count, tmp_path):
     verdicts, has_marks = zip(*compare_random_logs(tmp_path, count), strict=True)

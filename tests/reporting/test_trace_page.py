@@ -86,6 +86,7 @@ def lost_change(*options: str) -> HtmlReader:
     return HtmlReader(run("check", example, *options, "--format", "html").stdout)
 
 
+@pytest.mark.long
 def test_readings_with_the_same_result_share_a_row() -> None:
     """The deciding reading comes first, and only a different violation is shown again."""
     example = Path(__file__).parents[2] / "docs/examples/pacemaker/traces/no-save-at-stop.jsonl"
@@ -243,6 +244,7 @@ def test_omitted_steps_are_counted() -> None:
     assert "Not drawn:" not in render_page([judged(unrestored())])
 
 
+@pytest.mark.long(keep=["rc09-*", "rc15-*", "*-added", "clusrec-copies-made-anew"])
 @pytest.mark.parametrize("name", bundled_names())
 def test_every_bundled_trace_has_a_page(name: str) -> None:
     told = bundled_trace(name)

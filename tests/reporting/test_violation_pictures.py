@@ -60,6 +60,7 @@ def test_the_banner_has_the_rule_and_then_the_plain_sentence():
     assert rules.startswith("Violates CKPT-")
 
 
+@pytest.mark.long(keep=["tree-and-copy-2"])
 @pytest.mark.parametrize(
     ("name", "count"), [("two-roots-wrong", 2), ("tree-and-copy", 2), ("status", 0)]
 )
@@ -73,6 +74,7 @@ def test_a_read_after_a_crash_shows_which_copy_was_restored():
     assert transfers[-1] == ["expected capture B: N1 → quorum", "expected restore B: quorum → N2"]
 
 
+@pytest.mark.long(keep=["shown-*"])
 @pytest.mark.parametrize(
     ("name", "stated", "refuted"),
     [

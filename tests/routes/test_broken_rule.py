@@ -47,6 +47,7 @@ WAIT = {"call": "CaptureDelayPasses"}
 DELETE_A0 = {"call": "DeleteClusterResource", "resource": "A0", "returned": 0}
 
 
+@pytest.mark.long(keep=["junit"])
 @pytest.mark.parametrize("form", ["text", "html", "junit"])
 def test_check_quotes_the_backup_rule_and_lists_the_restore(form):
     text = unwrapped(unescape(run("check", DATA / "backup-ignored.jsonl", "--format", form).stdout))

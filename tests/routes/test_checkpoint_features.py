@@ -197,6 +197,7 @@ def test_a_copier_may_use_the_names_and_is_not_told_to_declare_them():
         assert "checkpoint_features" not in text
 
 
+@pytest.mark.long
 def test_a_pass_names_the_features_that_a_class_lacks():
     kind = changed(FullReplicator, checkpoint_features=["deletion"])
 
@@ -223,7 +224,7 @@ class WithItsOwnBackUp(CheckpointMachine):
         self.system.back_up(path)
 
 
-@pytest.mark.long(keep=["WithItsOwnBackUp"])
+@pytest.mark.long
 @pytest.mark.parametrize("base", [WithAnInvariant, WithItsOwnBackUp])
 def test_a_machine_with_its_own_steps_passes_and_tests_the_features(base):
     tested = machine_summary(base).splitlines()[1]

@@ -190,7 +190,15 @@ def documented_gap(rule, route, form):
     return ""
 
 
-@pytest.mark.long(keep=["*-by_check-*", "*-by_saw-*", "*-by_conform-*", "*-a_class"])
+@pytest.mark.long(
+    keep=[
+        "*-by_check-*",
+        "*-by_saw-*",
+        "*-by_watch-*",
+        "CKPT-CAPTURE-ONLINE-by_conform-a_class",
+        "CKPT-CAPTURE-ONLINE-by_machine-a_class",
+    ]
+)
 @pytest.mark.parametrize(("route", "form"), COLUMNS)
 @pytest.mark.parametrize("rule", SUBJECTS)
 def test_a_correct_system_passes_and_a_bug_is_caught(rule, route, form):

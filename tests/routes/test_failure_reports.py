@@ -164,6 +164,7 @@ def test_only_the_input_that_a_failure_needs_is_excluded(fails, advice):
     assert [line.partition(", exclude ")[2] for line in lines] == [advice] * bool(advice)
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("awkward_data")
 def test_a_failure_that_is_not_shrunk_names_no_exclusion():
     assert "exclude" not in str(clusckpt.conform(ParentsFirst, seed=0, shrink=False))
@@ -221,6 +222,7 @@ def test_a_literal_with_loops_evaluates_to_its_value(name):
     assert eval(literal(tree)) == tree  # noqa: S307 - our own source
 
 
+@pytest.mark.long(keep=["staticmethod(lambda [*]a: Merges([*]a))"])
 @pytest.mark.parametrize("factory", ["Merges", "staticmethod(lambda *a: Merges(*a))"])
 def test_pytest_prints_code_that_can_be_pasted(pytester, factory):
     """The test has the calls, so a block for the machine would have none."""

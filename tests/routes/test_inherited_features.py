@@ -72,6 +72,7 @@ def test_an_attribute_may_be_named_checkpoints(checkpoint_oracle, reading):
     assert system.state("R") == "Online"
 
 
+@pytest.mark.long
 def test_the_machine_tests_deletion_with_the_names_that_a_subclass_knows():
     class Mine(ReferenceCluster):
         def online(self, resource):

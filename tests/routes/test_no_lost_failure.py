@@ -126,6 +126,7 @@ CELLS = [(way, runner) for way in WAYS for runner in RUNNERS]
 CELLS.remove(("time-out", "vectors"))
 
 
+@pytest.mark.long(keep=["violation-diff", "correct-diff", "*-diff", "internal error-*"])
 @pytest.mark.parametrize(("way", "runner"), CELLS)
 def test_only_the_correct_system_passes(way, runner):
     if runner in RUNS:
@@ -183,6 +184,7 @@ def test_a_system_that_accepts_only_one_cluster_passes():
     assert (result.verdict, result.stop) == ("conforms", Stop.NO_PROGRAM_LEFT)
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("awkward_data")
 def test_a_single_crash_at_unusual_data_is_a_fault_and_not_an_exclusion():
     faults = [Fault(FaultKind.CRASHED, "RegSetValueEx", "exit status 9", "")]

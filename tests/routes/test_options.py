@@ -56,6 +56,7 @@ def test_allow_adds_a_case_to_the_quick_suite(allow, verdict):
     assert {case.name: case.verdict for case in report.cases}["node-crash"] == verdict
 
 
+@pytest.mark.long(keep=["random"])
 @pytest.mark.parametrize("options", [{"budget": 1}, ONE_CASE], ids=["random", "quick"])
 def test_a_required_rule_that_is_not_tested_prevents_a_pass(options):
     system = ModelSystem(WINDOWS_OBSERVED)
@@ -83,6 +84,7 @@ def run_machine(system, **settings):
     return take_reports()[0]
 
 
+@pytest.mark.long(keep=["conform"])
 @pytest.mark.parametrize(
     "test",
     [
@@ -104,6 +106,7 @@ def test_the_timeout_applies_to_a_command():
             test()
 
 
+@pytest.mark.long(keep=["settings2-facts2", "settings0-facts0", "settings1-facts1"])
 @pytest.mark.parametrize(
     ("settings", "facts"),
     [

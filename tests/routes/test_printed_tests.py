@@ -56,6 +56,7 @@ def by_machine(faulty):
     return note[note.index("def test_regression") :]
 
 
+@pytest.mark.long(keep=["DropsLocalWrites-by_conform"])
 @pytest.mark.parametrize("route", [by_conform, by_machine])
 @pytest.mark.parametrize("faulty", [CrashDamagesUnsavedData, DropsLocalWrites])
 def test_a_printed_test_fails_until_its_bug_is_fixed(route, faulty):

@@ -130,6 +130,7 @@ def test_a_rule_that_keeps_its_name_has_no_found_as():
     assert "found_as" not in json.loads(dump_report(report))["findings"][0]
 
 
+@pytest.mark.long(keep=["CKPT-OFFLINE-OVERWRITTEN-True"])
 @pytest.mark.parametrize(
     ("selected", "is_reported"),
     [(NAMED, True), (FOUND_AS, True), (RuleID.DELETED_WITH_RESOURCE, False)],
@@ -144,6 +145,7 @@ def test_rules_accepts_both_names(database, selected, is_reported):
     assert not (is_reported and result.required_not_tested)
 
 
+@pytest.mark.long
 def test_the_database_replays_an_old_file_and_saves_under_the_new_name(database):
     assert conform(database).verdict == "violates"
     (database / f"{FOUND_AS}.json").unlink()

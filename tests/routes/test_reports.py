@@ -54,6 +54,7 @@ def test_a_warning_follows_the_verdict_and_the_loss():
     assert words == ["violates", "At", "warning"]
 
 
+@pytest.mark.long(keep=["--format=junit"])
 @pytest.mark.parametrize("option", ["--diagnose", "--format=junit"])
 def test_a_name_cannot_forge_a_line(option):
     lines = report_lines("line-break-in-name", option)
@@ -62,6 +63,7 @@ def test_a_name_cannot_forge_a_line(option):
     assert not any(line.startswith("conforms") for line in lines)
 
 
+@pytest.mark.long
 def test_the_report_does_not_depend_on_the_hash_seed():
     command = [sys.executable, "-m", "clusckpt", "check", DATA / "unobserved-order.jsonl"]
     options = {"capture_output": True, "text": True, "check": False}
@@ -98,6 +100,7 @@ def test_an_exception_gives_a_report_and_a_warning():
     assert report.status == 3
 
 
+@pytest.mark.long(keep=["options0"])
 @pytest.mark.parametrize(
     "options", [{"budget": 9}, {"suite": "quick", "cases": ["data-follows-moves"]}]
 )

@@ -26,6 +26,7 @@ def test_an_overwritten_copy_is_a_cause_of_the_old_tree():
     assert_facts(finding.cause, "still has its own old tree.", "restore", "overwritten")
 
 
+@pytest.mark.long
 def test_a_violation_is_followed_by_no_fault_and_no_advice_that_a_class_cannot_follow():
     report = clusckpt.conform(small_cluster.StopDoesNotSave, seed=0)
     text = str(report)

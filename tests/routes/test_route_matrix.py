@@ -20,25 +20,20 @@ def test_the_matrix_has_every_bug_of_the_seven_rules_and_every_valid_variant():
     assert {variant.name for variant in VALID_VARIANTS} <= {case.quirk for case in VARIANTS}
 
 
-@pytest.mark.long(
-    keep=[
-        "skip capture",
-        "capture while offline",
-        "restore after online",
-        "keep the checkpoint of*",
-        "no restore at failover",
-        "merge instead*",
-        "stray subkey",
-        "blocked restore",
-        "restarts at once",
-        "captures as late as it may",
-    ]
-)
+@pytest.mark.long(keep=["keep the checkpoint of a deleted resource"])
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
 def test_every_route_gives_the_documented_verdict(case):
     assert [cell for cell in directed_cells(case) if cell.found != cell.expected] == []
 
 
+@pytest.mark.long(
+    keep=[
+        "*-page",
+        "*-cmrp",
+        "keep what is captured from t*",
+        "keep the checkpoint of a deleted resource",
+    ]
+)
 @pytest.mark.parametrize("case", [*BUGS, *CHOICES], ids=lambda case: case.name)
 def test_each_program_passes_without_its_quirk(case):
     form, _, features = next(case.systems(0))

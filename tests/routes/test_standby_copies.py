@@ -50,6 +50,7 @@ def verdict(folder, roots, form, *, b_runs=True, seen=2, choice="A31 eager", rea
     return report.traces[0].verdict
 
 
+@pytest.mark.long(keep=["apart-*", "*-timed"])
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize("roots", ROOTS)
 def test_a_copy_reaches_a_running_instance_only_if_the_roots_are_apart(tmp_path, roots, form):

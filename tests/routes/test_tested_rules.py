@@ -54,6 +54,7 @@ def assert_listed_bugs_fail(listed_by):
     return listed
 
 
+@pytest.mark.long(keep=["without4-5"])
 @pytest.mark.parametrize(
     ("without", "count"),
     [
@@ -81,6 +82,7 @@ def test_one_program_for_a_selected_rule(rule):
     assert rule in listed
 
 
+@pytest.mark.long(keep=["no backups or faults"])
 @pytest.mark.parametrize("subset", SUBSETS)
 def test_conform_on_a_class(subset):
     listed = assert_listed_bugs_fail(
@@ -90,7 +92,7 @@ def test_conform_on_a_class(subset):
     assert listed >= {RuleID.INSTANCES, RuleID.CRYPTO_CONTAINERS}
 
 
-@pytest.mark.long(keep=["no backups or faults"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     "subset",
     [
@@ -127,7 +129,7 @@ SCRIPTS = [
 ]
 
 
-@pytest.mark.long(keep=["[012]-*"])
+@pytest.mark.long(keep=["1-few methods"])
 @pytest.mark.parametrize("subset", ["all methods", "few methods"])
 @pytest.mark.parametrize(("script", "rule", "is_tested"), SCRIPTS, ids=range(len(SCRIPTS)))
 def test_watch_and_check(script, rule, is_tested, subset, tmp_path):

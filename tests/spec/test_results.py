@@ -72,6 +72,7 @@ def test_print_gives_the_report_of_the_command(name, command, monkeypatch):
     assert f"{report_on(name)}\n" == expected
 
 
+@pytest.mark.long(keep=["violating trace", "faulty class"])
 @pytest.mark.parametrize("name", ["violating trace", "colliding design", "faulty class"])
 def test_a_stored_report_prints_with_only_its_format_imported(name):
     report = report_on(name)

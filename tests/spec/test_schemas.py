@@ -134,6 +134,14 @@ def test_writing_gives_the_committed_files(tmp_path: Path, monkeypatch: pytest.M
     }
 
 
+@pytest.mark.long(
+    keep=[
+        "stand-ins-1.schema.json",
+        "cluster-1.schema.json",
+        "baseline-1.schema.json",
+        "gallery-1.schema.json",
+    ]
+)
 @pytest.mark.parametrize("file_name", FILES)
 def test_schemas_are_valid_for_their_draft(file_name: str) -> None:
     """Each schema also names its format and version."""

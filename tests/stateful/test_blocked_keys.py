@@ -85,6 +85,7 @@ def test_the_machine_finds_a_denied_subkey_that_is_not_read():
     assert len(steps) <= 10
 
 
+@pytest.mark.long(keep=["only_denials_block"])
 @pytest.mark.parametrize("variant", [None, *VARIANTS])
 def test_a_blocked_restore_may_happen_or_not(variant):
     """Both pass, but only while the key is blocked."""

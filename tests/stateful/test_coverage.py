@@ -25,6 +25,7 @@ def run_machine(factory=Replicator, **attributes):
     run_state_machine_as_test(type("Few", (CheckpointMachine,), members), settings=bounded(8, 30))
 
 
+@pytest.mark.long
 def test_a_complete_system_tests_capture_and_restore():
     """There is no warning."""
     run_machine()
@@ -108,6 +109,7 @@ def test_only_user_supplied_values_are_written():
     assert {1, 2} <= written <= {1, 2, "first on N1", "first"}  # also the initial values
 
 
+@pytest.mark.long
 def test_pytest_prints_the_report_and_the_warning(tmp_path):
     """Without `wait`, the example replicator cannot test capture."""
     examples = Path(__file__).parents[2] / "docs" / "examples"
@@ -127,6 +129,7 @@ def test_pytest_prints_the_report_and_the_warning(tmp_path):
     assert "CoverageWarning: ReplicatorMachine does not test capture" in done.stdout
 
 
+@pytest.mark.long
 def test_a_shared_key_is_not_tested_in_one_group():
     """A fixed program gives a second resource the same key, but the two can never be apart."""
     kind = type("System", (FullReplicator,), {"checkpoint_features": ["deletion"]})
@@ -136,6 +139,7 @@ def test_a_shared_key_is_not_tested_in_one_group():
     assert "shared key (rule 6): this needs two resources with one key, in groups" in summary
 
 
+@pytest.mark.long
 def test_a_shared_key_is_tested_on_the_clusters_that_the_summary_advises():
     drawn = clusters(dependencies=False)
     summary = machine_summary(create_system=Replicator, cluster=drawn, large_trees=False)

@@ -30,6 +30,7 @@ class FirstRootOnly(Replicator):
         return super().roots(name)[:1]
 
 
+@pytest.mark.long
 def test_examples_spread_over_the_layouts(monkeypatch):
     """Only the examples that count are measured, not the skipped mutations."""
     seen = []
@@ -112,7 +113,7 @@ class WithDependencies(Replicator):
             super().move(group, node)
 
 
-@pytest.mark.long(keep=["15"])
+@pytest.mark.long
 @pytest.mark.parametrize("examples", [15, 40])
 def test_a_class_that_supports_dependencies_passes(examples):
     """It gets every kind of cluster."""
@@ -121,6 +122,7 @@ def test_a_class_that_supports_dependencies_passes(examples):
     run_state_machine_as_test(machine, settings=bounded(examples, 12))
 
 
+@pytest.mark.long
 def test_shrinking_is_announced_once_despite_capture(tmp_path):
     """Captured output would be in the report on stdout. Two of the three runs print no notice."""
     (tmp_path / "test_it.py").write_text(

@@ -23,6 +23,7 @@ class WithOwnRule(CheckpointMachine):
         assert self.system is self._adapter.target
 
 
+@pytest.mark.long(keep=["WithOwnRule"])
 @pytest.mark.parametrize("base", [CheckpointMachine, WithOwnRule])
 def test_programs_with_empty_registries_are_skipped_if_the_system_needs_its_data(base):
     def create(_, cluster, registry):

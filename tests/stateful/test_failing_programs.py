@@ -40,6 +40,14 @@ def test_each_bug_has_a_stored_program(replicator):
     assert stored_programs(replicator).keys() == {*BUGS[replicator]}
 
 
+@pytest.mark.long(
+    keep=[
+        "shipping_replicator-*",
+        "diff_replicator-*",
+        "journal_replicator-failover_*",
+        "blocking_replicator-denied_subkey_not_read",
+    ]
+)
 @for_each_bug
 def test_conform_fails_the_stored_program_only_with_the_bug(replicator, bug):
     program = stored_programs(replicator)[bug]
@@ -67,7 +75,14 @@ def is_rejected(factory, program):
         system.close()
 
 
-@pytest.mark.long(keep=["journal_replicator-re*", "shipping_*", "diff_*", "blocking_*"])
+@pytest.mark.long(
+    keep=[
+        "shipping_replicator-like_below_key",
+        "diff_replicator-shared_debounce",
+        "journal_replicator-restore_skipped_if_current",
+        "shipping_replicator-deletes_keys_last",
+    ]
+)
 @for_each_bug
 def test_the_generators_make_a_program_that_shows_the_bug(replicator, bug):
     programs = revealing_programs(replicator, bug)

@@ -74,6 +74,7 @@ def checked(lines):
     return CliRunner().invoke(app, shlex.split(command)[1:])
 
 
+@pytest.mark.long(keep=["5-drawn2", "1-drawn1"])
 @pytest.mark.parametrize(
     ("limit", "drawn"), [(0, {}), (1, {}), (5, {}), (7, {"cluster": clusters(dependencies=False)})]
 )
@@ -181,6 +182,7 @@ def test_a_failure_in_the_catalogue_is_reproduced_from_its_blob():
     assert "(Default)" in str(failure_of(reproduce_failure(version, blob.encode())(tested)))
 
 
+@pytest.mark.long(keep=["NeverSaves"])
 @pytest.mark.parametrize("system", [NeverSaves, DropsOneName])
 @pytest.mark.usefixtures("machine_steps")
 @pytest.mark.usefixtures("awkward_data")
@@ -246,6 +248,7 @@ def test_ctrl_c_prints_the_shortest_failure(printed, method, after):
     assert checked(lines).exit_code == 1
 
 
+@pytest.mark.long
 def test_ctrl_c_between_examples_prints_the_failure_at_exit():
     """No method of the machine is running then."""
     script = f"import {__name__} as tests; tests.interrupt_between_examples()"
@@ -348,6 +351,7 @@ def test_an_unusable_folder_does_not_hide_the_failure(tmp_path):
     assert [path.name for path in tmp_path.iterdir()] == ["file"]
 
 
+@pytest.mark.long
 def test_the_simplest_cluster_is_found_without_derandomize(monkeypatch):
     """In Hypothesis 6.179, that setting warns that `--hypothesis-seed` has no effect."""
     used, find = [], hypothesis.find

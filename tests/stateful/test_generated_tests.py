@@ -52,7 +52,7 @@ def test_the_machine_finds_each_bug(bug):
         run_state_machine_as_test(machine_for(partial(Replicator, bug=bug)), settings=SEARCH)
 
 
-@pytest.mark.long(keep=["replay_deletes_by_prefix"])
+@pytest.mark.long
 @pytest.mark.parametrize("bug", BUGS)
 @pytest.mark.usefixtures("awkward_data")
 def test_conform_finds_and_shrinks_each_bug(bug):
@@ -64,7 +64,7 @@ def test_conform_finds_and_shrinks_each_bug(bug):
     assert len(finding.trace) - 1 <= 10
 
 
-@pytest.mark.long(keep=["4-*"])
+@pytest.mark.long(keep=["4-no_status_methods"])
 @pytest.mark.parametrize("variant", [None, *VARIANTS])
 @pytest.mark.parametrize("examples", [4, 8])
 def test_valid_variants_pass_the_machine(variant, examples):
@@ -106,7 +106,7 @@ def test_intermittent_bug_is_shrunk():
     assert len(reproduction(machine_for(factory), steps=12)) <= 10
 
 
-@pytest.mark.long(keep=["8"])
+@pytest.mark.long
 @pytest.mark.parametrize("examples", [8, 30])
 def test_a_failure_is_not_carried_into_the_next_run(examples):
     """The same machine and the same draws pass once the bug is fixed."""
@@ -161,7 +161,7 @@ def test_the_quick_suite_shrinks_to_ten_calls(monkeypatch, case, bug):
     assert len(finding.execution.trace.lines) <= 10
 
 
-@pytest.mark.long(keep=["watch_recreated"])
+@pytest.mark.long
 @pytest.mark.parametrize("bug", SEARCHED_BUGS)
 @pytest.mark.usefixtures("awkward_data")
 def test_bugs_beyond_fixed_pools_and_one_root_are_found(bug):

@@ -56,6 +56,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.long(keep=["unhashable"])
 @pytest.mark.parametrize("change", CHANGES)
 def test_verdicts_survive_a_change(monkeypatch, change):
     """The module loads, a bug is found, and the same machine passes once the bug is fixed."""

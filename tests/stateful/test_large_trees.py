@@ -104,7 +104,7 @@ def test_a_skipped_subkey_is_found_at_the_defaults():
         exec("\n".join(steps), {"state": machine()})  # noqa: S102
 
 
-@pytest.mark.long(keep=["CutsValues", "CutsDepth"])
+@pytest.mark.long(keep=["CutsValues"])
 @pytest.mark.usefixtures("always_large", "machine_steps")
 @pytest.mark.parametrize("bug", [CutsValues, CutsDepth, CutsData, DeletesOnePage])
 def test_other_limits_are_found(bug):
@@ -128,6 +128,7 @@ def starts(**members):
     return seen
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("always_large")
 @pytest.mark.usefixtures("awkward_data")
 def test_large_trees_have_only_the_users_types_of_value():
@@ -155,6 +156,7 @@ def _prepare(self):
     self.set_value("N1", "Software\\App2", "Prepared", 1)
 
 
+@pytest.mark.long(keep=["members1"])
 @pytest.mark.usefixtures("always_large")
 @pytest.mark.parametrize("members", [{"large_trees": False}, {"__init__": _prepare}])
 @pytest.mark.usefixtures("awkward_data")

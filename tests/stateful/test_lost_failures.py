@@ -118,6 +118,7 @@ def once(action, example, always=lambda _: None):
     return Machine
 
 
+@pytest.mark.long(keep=["*-0", "assume-*"])
 @pytest.mark.parametrize(("example", "limit"), [(1, 0), (2, 1), (EXAMPLES, 6)])
 @pytest.mark.parametrize("ending", ENDINGS)
 def test_a_violation_that_shows_once_survives_the_end_of_its_example(ending, example, limit):

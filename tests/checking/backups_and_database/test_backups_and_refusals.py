@@ -43,6 +43,7 @@ def test_a_log_gets_the_verdict_in_its_name(path, strict):
     assert not trace.assumptions
 
 
+@pytest.mark.long(keep=["*-ERROR_DISK_FULL-False", "backup-5-True"])
 @pytest.mark.parametrize("is_timed", [False, True])
 @pytest.mark.parametrize("status", [5, "ERROR_DISK_FULL"])
 @pytest.mark.parametrize("call", ["backup", "restore N1", "add A", "remove A"])
@@ -76,6 +77,7 @@ def test_a_refusal_whose_cause_the_line_states_is_not_inferred():
     assert (trace.verdict, trace.inferred) == ("conforms", ())
 
 
+@pytest.mark.long(keep=["*-1"])
 @pytest.mark.parametrize(
     ("lines", "right", "wrong"),
     [

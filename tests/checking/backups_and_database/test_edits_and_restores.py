@@ -24,6 +24,14 @@ def test_stored_log(path):
     assert verdict(text) in ({"conforms"} if is_right else {"violates", "conforms?"})
 
 
+@pytest.mark.long(
+    keep=[
+        "edit: no lines, wrong",
+        "edit: no lines, right",
+        "restart: stays offline, right",
+        "restart: move, right",
+    ]
+)
 @pytest.mark.parametrize("name", CASES)
 def test_tiny_log(name):
     lines, header, is_right = CASES[name]

@@ -13,6 +13,7 @@ FAULTY = [*range(len(MAINTENANCE_FAULTS)), 45, 66, 231]
 """Each fault once. An invented failure would excuse runs 45 and 66, and invented moves run 231."""
 
 
+@pytest.mark.long(keep=["9", "19", "7", "15"])
 @pytest.mark.parametrize("seed", CORRECT)
 def test_correct_maintenance_conforms(seed):
     run = Run(seed, kind="maintenance")
@@ -22,6 +23,7 @@ def test_correct_maintenance_conforms(seed):
     assert verdict(run.text(view), strict=True) == "conforms"
 
 
+@pytest.mark.long(keep=["0", "4"])
 @pytest.mark.parametrize("seed", FAULTY)
 def test_faulty_maintenance_violates(seed):
     """The view has the requests, because each could be an excuse for a move that no line shows."""

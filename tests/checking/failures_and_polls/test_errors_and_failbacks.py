@@ -21,6 +21,14 @@ def verdicts(lines, node, **header):
     return [done.judgement.kind.value for done in decisions]
 
 
+@pytest.mark.long(
+    keep=[
+        "*N2, 22 poll A Failed N2-5038",
+        "9 move G N2 {}, 12 poll G N2*",
+        "*ng N2, 12 poll A Failed-5038",
+        "* A Failed, 13 poll G N2-5942",
+    ]
+)
 @pytest.mark.parametrize("status", [5038, 5942, 1722])
 @pytest.mark.parametrize(
     "lines",
@@ -89,6 +97,7 @@ def test_started_explains_status_5038_but_no_lost_write(lines, node):
     assert verdicts(f"{RUNNING}, {lines.format(node)}", node) == ["conforms", "violates"]
 
 
+@pytest.mark.long(keep=["A OfflinePending-1.*", "A OfflinePending N2-9 poll A*"])
 @pytest.mark.parametrize("cluster", [{}, PREFERS_N1], ids=["no preference", "preferred owners"])
 @pytest.mark.parametrize(
     "lines",
@@ -108,6 +117,13 @@ def test_a_group_fails_back_after_its_node_has_joined(lines, stop, cluster):
     assert verdicts(log, "N1", cluster=cluster) == ["conforms", "violates"]
 
 
+@pytest.mark.long(
+    keep=[
+        "*-A Offline N2-no preference",
+        "*-G Pending N2-preferred owners",
+        "15-25-A OfflinePending N2-no preference",
+    ]
+)
 @pytest.mark.parametrize("cluster", [{}, PREFERS_N1], ids=["no preference", "preferred owners"])
 @pytest.mark.parametrize("stop", ["A OfflinePending N2", "A Offline N2", "G Pending N2"])
 @pytest.mark.parametrize("join", ["15", "15-25"])

@@ -49,6 +49,7 @@ def time_out_advice(trace):
     return [text for text in trace.advice if "pending_timeout" in text]
 
 
+@pytest.mark.long(keep=["*.bad*", "long-*", "died-*", "move-to-paused.ok"])
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
 def test_stored_log(path):
     strict, default = checked(path), checked(path, strict=False)
@@ -80,6 +81,7 @@ def test_only_check_allows_an_outside_cause(name, tmp_path):
     assert clusckpt.replay(trace.header, trace.lines, rules).violation
 
 
+@pytest.mark.long(keep=["long-heartbeat-one minute", "slow-start-reads-first-three minutes"])
 @pytest.mark.parametrize(("name", "length"), LIMITS.items())
 def test_a_violation_names_the_length_that_it_rests_on(name, length, tmp_path):
     path = DATA / f"needs-pending-timeout/{name}.jsonl"
@@ -128,6 +130,7 @@ REQUESTS = [
 ]
 
 
+@pytest.mark.long(keep=["in order-OnlineClusterResource"])
 @pytest.mark.parametrize("call", REQUESTS, ids=lambda call: call["call"])
 @pytest.mark.parametrize("times", [{}, {"at": 1, "done": 1}], ids=["in order", "timed"])
 def test_a_refused_request_changes_nothing(call, times):

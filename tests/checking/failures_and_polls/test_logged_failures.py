@@ -35,6 +35,7 @@ def test_the_failure_of_another_resource_excuses_nothing():
     assert verdicts(SAMPLE) == ("undecided", True, "violates")
 
 
+@pytest.mark.long(keep=["*-True-True", "logged3-*"])
 @pytest.mark.parametrize("one_resource", [False, True])
 @pytest.mark.parametrize(
     ("logged", "unrestored", "is_excused"),

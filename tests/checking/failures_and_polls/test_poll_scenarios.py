@@ -26,6 +26,9 @@ def test_a_right_verdict_stays(scenario):
     assert verdict(scenario["trace"], strict=True) == scenario["wanted"]
 
 
+@pytest.mark.long(
+    keep=["*.bad*", "op-solo.restart-unseen.ok", "op-solo.start-timeout.ok", "*-starts.ok"]
+)
 @pytest.mark.parametrize("scenario", WRONG, ids=lambda scenario: scenario["name"])
 def test_a_wrong_verdict_says_what_it_rests_on(scenario):
     log = parse_trace(scenario["trace"], scenario["name"])

@@ -24,6 +24,14 @@ def outcome(text, *more):
     return report.reason or report.verdict
 
 
+@pytest.mark.long(
+    keep=[
+        "41 Alive A N2 5, 600 Started A N1 5-violates",
+        "*5, 600 Started A N1-conforms",
+        "600 Started A N1 5-undated-death",
+        "34 Alive A N2 5, 600 Started A N1 5-conforms",
+    ]
+)
 @pytest.mark.parametrize(
     ("lines", "expected"),
     [
@@ -59,6 +67,9 @@ def test_a_beat_of_an_earlier_lifetime_dates_no_death():
 UNASKED = {"call": "Stopped", "resource": "A", "node": "N2", "asked": False, "at": 12}
 
 
+@pytest.mark.long(
+    keep=["11 move G N1 997, 20 Started A N1 5-violates", "20 Started A N1 6-conforms"]
+)
 @pytest.mark.parametrize(
     ("lines", "expected"),
     [
@@ -87,6 +98,7 @@ def test_a_poll_without_an_answer_and_a_number_with_a_fraction_are_read():
     assert outcome(log, poll, vague, write) == "conforms"
 
 
+@pytest.mark.long(keep=["no-save-violates `CKPT-CAPTURE-ONLINE`", "correct-conforms"])
 @pytest.mark.skipif(sys.platform == "win32", reason="needs SIGTERM")
 @pytest.mark.parametrize(
     ("copier", "verdict"),

@@ -56,6 +56,7 @@ def test_every_format_has_the_sentences(form, tmp_path):
     assert "is taken to have failed" in text
 
 
+@pytest.mark.long(keep=["1 Started A N1, 5 set N1 5, *", "*poll A Online N1, 99 read N1"])
 @pytest.mark.parametrize(
     "lines",
     [

@@ -148,6 +148,9 @@ def test_corrupt_and_oversized_gzip_are_errors(monkeypatch):
     assert result(HEADER, gzip.compress(b" " * 1000)) == "undecided, no events"
 
 
+@pytest.mark.long(
+    keep=["100-violates-1", "2-conforms-1000000", "2-conforms-1000000000", "2-conforms-1000"]
+)
 @pytest.mark.parametrize("unit", [1, 10**3, 10**6, 10**9])
 @pytest.mark.parametrize(("gap", "verdict"), [(2, "conforms"), (100, "violates")])
 def test_unit_of_time_changes_no_verdict(unit, gap, verdict):
@@ -162,7 +165,7 @@ def test_doubtful_units_get_a_warning():
     assert result(HEADER.replace("0.5", "500") + write(1777636800000, 2)) == "undecided, times"
 
 
-@pytest.mark.long(keep=["345"])
+@pytest.mark.long
 @pytest.mark.parametrize("value", [345, 'é"{\\}😀', ["a"]])
 def test_cut_line_is_read_alike_whatever_follows(value):
     last = write(3, value, returned=0, done=3.5, extra=[None, -1e-9]).encode()
@@ -175,7 +178,7 @@ def test_cut_line_is_read_alike_whatever_follows(value):
             assert (joined.cuts, len(joined.cuts), len([*joined.lines])) == (alone.cuts, 1, 3)
 
 
-@pytest.mark.long(keep=["11"])
+@pytest.mark.long
 @pytest.mark.parametrize("step", [11, 1])
 def test_cut_write_explains_one_new_value_but_not_two(step):
     last, options = write(3, 345, returned=0), CheckOptions(other_readings=False, strict=True)
@@ -190,6 +193,7 @@ def test_cut_write_explains_one_new_value_but_not_two(step):
         assert verdicts == ["conforms", explained, "violates"], last[:size]
 
 
+@pytest.mark.long(keep=["utf-8"])
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
 def test_recorded_log_is_read_when_cut_at_every_byte(encoding):
     header, *lines = (DATA / "recorded/torn.bad.jsonl").read_text("utf-8").splitlines(keepends=True)
@@ -201,6 +205,14 @@ def test_recorded_log_is_read_when_cut_at_every_byte(encoding):
         assert len([*trace.lines]) + len(trace.cuts) == len(begun)
 
 
+@pytest.mark.long(
+    keep=[
+        '*me": "Port"-values3-violates',
+        "cut0-values0-undecided",
+        "*-undecided",
+        "cut1-values1-violates",
+    ]
+)
 @pytest.mark.parametrize(
     ("cut", "values", "verdict"),
     [

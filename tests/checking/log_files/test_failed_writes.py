@@ -12,7 +12,7 @@ def check(tmp_path):
     return checker(tmp_path)
 
 
-@pytest.mark.long(keep=["*-header0", "line1-*"])
+@pytest.mark.long(keep=["line1-effect1-header2"])
 @pytest.mark.parametrize("header", [{}, {"capture_delay": 5}, {"missing": ["ownership"]}])
 @pytest.mark.parametrize(
     ("line", "effect"),
@@ -49,6 +49,7 @@ def test_deletion_that_finds_nothing_asserts_absence(check, name, verdict):
     assert check(text_of(deletion, MOVE, read({}))).verdict == verdict
 
 
+@pytest.mark.long(keep=["Other-v-0"])
 @pytest.mark.parametrize(
     ("key", "name", "count"), [(KEY, "v", 1), (KEY, "w", 0), ("Other", "v", 0)]
 )

@@ -153,6 +153,7 @@ def test_whole_keys_of_a_queue_take_linear_space(kind):
     assert sizes[1] < 3.2 * sizes[0]
 
 
+@pytest.mark.long(keep=["Value-old0"])
 @pytest.mark.parametrize("old", [{KEY: {"Old": 1}}, {f"{KEY}\\Old": {}}])
 @pytest.mark.parametrize("kind", ["Value", "Tree"])
 def test_a_name_that_is_not_listed_is_still_compared(kind, old, monkeypatch):

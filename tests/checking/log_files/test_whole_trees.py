@@ -29,6 +29,7 @@ def check(tmp_path):
     return checker(tmp_path)
 
 
+@pytest.mark.long(keep=["writes3-tree3-violates", "writes2-tree2-conforms"])
 @pytest.mark.parametrize(
     ("writes", "tree", "verdict"),
     [
@@ -49,6 +50,7 @@ def test_whole_tree(check, writes, tree, verdict):
     assert check(text_of(*writes, MOVE, read(tree, whole_tree=True))).verdict == verdict
 
 
+@pytest.mark.long(keep=["tree0-violates-native", "tree1-conforms-native"])
 @pytest.mark.parametrize("view", ["native", "32"])
 @pytest.mark.parametrize(("tree", "verdict"), [({}, "violates"), ({DEEP: {"v": 1}}, "conforms")])
 def test_whole_stored_copy(check, view, tree, verdict):
@@ -104,6 +106,7 @@ def test_a_lost_subkey_violates_if_the_reads_are_whole_trees(name, verdict, key)
     assert key in exact.decisive
 
 
+@pytest.mark.long(keep=["lines6-None", "lines9-and 29 other values", "lines4-None"])
 @pytest.mark.parametrize(
     ("lines", "key"),
     [

@@ -51,6 +51,14 @@ LOGS = {
 }
 
 
+@pytest.mark.long(
+    keep=[
+        "equal tree while offline-*",
+        "equal tree-list",
+        "first copy of nothing-list",
+        "first copy while offline-list",
+    ]
+)
 @pytest.mark.parametrize("form", [list, with_times])
 @pytest.mark.parametrize(("header", "lines", "status"), LOGS.values(), ids=LOGS)
 def test_only_a_capture_that_replaces_no_data_needs_no_change(header, lines, status, form):

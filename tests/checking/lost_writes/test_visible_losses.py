@@ -278,6 +278,7 @@ def verdict_on(header, lines):
     return report_on(parse_trace(text, "generated"), allow_untested=True).verdict
 
 
+@pytest.mark.long(keep=["1"])
 @pytest.mark.parametrize("seed", range(6))
 def test_independent_groups_get_the_worse_of_their_verdicts(seed):
     header, lines = lone_group(2 * seed)

@@ -50,6 +50,7 @@ CASES = {
 }
 
 
+@pytest.mark.long(keep=["no assumption", "read twice", "a lost write"])
 @pytest.mark.parametrize("case", CASES)
 def test_a_required_rule_needs_a_line_without_an_assumption(tmp_path, case):
     lines, is_tested = CASES[case]

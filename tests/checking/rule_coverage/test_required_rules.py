@@ -56,7 +56,9 @@ def status_of(tmp_path):
     return status
 
 
-@pytest.mark.long(keep=["*-few"])
+@pytest.mark.long(
+    keep=["CKPT-INSTANCES-NoOverwrite-few", "CKPT-OFFLINE-OVERWRITTEN-KeepsOfflineChanges-few"]
+)
 @pytest.mark.parametrize("seeds", [range(6), range(6, 36)], ids=["few", "many"])
 @pytest.mark.parametrize(("rule", "bug"), programs.BUGS)
 def test_a_correct_system_passes_and_the_plain_bug_never_does(status_of, rule, bug, seeds):
@@ -225,7 +227,7 @@ def late_failover(writes, view):
     return [line | {"at": second} for second, line in enumerate(lines)]
 
 
-@pytest.mark.long(keep=["1200-*"])
+@pytest.mark.long(keep=["1200-operator"])
 @pytest.mark.parametrize("view", ["operator", "application"])
 @pytest.mark.parametrize("writes", [1200, 10_000])
 def test_a_long_log_is_examined_until_the_rule_is_tested(save, writes, view):

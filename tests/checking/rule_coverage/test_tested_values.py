@@ -56,6 +56,7 @@ def test_a_required_rule_needs_a_value_that_its_bug_would_change(name, rule, sta
     assert clusckpt.check(path, strict=True, require=[rule], other_readings=False).status == status
 
 
+@pytest.mark.long(keep=["*-untimed", "offline capture-*"])
 @pytest.mark.parametrize("view", ["untimed", "at", "timed", "app", "both"])
 @pytest.mark.parametrize(
     "bug", ["no capture", "offline capture", "no restore", "present copies stay", "no overwrite"]

@@ -35,6 +35,7 @@ EXPECTED = {
 }
 
 
+@pytest.mark.long(keep=["*.bad*", "same-*", "busy-digest-within-skew.ok", "equal-times.ok"])
 @pytest.mark.parametrize("name", EXPECTED)
 def test_sample(name):
     assert outcome(sample(DATA, name)) == EXPECTED[name]

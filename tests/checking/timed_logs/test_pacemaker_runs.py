@@ -422,6 +422,14 @@ CASES = {
 }
 
 
+@pytest.mark.long(
+    keep=[
+        "an unknown move without effect",
+        "* after a move that succeeded",
+        "an unknown write with an eff*",
+        "a stop without a start",
+    ]
+)
 @pytest.mark.parametrize(("lines", "expected"), CASES.values(), ids=CASES)
 def test_small_history(lines, expected):
     assert outcome(trace_of(*lines), check=check_by_the_rules) == expected

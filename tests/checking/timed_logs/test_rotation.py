@@ -36,6 +36,9 @@ EXPECTED = {
 }
 
 
+@pytest.mark.long(
+    keep=["*.bad*", "cut-line-other-group.ok", "rotated-*", "write-before-started.ok"]
+)
 @pytest.mark.parametrize("name", EXPECTED)
 def test_sample(name):
     assert outcome(sample(DATA, name)) == EXPECTED[name]

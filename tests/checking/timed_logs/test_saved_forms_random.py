@@ -35,7 +35,7 @@ def verdicts(run, change, seed, folder):
     return before, after, verdict_on_files(header, files[::-1], folder / "reversed")
 
 
-@pytest.mark.long(keep=["*-12"])
+@pytest.mark.long(keep=["rotated-12", "joined-12"])
 @pytest.mark.parametrize("seed", range(7, 14))
 @pytest.mark.parametrize("change", CHANGES)
 def test_no_correct_run_violates(change, seed, tmp_path):
@@ -44,7 +44,7 @@ def test_no_correct_run_violates(change, seed, tmp_path):
     assert after == reversed_order != "violates"
 
 
-@pytest.mark.long(keep=["*-3"])
+@pytest.mark.long(keep=["rotated-3"])
 @pytest.mark.parametrize("seed", range(7))
 @pytest.mark.parametrize("change", CHANGES)
 def test_no_losing_run_passes_only_after_the_change(change, seed, tmp_path):

@@ -158,6 +158,7 @@ def test_slice_has_only_the_wrong_value_and_violates(name, tmp_path):
     assert report_on(path, strict=True).verdict == "violates"
 
 
+@pytest.mark.long
 def test_violation_is_reported_if_slicing_runs_out_of_work(monkeypatch):
     monkeypatch.setattr("clusckpt.checking.trace_check.ADDITION_SHARE", 0)
 
@@ -181,7 +182,7 @@ def many_writes(count, seen, **fields):
     return parse_trace("\n".join(map(json.dumps, [header, start, *writes, stop, last])), "many")
 
 
-@pytest.mark.long(keep=["5000-*"])
+@pytest.mark.long(keep=["5000-fields0-7-conforms"])
 @pytest.mark.parametrize(("seen", "verdict"), [(7, "conforms"), (0, "unexpected-line")])
 @pytest.mark.parametrize(
     ("count", "fields"), [(5_000, {"returned": "unknown", "done": None}), (20_000, {})]

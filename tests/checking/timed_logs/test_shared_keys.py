@@ -86,6 +86,7 @@ RAN, KEPT = [FIRST, stopped(5, "A", "N1")], started(402, "A", "N1", Port=9)
 CRASH = {"at": 5, "call": "NodeCrash", "node": "N1"}
 
 
+@pytest.mark.long(keep=["lines13-violates", "lines12-conforms", "*-conforms"])
 @pytest.mark.parametrize(
     ("lines", "verdict"),
     [

@@ -20,7 +20,7 @@ CORRECT = [*range(48), 59, 2266, 2412]
 """In runs 10 and 59, the quorum is full. In the last two, only the skew allows a lost write."""
 
 
-@pytest.mark.long(keep=["*-?", "*-10"])
+@pytest.mark.long(keep=["faulty-9", "correct-0", "correct-3", "correct-1"])
 @pytest.mark.parametrize(
     ("kind", "seed"),
     [*(("correct", seed) for seed in CORRECT), *(("faulty", n) for n in range(2 * len(FAULTS)))],
@@ -36,7 +36,7 @@ EVENTFUL_SEEDS = [2, 3, 34, 115, 163, 249, 288]
 """In the last four, polls alone show a crash, a failed sibling, a failover and a slow stop."""
 
 
-@pytest.mark.long(keep=["2", "3", "34", "115", "163", "288"])
+@pytest.mark.long(keep=["?", "34", "115"])
 @pytest.mark.parametrize("seed", EVENTFUL_SEEDS)
 def test_eventful_run_conforms_where_polls_show_each_accident(seed):
     run = Run(seed, kind="eventful")
@@ -46,7 +46,7 @@ def test_eventful_run_conforms_where_polls_show_each_accident(seed):
     assert verdict(run.text("operator"), strict=True) == "conforms"
 
 
-@pytest.mark.long(keep=["7-*"])
+@pytest.mark.long(keep=["7-operator"])
 @pytest.mark.parametrize("view", ["operator", "vendor"])
 @pytest.mark.parametrize("seed", [0, 1, 7])
 def test_fault_violates_without_the_lines_of_the_application(view, seed):
@@ -60,6 +60,7 @@ def test_internal_steps_of_a_correct_run_conform(seed):
     assert verdict(run.text("vendor"), strict=True) == "conforms"
 
 
+@pytest.mark.long(keep=["9", "10", "109", "4"])
 @pytest.mark.parametrize("seed", [*range(len(EVENTFUL_FAULTS)), 98, 109, 186])
 def test_true_polls_hide_no_fault_that_the_application_shows(seed):
     """The last three runs have a second instance, which polls of the first one must not excuse."""

@@ -32,12 +32,13 @@ def text_of(trace):
     return " ".join(str(check_by_the_rules(source, strict=True)).split())
 
 
+@pytest.mark.long(keep=["unknown-lines8", "join-lines28", "started-lines10", "dependents-lines4"])
 @pytest.mark.parametrize(("guard", "lines"), guard_examples().items())
 def test_example_of_a_guard_violates(guard, lines):
     assert text_of(tiny_log(*lines)).startswith("violates CKPT-"), guard
 
 
-@pytest.mark.long(keep=["error-1", "37", "q14"])
+@pytest.mark.long(keep=["error-1"])
 @pytest.mark.parametrize("case", ["error-1", "28", "29", "37", "q14"])
 def test_strict_report_does_not_advise_strict(case):
     assert "use --strict" not in text_of(case)

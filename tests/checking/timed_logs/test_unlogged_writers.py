@@ -32,6 +32,7 @@ def test_sample(name):
     assert outcome(sample(DATA, name)) == EXPECTED[name]
 
 
+@pytest.mark.long(keep=["values2-violates"])
 @pytest.mark.parametrize(
     ("values", "expected"),
     [
@@ -58,6 +59,7 @@ def test_the_report_names_the_unlogged_edit_as_a_cause(tmp_path):
     assert "someone wrote it without a line, or the cluster has damaged" in added
 
 
+@pytest.mark.long(keep=["others0-values0-True"])
 @pytest.mark.parametrize(
     ("others", "values", "is_named"),
     [

@@ -80,6 +80,9 @@ def test_its_correct_twin_passes(path):
     assert report_on(path).verdict == "conforms"
 
 
+@pytest.mark.long(
+    keep=["slow-crash-detection.ok", "rotated-log.ok", "recreated-overlap.ok", "backup-fails.ok"]
+)
 @pytest.mark.parametrize("path", WITH_UNEXPECTED_LINE, ids=lambda path: path.stem)
 def test_an_unexpected_line_is_no_violation_and_hides_none(path):
     expected = "" if path.name.startswith(("no-done", "ordinary-event")) else "unexpected-line"
@@ -93,6 +96,7 @@ def test_strict_mode_decides_an_unexpected_line():
     assert report_on("rotated-log.ok", strict=True).verdict == "violates"
 
 
+@pytest.mark.long(keep=["log6-lost-write", "*-stop", "log3-"])
 @pytest.mark.parametrize(
     ("log", "reason"),
     [
@@ -182,6 +186,7 @@ def stretched(seed):
     return parse_trace("\n".join(map(json.dumps, [header, *lines])), "generated")
 
 
+@pytest.mark.long(keep=["80"])
 @pytest.mark.parametrize("first", [0, 40, 80])
 def test_the_search_finds_a_usual_run_exactly_if_the_definition_has_one(first):
     for seed in range(first, first + 40):
@@ -191,6 +196,7 @@ def test_the_search_finds_a_usual_run_exactly_if_the_definition_has_one(first):
         assert has_usual_run(trace) == (defined is not None), seed
 
 
+@pytest.mark.long(keep=["?", "24", "19", "12"])
 @pytest.mark.parametrize("seed", range(40))
 def test_a_usual_run_is_also_a_possible_one(seed):
     """Otherwise a pass, which needs only the usual run, could hide a violation."""
@@ -200,6 +206,7 @@ def test_a_usual_run_is_also_a_possible_one(seed):
         assert is_possible or find_run(Definition.of(trace, usual=frozenset(gaps))) is None
 
 
+@pytest.mark.long(keep=["5", "0", "2"])
 @pytest.mark.parametrize("seed", range(6))
 def test_a_simulated_run_that_lost_a_due_write_does_not_pass(seed):
     view = views_of(seed, 0)[0]
@@ -207,6 +214,7 @@ def test_a_simulated_run_that_lost_a_due_write_does_not_pass(seed):
     assert verdict(drawn("losing", seed, view).text(view)) != "conforms"
 
 
+@pytest.mark.long(keep=["91002"])
 @pytest.mark.parametrize("seed", range(91000, 91004))
 def test_a_correct_run_without_done_does_not_violate(seed):
     text = drawn("correct", seed, "operator").text("operator")
@@ -232,6 +240,14 @@ REQUESTED = "1 online A 0, 2 poll A Online N1"
 RESTARTED = "190 online A 0, 199 poll A Online N1, 200 read N1 {}"
 
 
+@pytest.mark.long(
+    keep=[
+        "*-8 offline A 0, 3 set N1 5, 200 Started A N1 {}",
+        "1 Started A N1 1, 2 offline *",
+        "lines15",
+        "lines11",
+    ]
+)
 @pytest.mark.parametrize(
     "lines",
     [

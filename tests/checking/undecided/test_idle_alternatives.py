@@ -88,6 +88,9 @@ IN_B = {
 }
 
 
+@pytest.mark.long(
+    keep=["overwritten container", "parent added", "overwritten key", "not polled in its own site"]
+)
 @pytest.mark.parametrize(("lines", "status"), IN_B.values(), ids=IN_B)
 def test_after_a_move_to_the_idle_node(lines, status):
     result = report([ONLINE, move("B1"), *lines])
@@ -157,6 +160,9 @@ WITHOUT_OWNERS = {
 }
 
 
+@pytest.mark.long(
+    keep=["started where it is used", "never polled", "polled as offline", "polled on one node"]
+)
 @pytest.mark.parametrize(("lines", "status"), WITHOUT_OWNERS.values(), ids=WITHOUT_OWNERS)
 def test_an_alternative_may_be_idle_wherever_no_line_shows_it_online(lines, status):
     result = report(lines, sites=(None, None))

@@ -86,11 +86,13 @@ def status_of(name, *, strict=False, reading=None):
     return report.status
 
 
+@pytest.mark.long(keep=["*.bad*", "broken/2-offline-change", "omitted-*", "broken/3-restore"])
 @pytest.mark.parametrize("name", UNDECIDED)
 def test_a_log_that_shows_too_little_is_undecided(name):
     assert (status_of(name), replayed(name).kind) == (3, "undecided")
 
 
+@pytest.mark.long(keep=["*.bad*", "broken/2-offline-change", "omitted-*", "idle-once.ok"])
 @pytest.mark.parametrize("name", UNDECIDED)
 def test_no_format_shows_an_undecided_log_as_a_pass(name):
     arguments = "check", *files(name), "--reading", "windows-observed", "--format"
@@ -104,6 +106,7 @@ def test_no_format_shows_an_undecided_log_as_a_pass(name):
     assert "Conforms" not in page.stdout
 
 
+@pytest.mark.long(keep=["correct/4-deletion", "correct/*"])
 @pytest.mark.parametrize("name", PASSING)
 def test_other_correct_logs_pass(name):
     assert (status_of(name), replayed(name).kind) == (0, WITH_FAILURE.get(name, "conforms"))

@@ -62,6 +62,7 @@ MUTANTS = {
 }
 
 
+@pytest.mark.long(keep=["no omission is seen", "no survivor is seen"])
 @pytest.mark.parametrize("name", MUTANTS)
 def test_the_comparison_finds_a_broken_tracker(name, monkeypatch):
     monkeypatch.setattr(Writes, *MUTANTS[name])

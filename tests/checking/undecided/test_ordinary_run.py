@@ -33,15 +33,7 @@ CONDITIONAL = {
 }
 
 
-@pytest.mark.long(
-    keep=[
-        "crash-lost-write",
-        "failed-readd",
-        "never_saves-iopending",
-        "lost-write-8",
-        "no-delay-crash",
-    ]
-)
+@pytest.mark.long(keep=["no-delay-crash"])
 @pytest.mark.parametrize("name", CONDITIONAL)
 def test_a_trace_outside_the_ordinary_run_is_undecided(name):
     """The assumption names the cause, and the line that strict mode rejects."""
@@ -58,6 +50,7 @@ def test_a_trace_outside_the_ordinary_run_is_undecided(name):
     assert strict.slice.lines[-1].line == line
 
 
+@pytest.mark.long(keep=["text"])
 @pytest.mark.parametrize("form", ["text", "junit", "html"])
 def test_every_format_says_what_would_allow_a_trace(form):
     """Strict mode then fails in each."""
@@ -120,6 +113,7 @@ QUERY = {
 }
 
 
+@pytest.mark.long(keep=["lines5-kinds5", "lines0-kinds0", "lines11-kinds11", "lines8-kinds8"])
 @pytest.mark.parametrize(
     ("lines", "kinds"),
     [
@@ -268,6 +262,7 @@ def test_second_failure_of_a_resource_is_an_assumption(tmp_path):
     assert only(path, strict=True).verdict == "violates"
 
 
+@pytest.mark.long
 def test_advice_does_not_cost_the_ordinary_run_its_precision(tmp_path):
     """The search for a lost setting looks at a write while a resource is failed."""
     path = tmp_path / "trace.jsonl"

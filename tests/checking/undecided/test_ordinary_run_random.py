@@ -31,7 +31,7 @@ def compare(name, seed, check=check):
     assert strict.verdict == ("conforms" if is_unconditional else "violates")
 
 
-@pytest.mark.long(keep=["*-2"])
+@pytest.mark.long(keep=["live-pair-2", "mscs-page-2", "kb174070-2", "ms-cmrp-2"])
 @pytest.mark.parametrize("seed", range(4))
 @pytest.mark.parametrize("name", READINGS)
 def test_strict_mode_passes_exactly_the_unconditional_passes(name, seed):
@@ -39,6 +39,7 @@ def test_strict_mode_passes_exactly_the_unconditional_passes(name, seed):
     compare(name, seed, check=check_by_the_rules)
 
 
+@pytest.mark.long(keep=["5", "9", "0", "2"])
 @pytest.mark.parametrize("seed", range(10))
 def test_by_default_only_an_unconditional_pass_conforms(seed):
     header, lines = random_trace(Random(seed), rulebook(READINGS["mscs-page"]), length=8)  # noqa: S311

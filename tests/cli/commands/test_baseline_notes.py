@@ -46,6 +46,7 @@ def test_an_expired_entry_is_noted_even_if_its_severity_is_too_low():
     assert EXPIRED in unwrapped(done.stdout)
 
 
+@pytest.mark.long(keep=["2020-01-01-0"])
 @pytest.mark.parametrize(("until", "accepted"), [("2999-01-01", 1), ("2020-01-01", 0)])
 def test_a_fleet_counts_accepted_findings_and_notes_expired_ones(until, accepted):
     fleet = "--fleet", "fleet", "--output", "fleet/results"

@@ -67,7 +67,7 @@ def _written(folder: Path, *lines: dict[str, object]) -> Path:
     return path
 
 
-@pytest.mark.long(keep=["0[124]-*"])
+@pytest.mark.long(keep=["01-lab-value-follows-move-None", "04-lab-offline-write-lost-None"])
 @pytest.mark.parametrize(("name", "broken"), ANSWERS.items())
 def test_text_json_and_junit_report_the_expected_verdict(name: str, broken: str | None) -> None:
     """Measured behaviour conforms and its opposite violates, in all three formats."""
@@ -140,6 +140,14 @@ def _with_copy(value: str) -> dict[str, object]:
     return STALE | {"stored": {"Probe App": {key: {key: {"Intent": value}}}}}
 
 
+@pytest.mark.long(
+    keep=[
+        "old value arrives-*",
+        "nothing arrives-mscs-page",
+        "good copy-mscs-page",
+        "after a wait-mscs-page",
+    ]
+)
 @pytest.mark.parametrize("reading", ["windows-observed", "mscs-page"])
 @pytest.mark.parametrize(
     ("before", "seen", "rules"),
@@ -344,6 +352,7 @@ def test_only_json_is_printed_if_all_traces_are_unreadable(broken: tuple[Path, s
     assert len(json.loads(in_json.stdout)["unreadable"]) == 2
 
 
+@pytest.mark.long(keep=["options3"])
 @pytest.mark.parametrize(
     "options", [(), ("--evidence",), ("--reading", "all"), ("--reading", "ms-cmrp")]
 )

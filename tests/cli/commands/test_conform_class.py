@@ -40,6 +40,7 @@ def _module(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.long
 def test_what_a_class_prints_stays_out_of_the_report():
     command = "conform", "vendor.impl:Noisy", "--budget=1", "--format=json"
     ended = subprocess.run(  # noqa: S603 - ours

@@ -93,7 +93,7 @@ def test_finished_run_is_not_resumed_even_if_it_ends_before_its_report(monkeypat
     assert not PROGRESS.exists()
 
 
-@pytest.mark.long(keep=["quick/3"])
+@pytest.mark.long
 @pytest.mark.parametrize("released", ["quick/1", "quick/2", "quick/3"])
 def test_finished_run_of_a_release_is_not_resumed(released, monkeypatch):
     """Those releases kept the progress while they sliced, and did not identify the adapter."""
@@ -124,6 +124,7 @@ def test_resumed_report_says_which_cases_ran_earlier_and_when(monkeypatch):
     assert done.stdout.count("(ran at") == 1
 
 
+@pytest.mark.long(keep=["name"])
 @pytest.mark.parametrize(
     ("source", "arguments", "reason"),
     [
@@ -274,6 +275,7 @@ def test_bug_of_the_how_to_gets_a_slice_and_a_vector():
     assert run("check", sliced).returncode == 1
 
 
+@pytest.mark.long(keep=["1-357"])
 @pytest.mark.parametrize(("units", "lines"), [(artifacts.SLICE_UNITS, 6), (1, 357)])
 def test_long_trace_is_sliced_within_the_budget(units, lines):
     """Several values are wrong at once, and too many results are allowed to list them."""
@@ -324,6 +326,7 @@ def test_first_ctrl_c_ends_shrinking_and_reports_the_violation(options, monkeypa
     assert "slicing" not in done.stderr
 
 
+@pytest.mark.long(keep=["*.artifacts-minimize_trace"])
 @pytest.mark.parametrize(
     ("owner", "name"), [(artifacts, "minimize_trace"), (ProcessSystem, "_shut_down")]
 )

@@ -31,6 +31,7 @@ def _verdicts(*arguments: str) -> list[dict[str, object]]:
     return [{key: one[key] for key in told} for one in json.loads(out)]
 
 
+@pytest.mark.long
 def test_verdicts_do_not_depend_on_the_number_of_jobs() -> None:
     """One process and two print the same verdicts in the same order."""
     alone = _verdicts(*ONE_RULE, "--jobs", "1")
@@ -56,6 +57,7 @@ def test_summary_starts_with_the_verdict_on_the_rule(reading: str, verdict: str)
     assert ("(captured_while_online)" in out) == (reading == "windows-observed")
 
 
+@pytest.mark.long
 def test_full_report_ends_with_the_verdict_on_the_rule() -> None:
     """It also says that the proof of one rule assumes the invariants of the others."""
     _, out, _ = _run(*ONE_RULE)
@@ -135,6 +137,7 @@ def test_explain_json_lists_the_changes_of_each_step() -> None:
     ]
 
 
+@pytest.mark.long
 def test_an_unknown_name_is_refused() -> None:
     """The usage error lists the closest obligation names."""
     status, _, error = _run("--explain", NEEDED.removesuffix("e"))

@@ -160,6 +160,7 @@ def test_an_entry_accepts_only_collisions_up_to_its_severity():
     assert "expired" not in done.stdout
 
 
+@pytest.mark.long
 def test_a_fleet_reviews_again_if_only_the_severity_of_an_entry_changes():
     fleet = *fleet_of("base-now.yaml"), "--output", "results", *printed_baseline("base-now.yaml")
     baseline = Path("printed.yaml")
@@ -273,6 +274,7 @@ def test_only_its_owner_can_read_a_mapping(exists):
 # Queries
 
 
+@pytest.mark.long(keep=["twin_proved.py--"])
 @pytest.mark.parametrize(
     ("arguments", "status", "facts"),
     [

@@ -40,6 +40,7 @@ def test_internal_error_is_reported_on_one_line(
     )
 
 
+@pytest.mark.long(keep=["error1"])
 @pytest.mark.parametrize(
     "error", [MemoryError(), Z3Exception(b"out of memory"), RuntimeError("can't start new thread")]
 )

@@ -144,6 +144,7 @@ def test_explain_bans_a_start_if_the_checkpoint_may_be_in_the_other_view():
     assert "Do not start" in text
 
 
+@pytest.mark.long(keep=["*.txt-3", "cut-name-*"])
 @pytest.mark.parametrize(
     ("command", "status"),
     [

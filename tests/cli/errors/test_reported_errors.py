@@ -73,6 +73,7 @@ def _fleet(_small_runs_in_an_empty_folder):  # noqa: F811 - a fixture
     shutil.copy(DESIGN, "fleet/a.yaml")
 
 
+@pytest.mark.long(keep=["*-0-json", "*-junit", "*-2-json", "*-0-text"])
 @pytest.mark.parametrize(
     ("command", "target", "status", "form"),
     [(*case, form) for *case, forms in CASES for form in forms.split()],

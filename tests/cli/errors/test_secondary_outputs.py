@@ -48,6 +48,9 @@ def test_a_slice_with_an_earlier_observation_gets_a_vector():
     assert Path("out/slice-crash.vector.json").exists()
 
 
+@pytest.mark.long(
+    keep=["command0-1-violates", "command5-2-conforms", "*-What happened", "command2-1-1 finding"]
+)
 @pytest.mark.usefixtures("full_disk")
 @pytest.mark.parametrize(
     ("command", "status", "verdict"),
@@ -74,6 +77,14 @@ def test_the_verdict_survives_a_full_disk(command, status, verdict):
     assert "disk is full" in done.stderr
 
 
+@pytest.mark.long(
+    keep=[
+        "*._with_fewer_calls-violates",
+        "*-1 finding",
+        "*.minimize_trace-violates",
+        "command2-checking.additions.*",
+    ]
+)
 @pytest.mark.parametrize(
     ("command", "target", "verdict"),
     [
@@ -129,6 +140,7 @@ def test_an_unusable_path_is_rejected_before_the_run(monkeypatch, option):
     assert f"choose another {option}" in done.stderr
 
 
+@pytest.mark.long
 def test_proofs_continue_after_a_certificate_fails(monkeypatch):
     """Each obligation is reported once, and the missing certificates give status 2."""
     from clusckpt_proofs import prove  # noqa: PLC0415 - slow to import

@@ -55,21 +55,7 @@ def treatment(option, before, after):
     return "implied" if is_same and after.calls == before.calls else "used"
 
 
-@pytest.mark.long(
-    keep=[
-        "demo",
-        "review in/cluster.yaml",
-        "review --fleet in/fleet",
-        "explain --file *",
-        "export *",
-        "check in/kept.jsonl --reading *",
-        "conform *",
-        "vectors*",
-        "gallery*",
-        "rules*",
-        "prove *",
-    ]
-)
+@pytest.mark.long(keep=["export -*", "vectors -*", "rules 1 --format json", "conform --dry-run"])
 @pytest.mark.parametrize("mode", MODES, ids=lambda mode: mode.line)
 def test_an_option_is_used_refused_or_named_in_a_warning(runner, mode):
     command, *words = mode.line.split()
@@ -86,7 +72,7 @@ def test_an_option_is_used_refused_or_named_in_a_warning(runner, mode):
     assert {option: kind for option, kind in found.items() if kind != mode.treatment(option)} == {}
 
 
-@pytest.mark.long(keep=["review in/*", "review -*", "conform adapter-*", "conform -*"])
+@pytest.mark.long(keep=["conform -*"])
 @pytest.mark.parametrize(("line", "status"), VERDICTS)
 def test_presentation_and_scheduling_do_not_change_the_status(runner, line, status):
     command = line.split()[0]

@@ -127,7 +127,14 @@ class MarkedCluster:
         return files
 
 
-@pytest.mark.long(keep=["0-*"])
+@pytest.mark.long(
+    keep=[
+        "0-export -*",
+        "0-check --slice slices",
+        "0-review --witness --format markdown",
+        "0-review --witness --format powershell",
+    ]
+)
 @pytest.mark.parametrize("command", COMMANDS)
 @pytest.mark.parametrize("seed", range(3))
 def test_no_output_has_the_marker(seed, command, tmp_path, monkeypatch):

@@ -75,6 +75,7 @@ def nesting(design):
     return [key.startswith(other) for key, other in product(keys, keys)]
 
 
+@pytest.mark.long(keep=["2", "1", "8", "0"])
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_design_keeps_its_result(seed):
     drawn = PrivateInput(seed)
@@ -93,7 +94,7 @@ def test_a_design_keeps_its_result(seed):
     assert_same_result_without_names(review, "json", findings, ("--format", form))
 
 
-@pytest.mark.long(keep=["[0-3]"])
+@pytest.mark.long(keep=["2", "1"])
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.usefixtures("_only_requested_slices")
 def test_a_trace_keeps_its_verdict(seed):

@@ -51,6 +51,7 @@ def trace() -> str:
     return "".join(f"{json.dumps(line)}\n" for line in lines)
 
 
+@pytest.mark.long(keep=["*-2", "*-0", "command0-1", "command3-1"])
 @pytest.mark.parametrize(
     ("command", "status"),
     [

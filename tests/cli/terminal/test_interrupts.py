@@ -20,7 +20,7 @@ PROGRAM = (
 )
 
 
-@pytest.mark.long(keep=["2"])
+@pytest.mark.long
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no groups of processes to ask")
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_ctrl_c_stops_prove_and_leaves_complete_files(tmp_path: Path, jobs: str) -> None:

@@ -63,6 +63,7 @@ def ended(command: str, stdout: int) -> tuple[int, str]:
     return finished.returncode, finished.stderr
 
 
+@pytest.mark.long(keep=["*-list", "*-login-mode-flips.jsonl", "review /*", "*-format json"])
 @POSIX
 @pytest.mark.parametrize("command", COMMANDS)
 def test_full_disk_exits_2_with_a_message(command: str) -> None:
@@ -79,6 +80,7 @@ def test_broken_pipe_exits_141_silently(command: str) -> None:
         assert ended(command, stdout) == (141, "")
 
 
+@pytest.mark.long(keep=[">&--2-clusckpt: standard out*"])
 @POSIX
 @pytest.mark.parametrize(
     ("streams", "status", "stderr"),
@@ -130,6 +132,7 @@ def test_every_format_is_utf_8(path: Path, form: str) -> None:
     assert NAMES in finished.stdout
 
 
+@pytest.mark.long(keep=["environment0"])
 @pytest.mark.parametrize("environment", [CODE_PAGE, NO_LANGUAGE])
 def test_every_pipe_gets_utf_8(path: Path, environment: dict[str, str]) -> None:
     """This holds for any encoding that Python takes from the environment."""

@@ -138,6 +138,7 @@ def flagged(cluster: Cluster) -> set[Folded]:
     return {fold(name) for one in analysis.conflicts for name in one.resources}
 
 
+@pytest.mark.long(keep=["apart-*", "together-roots2"])
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("roots", [(r"S\X", r"S\X"), (r"S\X", r"S\X\Y"), (r"S\X", r"S\Z")])
 @pytest.mark.parametrize(
@@ -189,7 +190,7 @@ def test_analysis_matches_model_if_third_resource_limits_hosts(
     assert losses(cluster)[0] == flagged(cluster)
 
 
-@pytest.mark.long(keep=["disk[0-3]"])
+@pytest.mark.long(keep=["disk1", "disk0"])
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("disk", HOSTS)
 def test_resource_with_unhostable_dependency_is_not_flagged(
@@ -218,6 +219,7 @@ SERVICES = r"System\{}\Services\X"
 Named = tuple[str, View]
 
 
+@pytest.mark.long(keep=["one3-other3-False"])
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize(
     ("one", "other", "meet"),
@@ -252,6 +254,7 @@ def test_analysis_matches_model_for_key_aliases(one: Named, other: Named, meet: 
     assert losses(cluster)[0] == flagged(cluster) == ({"A", "B"} if meet else set())
 
 
+@pytest.mark.long(keep=["disjoint possible owners"])
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize(
     ("hosts", "roots", "lost", "visited"),

@@ -194,6 +194,7 @@ def test_undecodable_file_name_is_escaped(folder: Path) -> None:
     assert places == ["a.json", "b.json", r"\udcff.json"]
 
 
+@pytest.mark.long(keep=["json-utf-8-sig"])
 @pytest.mark.parametrize(
     ("form", "encoding"),
     [("json", "utf-8-sig"), ("text", "utf-8"), ("text", "utf-16"), ("html", "utf-8")],

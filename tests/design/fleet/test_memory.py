@@ -18,6 +18,7 @@ except OSError as error:
 """
 
 
+@pytest.mark.long(keep=["*-Cannot allocate memory"])
 @pytest.mark.parametrize(
     ("before", "told"),
     [("", str(MIN_ADDRESS_SPACE)), ("bound_memory(jobs=1_000_000)", "Cannot allocate memory")],

@@ -224,6 +224,7 @@ def test_a_phone_shows_the_result_of_a_cluster_without_scrolling(browser, name, 
     assert cell["x"] + cell["width"] <= frame["x"] + frame["width"] <= phone["width"]
 
 
+@pytest.mark.long
 def test_a_finding_has_its_nodes_and_an_undecided_pair_its_names(tmp_path):
     page = html(tmp_path, lossy=colliding(), unknown=colliding(owners=None))
 

@@ -5,6 +5,8 @@ import time
 from collections.abc import Callable, Iterator
 from multiprocessing import active_children
 
+import pytest
+
 from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.processes import review_in_processes
 from clusckpt.design.fleet.task import Task
@@ -26,6 +28,7 @@ class Hostile(FileContents):
         return self.does
 
 
+@pytest.mark.long
 def test_worker_crash_affects_only_its_cluster() -> None:
     """The cluster whose process died is reported, and all others are reviewed.
 

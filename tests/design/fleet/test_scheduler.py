@@ -145,6 +145,7 @@ def test_an_error_in_the_input_is_not_blamed_on_the_scheduler(address, error):
     assert logging.getLogger("distributed.client").level == level < logging.CRITICAL
 
 
+@pytest.mark.long
 def test_scheduler_without_workers_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
     """The run does not wait forever for a worker."""
     monkeypatch.setattr(scheduler, "CONNECTED_AFTER_S", 2)

@@ -34,6 +34,7 @@ def command_in(text):
     return shlex.split(command)[1:]
 
 
+@pytest.mark.long(keep=["owners"])
 @pytest.mark.parametrize("options", [(), ("--repair", "owners")], ids=["names", "owners"])
 def test_the_script_makes_the_kind_of_change_that_the_page_lists(options):
     text = page(*options)

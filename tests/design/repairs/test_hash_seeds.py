@@ -47,7 +47,7 @@ def output(seed: int) -> list[str]:
     return printed.splitlines()
 
 
-@pytest.mark.long(keep=["2"])
+@pytest.mark.long
 @pytest.mark.parametrize("seeds", [2, 3])
 def test_reports_and_refusals_do_not_depend_on_the_hash_seed(seeds: int) -> None:
     first, *others = map(output, range(1, seeds + 1))

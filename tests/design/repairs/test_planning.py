@@ -64,6 +64,7 @@ def test_rename_plan_copies_data_offline_and_restarts():
     ]
 
 
+@pytest.mark.long(keep=["owners0"])
 @pytest.mark.parametrize("owners", [TOGETHER, (None, None), ("N1", None)])
 def test_plan_for_shared_node_starts_with_a_backup(owners):
     """The key may hold either resource's data, so the user must check both keys."""
@@ -159,6 +160,14 @@ def copied_last(steps):
     return [*others[:-2], copy, *others[-2:]]
 
 
+@pytest.mark.long(
+    keep=[
+        "owners-owners8-<lambda>-violated8",
+        "owners-*",
+        "names-owners3-copied_last-violated3",
+        "names-owners1-<lambda>-violated1",
+    ]
+)
 @pytest.mark.parametrize(
     ("strategy", "owners", "fault", "violated"),
     [

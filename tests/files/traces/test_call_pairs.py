@@ -270,6 +270,7 @@ def test_different_parameters_name_the_first_line():
 RUNNING = started(1, "N1", 1) + begin(1, 2, 2) + end(1, 2.1, 2)
 
 
+@pytest.mark.long(keep=["rest5-allowed5", "rest4-allowed4"])
 @pytest.mark.parametrize(
     ("rest", "allowed"),
     [

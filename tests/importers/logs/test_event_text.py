@@ -61,6 +61,7 @@ FORMS = {
 }
 
 
+@pytest.mark.long(keep=["*-bare", "*-String", "*-break spaces", "*-utf-8-source first"])
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize(("line_end", "encoding"), [("\n", "utf-8"), ("\r\n", "utf-16")])
 def test_failed_restore_gives_resource_and_key(tmp_path, form, line_end, encoding):

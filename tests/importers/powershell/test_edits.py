@@ -12,6 +12,14 @@ COLLIDING = HEALTHY.replace("Acme\\Stock", "Acme\\App")
 LISTING = HEALTHY[HEALTHY.index("PS C:\\> Get-ClusterCheckpoint") :]
 
 
+@pytest.mark.long(
+    keep=[
+        "Add-ClusterCheckpoint -Resou*",
+        "command5-",
+        "command4-PS>",
+        "*-Resource:'Stock Service'-",
+    ]
+)
 @pytest.mark.parametrize("prompt", ["PS C:\\> ", "PS>", "[NODE1]: PS C:\\Users> ", ""])
 @pytest.mark.parametrize(
     "command",

@@ -78,6 +78,14 @@ SEARCH = settings(bounded(1500, 40), phases=(Phase.generate,))
 """Enough runs for the rarest bug with this seed; most need far fewer."""
 
 
+@pytest.mark.long(
+    keep=[
+        "restore half-way over an open key",
+        "no copy at add",
+        "restore after online",
+        "capture while offline",
+    ]
+)
 @pytest.mark.gate
 @pytest.mark.parametrize("name", DISAGREEING)
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
@@ -106,26 +114,7 @@ REMAINING = [bug for bug in GALLERY if bug.name not in {*DISAGREEING, *BUGS}]
 
 
 @pytest.mark.long(
-    keep=[
-        "strip a leading backslash",
-        "ignore the 32-bit view",
-        "take the 64-bit view for the 32-bit one",
-        "delete what is not listed",
-        "list nothing while offline",
-        "take keys that cannot be exported",
-        "list what failed to be added",
-        "leave the copy of a deleted crypto checkpoint",
-        "keep a deleted crypto checkpoint on the list",
-        "list roots for containers",
-        "list roots for a type",
-        "list containers for a type",
-        "accept a second online request",
-        "capture on a full quorum",
-        "survive a failed restore silently",
-        "come online before a dependency",
-        "go offline before a dependent",
-        "run on without a quorum",
-    ]
+    keep=["take the 64-bit view for the 32-bit one", "come online before a dependency"]
 )
 @pytest.mark.gate
 @pytest.mark.parametrize(

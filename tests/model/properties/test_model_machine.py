@@ -15,7 +15,7 @@ from tests.support.model.machines import bounded, check_model
 from tests.support.monitors.run import Run, start_run
 
 
-@pytest.mark.long(keep=["mscs-page", "windows-observed", "live-pair"])
+@pytest.mark.long(keep=["windows-observed"])
 @pytest.mark.gate(keep=["mscs-page", "windows-observed"])
 @pytest.mark.parametrize(
     "reading",

@@ -272,8 +272,7 @@ def test_the_report_on_a_simulated_fault_lists_it(number):
     assert simulated_report(number).lists_cause
 
 
-@pytest.mark.long(keep=["1446-2"])
-@pytest.mark.gate
+@pytest.mark.long
 @pytest.mark.parametrize(("first", "rounds"), [(1446, 2), (1400, 9), (2800, 9)])
 def test_the_report_on_each_planted_fault_lists_it_and_says_nothing_false(first, rounds):
     outcomes = [*filter(None, map(planted_report, range(first, first + rounds * len(CAUSES))))]

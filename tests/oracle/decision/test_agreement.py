@@ -53,7 +53,7 @@ def logs_with_open_writes(seeds):
     return [text for text in logs if '"unknown"' in text and text.count("\n") <= 11]
 
 
-@pytest.mark.long(keep=["70"])
+@pytest.mark.long
 @pytest.mark.parametrize("seeds", [70, 400])
 def test_ruling_out_old_writes_with_one_fact_changes_no_verdict(monkeypatch, seeds):
     logs = logs_with_open_writes(seeds)

@@ -134,6 +134,7 @@ def test_a_small_budget_changes_a_verdict_only_to_undecided(generated, follower,
         assert report.decisive.partition("; in one order, ")[0] in messages or report == full
 
 
+@pytest.mark.long
 def test_the_budget_is_named_when_a_second_pass_runs_out(generated):
     """Neither the upper bound nor the thorough pass hides that more work could decide."""
     trace = generated(Shape(4, 1, 12))
@@ -142,6 +143,7 @@ def test_the_budget_is_named_when_a_second_pass_runs_out(generated):
     assert all(report.decisive.endswith("--budget") or report.violations for report in reports)
 
 
+@pytest.mark.long(keep=["eight resources on one root", "nested roots", "clock skew"])
 @pytest.mark.parametrize("name", SHAPES)
 def test_a_hard_legal_trace_ends_without_a_violation(generated, name):
     """No single charge goes far past the budget."""
@@ -151,6 +153,7 @@ def test_a_hard_legal_trace_ends_without_a_violation(generated, name):
     assert spent < 250_000
 
 
+@pytest.mark.long(keep=["path0-violates-16-0.2"])
 @pytest.mark.parametrize(
     ("path", "kind", "explained", "share"),
     [

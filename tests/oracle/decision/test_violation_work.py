@@ -47,6 +47,7 @@ def work(monkeypatch):
     return searches, followed
 
 
+@pytest.mark.long(keep=["False-2"])
 @pytest.mark.parametrize(("is_long", "most"), [(True, 1), (False, 2)])
 def test_only_a_short_log_is_searched_again_for_advice(is_long, most, work, tmp_path, monkeypatch):
     searches, followed = work

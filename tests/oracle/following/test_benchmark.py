@@ -19,6 +19,7 @@ def test_generated_trace_has_the_requested_size(tmp_path: Path) -> None:
     assert {one.event.value for one in lines if isinstance(one.event, RegSetValueEx)} == {0, 1}
 
 
+@pytest.mark.long(keep=["*-False-reading0", "8-False-*", "8-True-reading0"])
 @pytest.mark.parametrize("reading", oracle.READINGS)
 @pytest.mark.parametrize("lost", [False, True])
 @pytest.mark.parametrize("values", [1, 8])

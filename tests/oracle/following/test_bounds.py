@@ -37,6 +37,7 @@ def verdict(header, lines, **options):
     return report_of(FactoredFollower(header, RULES, **options).follow_all(lines))
 
 
+@pytest.mark.long(keep=["group-online-7", "restart-5", "fci-4-disks-agent-restart"])
 @pytest.mark.parametrize(
     "name",
     [
@@ -55,6 +56,7 @@ def test_a_realistic_trace_violates_at_its_last_line(name):
     assert [violation.line for violation in report.violations] == [[*trace.lines][-1].number]
 
 
+@pytest.mark.long(keep=["nested-3"])
 @pytest.mark.parametrize("name", ["one-root-many-crashes", "nested-3"])
 def test_a_sample_of_the_data_explains_the_earlier_lines(name):
     """The versions of these trees are too many to list."""
@@ -96,6 +98,7 @@ def test_a_large_group_with_clock_skew_rejects_an_unwritten_value():
     assert verdict(header, run.with_last_value("R3", 999)).kind is VerdictKind.VIOLATES
 
 
+@pytest.mark.long
 def test_exact_states_are_recovered_after_sampling():
     """No single resource shows that the group cannot be failed; only the exact states do."""
     run = GroupRun(Random(1), RULES, 16, "all")
@@ -110,6 +113,7 @@ def test_exact_states_are_recovered_after_sampling():
     assert not any(part.is_sample for part in follower._now.states.components.values())  # noqa: SLF001
 
 
+@pytest.mark.long(keep=["all-record the stored copies of Soft"])
 @pytest.mark.parametrize(
     ("shows", "advice"),
     [("group", "record the states of R0, R1, R10"), ("all", "record the stored copies of Soft")],
@@ -168,7 +172,7 @@ def test_views_accept_legal_traces_of_every_event(name, seed):
     assert_views_accept(*random_trace(random, rules, 14), rules)
 
 
-@pytest.mark.long(keep=["0", "1", "2"])
+@pytest.mark.long(keep=["2"])
 @pytest.mark.parametrize("seed", range(15))
 def test_views_accept_legal_traces_of_a_group(seed):
     """The service is often behind, and statuses are often missing."""

@@ -70,6 +70,7 @@ def test_deletions_do_not_end_a_burst():
     assert steps(40) == steps(10)
 
 
+@pytest.mark.long(keep=["roots1-S-*", "*-2"])
 @pytest.mark.parametrize("returned", [0, 2])
 @pytest.mark.parametrize("key", ["S", "S\\A", "S\\A\\X", "S\\A\\X\\Y", "S\\A\\Z", "S\\U"])
 @pytest.mark.parametrize("roots", [["S\\A"], ["S\\A", "S\\A\\X\\Y"]])

@@ -37,7 +37,7 @@ def _small_reference():
         yield
 
 
-@pytest.mark.long(keep=["12-mscs-page", "12-windows-observed", "12-live-pair"])
+@pytest.mark.long(keep=["12-live-pair"])
 @pytest.mark.parametrize("name", READINGS)
 @pytest.mark.parametrize("examples", [12, 30])
 def test_states_and_verdict_match_the_reference_follower(name, examples):

@@ -51,6 +51,7 @@ def slow_trace(seed):
     return run.header, run.lines, run.with_last_value(name, random.choice(values))
 
 
+@pytest.mark.long(keep=["7", "3", "8", "4"])
 @pytest.mark.parametrize("seed", SEEDS)
 def test_postponed_steps_change_no_verdict_of_the_ordinary_run(seed):
     header, *traces = slow_trace(seed)

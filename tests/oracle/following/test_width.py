@@ -37,6 +37,13 @@ def stored(value):
     return line(events.RegCloseKey("N2", KEY), stored={"A": {KEY: {KEY: {"v": value}}}})
 
 
+@pytest.mark.long(
+    keep=[
+        "watches-wrong-view-violates",
+        "honest-capture-in-flight-conforms",
+        "dependent-starts-first-violates",
+    ]
+)
 @pytest.mark.parametrize(
     ("name", "expected"),
     [
@@ -69,6 +76,7 @@ def test_the_explanation_comes_from_an_accepted_run():
     assert "could not restore" not in output
 
 
+@pytest.mark.long(keep=["True-moves", "True-crashes"])
 @pytest.mark.parametrize("workload", WORKLOADS)
 @pytest.mark.parametrize("legal", [True, False])
 def test_the_plugin_decides_wide_traces(tmp_path, workload, legal):

@@ -44,6 +44,13 @@ def _slice(whole):
     return found
 
 
+@pytest.mark.long(
+    keep=[
+        "removed-restored-CKPT-DELETE-REGISTRY-lines4",
+        "*-BEFORE-ONLINE-lines1",
+        "delta-key-delete-CKPT-CAPTURE-ONLINE-lines0",
+    ]
+)
 @pytest.mark.parametrize(
     ("name", "rule", "lines"),
     [

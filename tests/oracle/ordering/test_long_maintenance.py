@@ -34,6 +34,7 @@ def work_per_line(days, age):
     return budget.spent / len(trace.lines)
 
 
+@pytest.mark.long(keep=["too new"])
 @pytest.mark.parametrize("age", [0, 2], ids=["too new", "too old"])
 def test_a_longer_log_needs_no_more_work_for_each_line(age):
     assert work_per_line(60, age) <= work_per_line(20, age) < 600

@@ -20,7 +20,7 @@ def test_every_event_is_classified():
     assert {*LINE_CALLS.values()} - of_service == KNOWN_EVENTS
 
 
-@pytest.mark.long(keep=["*-move", "*-pending", "*-fail", "*-stored", "*-backup", "*-lists"])
+@pytest.mark.long(keep=["1-pending"])
 @pytest.mark.parametrize(("seed", "feature"), [*enumerate(FEATURES)])
 def test_every_view_gets_its_verdict(seed, feature):
     layout = [*LAYOUTS][(seed + 1) % len(LAYOUTS)]
@@ -28,6 +28,7 @@ def test_every_view_gets_its_verdict(seed, feature):
     assert [*wrong_verdicts(Setup(layout, feature, seed, rounds=1))] == []
 
 
+@pytest.mark.long(keep=["wrong container", "full quorum", "early write"])
 @pytest.mark.parametrize(
     ("setup", "view", "polls"),
     [

@@ -12,7 +12,7 @@ from tests.support.oracle.histories.small_logs import small_log
 from tests.support.oracle.histories.threads import random_workload, simulate
 
 
-@pytest.mark.long(keep=["300"])
+@pytest.mark.long
 @pytest.mark.parametrize("first", [0, 300])
 def test_parts_give_the_verdict_of_the_whole(first, monkeypatch):
     monkeypatch.setattr(relaxations, "_UNITS_FOR_THE_WHOLE", 0)
@@ -27,6 +27,7 @@ def test_parts_give_the_verdict_of_the_whole(first, monkeypatch):
     assert min(split.count(True), split.count(False)) >= 8
 
 
+@pytest.mark.long
 def test_a_violation_in_one_group_does_not_try_the_orders_of_another():
     log = Definition.of(parse_trace(simulate(86, random_workload(86, "torn")).text(), "torn"))
 

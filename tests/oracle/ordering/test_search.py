@@ -117,6 +117,7 @@ def without_done(trace):
     return Trace(trace.header, tuple(structs.replace(line, done=None) for line in lines))
 
 
+@pytest.mark.long(keep=["skew"])
 @pytest.mark.parametrize("form", [lambda trace: trace, without_done], ids=["timed", "skew"])
 def test_search_agrees_with_every_order_of_the_lines(form):
     kinds = []
@@ -133,6 +134,7 @@ def test_search_agrees_with_every_order_of_the_lines(form):
     assert min(map(kinds.count, (VerdictKind.CONFORMS, VerdictKind.VIOLATES))) >= 10
 
 
+@pytest.mark.long(keep=["None-*", "no save-0"])
 @pytest.mark.parametrize("values", [0, 2])
 @pytest.mark.parametrize("fault", [None, "no save", "merge", "cached"])
 def test_application_view_agrees_with_the_direct_check(fault, values):
@@ -158,6 +160,7 @@ def merged_logs(run, view, seed):
     return recording.text(), recording.text(Random(seed))  # noqa: S311 - repeatable
 
 
+@pytest.mark.long(keep=["requests"])
 @pytest.mark.parametrize("view", ["requests", "requests and polls", "operator"])
 def test_correct_cluster_conforms_however_the_logs_are_merged(view):
     # Most other runs have an accident that the operator's polls do not show.

@@ -45,6 +45,14 @@ STORIES = {
 }
 
 
+@pytest.mark.long(
+    keep=[
+        "a restore needs a start",
+        "a terminated stop has no save",
+        "a finished stop has",
+        "a failback saves",
+    ]
+)
 @pytest.mark.parametrize(("lines", "allowed", "forbidden"), STORIES.values(), ids=STORIES)
 def test_step_is_taken_as_the_hidden_step_that_it_names(lines, allowed, forbidden):
     logs = (tiny_log(*START, *lines, last, cluster=PREFERS_N2) for last in (allowed, forbidden))

@@ -141,6 +141,9 @@ def log_with(bug, text):
     return "".join(f"{json.dumps(line)}\n" for line in (header, *lines))
 
 
+@pytest.mark.long(
+    keep=["seven-rules/correct/1-capture.jsonl-None", "*-None", "seven-rules/correct/1-*"]
+)
 @pytest.mark.parametrize("bug", [None, *BUGS])
 @pytest.mark.parametrize("name", LOGS)
 def test_a_log(tmp_path, name, bug):

@@ -108,51 +108,7 @@ def assert_public_imports(source):
             assert imported <= set(public_names(import_module(node.module)))
 
 
-@pytest.mark.long(
-    keep=[
-        "Copier",
-        "MemoryCopier",
-        "ReferenceCluster",
-        "check",
-        "collision_graph",
-        "collisions_in",
-        "conform",
-        "initial_state",
-        "load_cluster",
-        "load_trace",
-        "replay",
-        "resource_graph",
-        "review",
-        "review_html",
-        "rulebook",
-        "step",
-        "colliding_design",
-        "two_nodes",
-        "Logger",
-        "powershell",
-        "typed",
-        "CheckpointOracle",
-        "SmallCluster",
-        "clusters",
-        "events",
-        "registry_trees",
-        "registry_values",
-        "Bounds",
-        "check_invariant",
-        "for_all",
-        "invariant",
-        "load_queries",
-        "reachable",
-        "step_property",
-        "there_exists",
-        "Product",
-        "Reading",
-        "departures",
-        "dimension",
-        "reading",
-        "watch",
-    ]
-)
+@pytest.mark.long(keep=["typed", "dimension", "review", "Logger"])
 @pytest.mark.parametrize("name", WITH_EXAMPLE)
 def test_the_example_runs_in_an_empty_folder_with_public_names_only(name, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

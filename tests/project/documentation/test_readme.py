@@ -91,6 +91,7 @@ def test_the_query_and_the_machine_are_those_of_the_example_files():
     assert machine in page("examples/test_lost_setting.py")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("bug", "outcome"), [("Replicator.restore = print", "failed"), ("", "passed")]
 )
@@ -101,6 +102,7 @@ def test_the_pytest_example_fails_only_with_a_bug(pytester, bug, outcome):
     pytester.runpytest_subprocess("-W", "error").assert_outcomes(**{outcome: 1})
 
 
+@pytest.mark.long
 def test_the_faulty_replicator_fails_with_names_as_they_were_written():
     """The example stores names in lower case."""
     (block,) = sessions("pytest")
@@ -116,6 +118,7 @@ def test_the_faulty_replicator_fails_with_names_as_they_were_written():
     assert missing_lines(block, done.stdout) == []
 
 
+@pytest.mark.long(keep=["review1", "review0", "prove"])
 @pytest.mark.parametrize("block", sessions("clusckpt"), ids=lambda block: block.split()[2])
 def test_commands_print_what_is_shown(block, monkeypatch):
     """The query is proved, and each other command finds a problem."""

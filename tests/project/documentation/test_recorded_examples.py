@@ -61,7 +61,14 @@ def test_the_correct_agent_conforms_without_an_assumption(name, options):
     assert "CKPT-RESTORE-BEFORE-ONLINE" in result.stdout
 
 
-@pytest.mark.long(keep=["*-strict"])
+@pytest.mark.long(
+    keep=[
+        "samba/traces/long-name.jsonl-strict",
+        "*-minimal.jsonl-strict",
+        "samba/traces/encoding.jsonl-strict",
+        "*-string.jsonl-strict",
+    ]
+)
 @MODES
 @pytest.mark.parametrize("name", FAULTY)
 def test_a_lost_setting_is_a_violation(name, options):

@@ -63,15 +63,13 @@ LIKE_OTHER_TESTS = {"test-a-property", "test-with-hypothesis", "verify-an-implem
 
 @pytest.mark.long(
     keep=[
-        "tutorial",
         "README",
-        "diagnose-a-lost-setting",
+        "diagnose*",
         "install",
         "log-an-application",
         "query-invariants",
         "review-a-design",
         "test-a-slow-system",
-        "use-the-oracle",
     ]
 )
 @pytest.mark.parametrize(

@@ -91,6 +91,7 @@ def answer(lines, folder, **options):
     return f"{result.verdict} ({result.reason})" if result.reason else f"{result.verdict}"
 
 
+@pytest.mark.long(keep=["1", "0", "9", "12"])
 @pytest.mark.parametrize(("lines", "verdict"), EXAMPLES, ids=range(len(EXAMPLES)))
 def test_an_example_has_the_verdict_that_it_states(lines, verdict, tmp_path):
     assert answer(lines, tmp_path) == verdict

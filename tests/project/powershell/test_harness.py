@@ -33,6 +33,7 @@ def test_mock_cmdlets_have_the_published_parameters() -> None:
     assert "[Parameter()] [string] $RegistryCheckpoint" in source
 
 
+@pytest.mark.long
 def test_a_runspace_gives_the_result_of_a_process_whatever_ran_before() -> None:
     steps = (
         'Write-Host "é $global:Left $env:COMPUTERNAME"',

@@ -98,6 +98,7 @@ def test_printed_commands_are_valid(name: str) -> None:
     assert [(command, fault) for command in commands for fault in faults(command)] == []
 
 
+@pytest.mark.long(keep=["a key of the 32-bit view", "names like wildcards"])
 @pytest.mark.parametrize("design", REPAIRED)
 def test_repair_scripts_are_valid(tmp_path: Path, design: str) -> None:
     path = tmp_path / "cluster.json"

@@ -90,6 +90,7 @@ def talk(
     return left, [answer.get("result", answer.get("error")) for answer in answers[1:-1]]
 
 
+@pytest.mark.long
 def test_initialize_returns_identity_and_capabilities() -> None:
     _, (capabilities,) = talk("initialize")
 
@@ -187,7 +188,7 @@ NAMES = (
 NAMES += ("\u00e9", "e\u0301")
 
 
-@pytest.mark.long(keep=["True"])
+@pytest.mark.long
 @pytest.mark.parametrize("wildcards", [True, False])
 def test_checkpoint_names_are_literal(*, wildcards: bool) -> None:
     """Each removal takes exactly one checkpoint, whatever its name would match."""
@@ -206,6 +207,7 @@ def test_checkpoint_names_are_literal(*, wildcards: bool) -> None:
     assert answers[-2] == {"returned": 2}
 
 
+@pytest.mark.long
 def test_key_and_value_names_are_literal() -> None:
     """Deleting a missing key or value deletes nothing that its name would match."""
     kept = ("a", "ab", "ss", "\u00e9")
@@ -263,6 +265,7 @@ def test_key_container_is_removed_only_if_unambiguous() -> None:
     assert left.resources["R [1]"].checkpoints == [KEY, one, other]
 
 
+@pytest.mark.long
 def test_registry_calls_use_the_view_and_return_a_status() -> None:
     left, answers = talk(
         RegCreateKeyEx("N1", SUB, "32"),
@@ -283,6 +286,7 @@ def test_registry_calls_use_the_view_and_return_a_status() -> None:
     }
 
 
+@pytest.mark.long
 def test_resource_is_created_failed_stopped_and_deleted() -> None:
     """After deletion, the resource is omitted or reported as not found."""
     _, answers = talk(
@@ -298,6 +302,7 @@ def test_resource_is_created_failed_stopped_and_deleted() -> None:
     assert answers == [{"returned": 0}] * 5 + [NOTHING, {"returned": 5007}]
 
 
+@pytest.mark.long
 def test_crashed_node_fails_over_and_rejoins() -> None:
     """Its groups come online elsewhere. The node that the adapter queries must stay up."""
     left, answers = talk(
@@ -311,6 +316,7 @@ def test_crashed_node_fails_over_and_rejoins() -> None:
     assert left.groups["G [1]"].owner == "N1"
 
 
+@pytest.mark.long
 def test_all_nodes_are_up_after_a_reset() -> None:
     """A crashed node rejoins before the cluster is set up again."""
     left, answers = talk(NodeCrash("N2"), START)
@@ -327,6 +333,7 @@ def test_a_subkey_that_is_named_like_a_node_keeps_its_name() -> None:
     assert answers[-1] == ["N1"]
 
 
+@pytest.mark.long
 def test_real_node_names_are_not_exposed() -> None:
     """The test kit never sees the cluster's own node names."""
     left, answers = talk(

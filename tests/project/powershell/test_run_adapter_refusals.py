@@ -30,12 +30,7 @@ def send(requests, registry, cluster=HERE, setup="", **arguments):
     return result, [response.get("error", {}).get("message", "") for response in responses]
 
 
-@pytest.mark.long(
-    keep=[
-        "True-Software\\\\Acme-Software\\\\Acme\\\\Sub",
-        "False-Software\\\\Acme-Software\\\\WOW6*",
-    ]
-)
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("root", "existing"), [(KEY, KEY), (KEY, SUB), (KEY, KEY_32), (KEY_32, KEY)]
 )
@@ -51,6 +46,7 @@ def test_existing_root_is_refused(root, existing, keep_state):
     assert (result.registry, result.done) == (registry, [])
 
 
+@pytest.mark.long
 def test_root_from_an_earlier_run_is_accepted():
     """The journal shows that the adapter created the key."""
     start = replace(START, registry={"N2": {KEY: {"Mode": "old"}}})
@@ -62,6 +58,7 @@ def test_root_from_an_earlier_run_is_accepted():
     assert [key for tree in result.registry.values() for key in tree if key != "Software"] == []
 
 
+@pytest.mark.long
 def test_copy_in_an_older_journal_is_restored():
     """Released adapters saved an existing root instead of refusing it."""
     journal, entry = r"Software\ClusckptSaved", "64 SOFTWARE%5CACME"
@@ -100,7 +97,7 @@ def test_disabled_service_of_a_running_node_stays_disabled():
     assert (result.nodes["N2"], result.registry["N2"][SERVICE]) == ("Up", {"Start": 4})
 
 
-@pytest.mark.long(keep=["AllowNodeCrash", "None"])
+@pytest.mark.long(keep=["None"])
 @pytest.mark.parametrize("switch", ["AllowNodeCrash", "AllowRoleFailover", None])
 def test_crash_is_declared_and_made_only_with_its_own_switch(switch):
     """A client that ignores the declared calls cannot stop a node either."""
@@ -116,6 +113,7 @@ def test_crash_is_declared_and_made_only_with_its_own_switch(switch):
     assert result.nodes == {"N1": "Up", "N2": "Down" if is_allowed else "Up"}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("allowed", [True, False])
 def test_crash_of_a_node_with_other_roles_needs_the_parameter(allowed):
     """Without -AllowRoleFailover, the node stays up and keeps its group."""
@@ -129,6 +127,7 @@ def test_crash_of_a_node_with_other_roles_needs_the_parameter(allowed):
     )
 
 
+@pytest.mark.long(keep=["g [[]1]-Other"])
 @pytest.mark.parametrize(("group", "resource"), [("g [1]", "Other"), ("Other", "R [1]")])
 def test_name_of_another_group_or_resource_is_refused(group, resource):
     """The reset would otherwise fail halfway, or add a dependency to the other resource."""

@@ -73,6 +73,7 @@ def test_a_crash_is_undone(untouched, ending):
     assert state(left) == untouched
 
 
+@pytest.mark.long
 def test_the_next_run_restores_what_a_killed_one_left():
     """The journal is on the nodes."""
     killed = send(*CRASH, KeepState=True)
@@ -94,6 +95,7 @@ def test_a_crash_that_loses_quorum_is_undone(untouched):
     assert (left.errors, state(left)) == ("", untouched)
 
 
+@pytest.mark.long
 def test_the_next_run_restores_quorum():
     """It takes the names of the nodes from -Nodes."""
     disabled = {SERVICE: {"Start": 4}, r"Software\ClusckptSaved": {"ClusSvc": "Manual"}}

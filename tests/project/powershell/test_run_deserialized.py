@@ -26,6 +26,7 @@ def printed_arguments(text):
     return arguments
 
 
+@pytest.mark.long(keep=["False"])
 @pytest.mark.parametrize("deserialized", [True, False])
 def test_mock_objects_bind_only_in_the_ordinary_mode(deserialized):
     """Deserialized objects have strings for nested objects. Names work in both modes."""
@@ -85,7 +86,7 @@ def test_collector_prints_the_command_with_its_arguments(tmp_path):
     ]
 
 
-@pytest.mark.long(keep=["switches1"])
+@pytest.mark.long
 @pytest.mark.parametrize("switches", [(), ("Apply",), ("Back", "Apply")])
 def test_repair_script_prints_the_command(switches):
     """The repair and the undo stop before the first prompt, and the dry run warns."""

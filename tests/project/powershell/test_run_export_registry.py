@@ -117,6 +117,7 @@ def test_an_unreadable_key_is_unknown(tmp_path):
     assert move.unknown == (f"{SETTINGS_OF_B} on N2: it could not be read completely",)
 
 
+@pytest.mark.long(keep=["*-bit view"])
 @pytest.mark.parametrize(
     ("values", "compared", "reason"),
     [

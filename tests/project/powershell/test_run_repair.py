@@ -70,6 +70,7 @@ def states(result: RunResult) -> set[str]:
     return {resource.state for resource in result.resources.values()}
 
 
+@pytest.mark.long(keep=["False"])
 @pytest.mark.parametrize("wildcards", [True, False])
 def test_the_repair_gives_the_service_its_own_key(*, wildcards: bool) -> None:
     """The other service is untouched, and the new key follows the group."""
@@ -103,6 +104,7 @@ def test_the_dry_run_prints_the_steps_and_changes_nothing() -> None:
     assert "would stop" not in result.output
 
 
+@pytest.mark.long
 def test_a_cluster_that_differs_from_the_design_is_not_changed() -> None:
     """The error names the difference."""
     before = production_cluster()
@@ -120,6 +122,7 @@ def test_a_cluster_that_differs_from_the_design_is_not_changed() -> None:
     assert (result.done, result.registry["NODE4"]) == ([], PRODUCTION_REGISTRY["NODE4"])
 
 
+@pytest.mark.long
 def test_on_another_node_the_script_names_the_node_and_fails() -> None:
     """It restricts the owners, which needs no registry, but the repair is not complete."""
     nodes = ("NODE1", "NODE2", "NODE3", "NODE4")

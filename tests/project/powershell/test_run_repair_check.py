@@ -45,6 +45,9 @@ def test_a_collision_that_has_ended_is_not_repaired():
     assert "-Apply would stop" in result.output
 
 
+@pytest.mark.long(
+    keep=["changes1-A and C would still*", "changes0-the checkpoint list of C also has"]
+)
 @pytest.mark.parametrize(
     ("changes", "reason"),
     [
@@ -69,6 +72,7 @@ def test_rule_3_is_checked_for_a_move_before_any_change(script):
     assert_refused(result, "would overwrite the data of")
 
 
+@pytest.mark.long
 def test_rule_3_is_checked_as_after_the_earlier_repairs(script):
     """C keeps X, and can restart only because B has given that key up."""
     layout = roles(A=("N2", Y), B=("N1", X), C=("N1", rf"{X}\C", Y), D=("N2", rf"{X}\D"))
@@ -78,6 +82,7 @@ def test_rule_3_is_checked_as_after_the_earlier_repairs(script):
     assert result.resources["C"].checkpoints == [rf"{X}\C", f"{Y} (C)"]
 
 
+@pytest.mark.long
 def test_a_new_name_can_be_below_a_key_that_a_later_node_renames(script):
     layout = roles(A=("N1", rf"{X}\Sub"), B=("N2", X), C=("N3", rf"{X}\Sub"))
     result = applied(script(layout), layout, "N3", "N2")
@@ -113,6 +118,7 @@ def test_a_declined_run_does_not_excuse_a_later_difference():
     assert "B does not checkpoint" in result.errors
 
 
+@pytest.mark.long
 def test_a_rerun_continues_without_a_container_and_after_a_failover():
     interrupt = "Set-Fault 'Add-ClusterCheckpoint' { exit 130 }; Invoke-Ignoring"
     failover = "Move-ClusterGroup -Name GA -Node N2"
@@ -125,6 +131,7 @@ def test_a_rerun_continues_without_a_container_and_after_a_failover():
     assert "differs" not in result.output
 
 
+@pytest.mark.long
 def test_the_failover_of_a_later_group_does_not_keep_a_service_offline(script):
     layout = roles(A=("N1", X), B=("N2", X), C=("N3", X))
     fault = "Set-Fault 'reg copy' { Move-ClusterGroup -Name GC -Node N4; exit 130 }"
@@ -157,6 +164,7 @@ def test_a_key_with_a_no_break_space_is_not_taken_for_the_plain_one(names, reaso
     assert_refused(ran(real, APPLY, reviewed=reviewed), reason)
 
 
+@pytest.mark.long(keep=['A"-owners'])
 @pytest.mark.parametrize(("name", "strategy"), [('A"', "owners"), ("A\u202e", "names")])
 def test_a_repair_with_an_unusable_name_is_left_out_as_a_whole(script, name, strategy):
     layout = roles(**{name: ("N1", X)}, B=("N2", X), C=("N1", Y), D=("N2", Y))

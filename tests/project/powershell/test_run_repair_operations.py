@@ -51,7 +51,7 @@ def run_as_file(folder, cluster, hook=""):
     )
 
 
-@pytest.mark.long(keep=["Ctrl-C"])
+@pytest.mark.long
 @pytest.mark.skipif(sys.platform == "win32", reason="sends SIGINT")
 @pytest.mark.parametrize(
     ("action", "status", "printed"),
@@ -70,6 +70,7 @@ def test_the_exit_status_of_a_script_file(tmp_path, action, status, printed):
     assert printed in done.stdout + done.stderr
 
 
+@pytest.mark.long
 def test_a_failure_does_not_end_the_calling_session():
     """SetShouldExit would close the window that shows the next command."""
     result = ran(APART, INTERRUPTED, runner=run)
@@ -77,6 +78,7 @@ def test_a_failure_does_not_end_the_calling_session():
     assert (result.status, result.resources["B"].state) == (0, "Offline")
 
 
+@pytest.mark.long(keep=["False"])
 @pytest.mark.parametrize("has_finding", [False, True])
 def test_an_incomplete_review_is_not_a_complete_repair(has_finding):
     """The script names what is missing, and still repairs the known collisions."""
@@ -111,6 +113,7 @@ def test_the_manual_steps_print_an_apostrophe_once():
     assert "O''Brien" not in output
 
 
+@pytest.mark.long
 def test_an_outdated_copy_is_shown_before_the_outage():
     """The service was started by hand after an interrupted run, and changed its old key."""
     write = f"reg.exe add 'HKLM\\{SHARED}' /v Account /d newer /f"
@@ -124,6 +127,7 @@ def test_an_outdated_copy_is_shown_before_the_outage():
     assert f"exported HKLM\\{SHARED} on N1 to {export}" in result.output
 
 
+@pytest.mark.long
 def test_an_unfinished_copy_is_completed():
     """The operator is asked once."""
     rates = {"Tax": 19, "tax ": "19"}
@@ -135,6 +139,7 @@ def test_an_unfinished_copy_is_completed():
     assert sum("unfinished copy" in question for question in result.asked) == 1
 
 
+@pytest.mark.long(keep=["False"])
 @pytest.mark.parametrize("regex", [True, False])
 def test_a_checkpoint_is_removed_by_its_exact_name(regex):
     """As a regular expression, the old name does not match itself. The undo works too."""
@@ -144,6 +149,7 @@ def test_a_checkpoint_is_removed_by_its_exact_name(regex):
     assert sum(done.startswith("Remove-ClusterCheckpoint") for done in result.done) == 2
 
 
+@pytest.mark.long(keep=["-Back"])
 @pytest.mark.parametrize("option", ["", "-Back"])
 def test_the_service_can_run_without_the_node_of_the_repair(option):
     """N3 is not offered, because A is online there. The printed commands start the service."""
@@ -162,6 +168,7 @@ def test_the_service_can_run_without_the_node_of_the_repair(option):
     assert result.registry["N2"][OWN] == {"Account": "data-of-B"}
 
 
+@pytest.mark.long
 def test_a_dependent_can_stay_offline():
     """The same answer completes a later run on another node."""
     elsewhere = "$env:COMPUTERNAME = $global:StandIn.Here = 'N3'"
@@ -185,6 +192,7 @@ def test_the_address_of_another_subnet_can_stay_offline():
     assert "Offline" in {result.resources[address.name].state for address in addresses}
 
 
+@pytest.mark.long(keep=["no-1"])
 @pytest.mark.parametrize(("answer", "status"), [("yes", 0), ("no", 1)])
 def test_a_missing_parent_key_is_a_manual_step(answer, status):
     """It comes before the outage."""

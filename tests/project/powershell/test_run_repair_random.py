@@ -210,7 +210,7 @@ def assert_complete(case, result, consent="no"):
         assert (f"{group} has no node to fail over to" in result.output) == is_stuck
 
 
-@pytest.mark.long(keep=["1", "7"])
+@pytest.mark.long(keep=["7"])
 @pytest.mark.parametrize("seed", range(30))
 def test_a_script_repairs_everything_or_changes_nothing(tmp_path, record_property, seed):
     random = Random(seed)  # noqa: S311 - repeatable
@@ -237,7 +237,7 @@ def interrupted_runs(random, case):
         $global:StandIn.Hook = $null"""
 
 
-@pytest.mark.long(keep=["3", "6"])
+@pytest.mark.long(keep=["6"])
 @pytest.mark.parametrize("seed", range(10))
 def test_a_rerun_on_any_node_accepts_the_earlier_steps(tmp_path, seed):
     random = Random(seed)  # noqa: S311 - repeatable

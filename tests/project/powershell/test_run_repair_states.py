@@ -52,6 +52,7 @@ def with_addresses(layout):
     return real
 
 
+@pytest.mark.long(keep=["no target"])
 @pytest.mark.parametrize(
     ("layout", "states", "facts"),
     [
@@ -70,6 +71,7 @@ def test_a_step_that_cannot_succeed_stops_the_script_before_any_change(layout, s
     assert "Next, on" not in result.output
 
 
+@pytest.mark.long(keep=["other group"])
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
@@ -100,6 +102,7 @@ def test_a_role_moves_to_the_site_of_its_other_address():
     assert "may then also start Keys] and [2" in result.asked[-1]
 
 
+@pytest.mark.long(keep=["layout0-1"])
 @pytest.mark.parametrize(("layout", "status"), [(MOVED, 1), (RENAMED, 0)])
 def test_a_failed_address_matters_only_if_a_step_needs_it(layout, status):
     result = run(layout, APPLY, real=with_addresses(layout), failed={"Keys] and [2"})
@@ -108,6 +111,7 @@ def test_a_failed_address_matters_only_if_a_step_needs_it(layout, status):
     assert ("Keys] and [2 has failed" in result.errors) == (status == 1)
 
 
+@pytest.mark.long(keep=["no-nodes0-expected0"])
 @pytest.mark.parametrize(
     ("consent", "nodes", "expected"),
     [("no", {}, {"A"}), ("yes", {}, {"A", "B", "Web"}), ("yes", {"N1": "Paused"}, {"A"})],
@@ -119,7 +123,7 @@ def test_an_offline_role_is_repaired_and_starts_only_with_consent(consent, nodes
     assert online(result) == expected
 
 
-@pytest.mark.long(keep=["rename--Back", "move-"])
+@pytest.mark.long(keep=["rename--Back"])
 @pytest.mark.parametrize("option", ["", "-Back"])
 @pytest.mark.parametrize("layout", [RENAMED, MOVED], ids=["rename", "move"])
 def test_a_failure_that_the_script_caused_does_not_block_it(layout, option):
@@ -130,6 +134,7 @@ def test_a_failure_that_the_script_caused_does_not_block_it(layout, option):
     assert (result.status, online(result)) == (0, {"A", "B", "Web"}), result.errors
 
 
+@pytest.mark.long(keep=["layout0-1"])
 @pytest.mark.parametrize(("layout", "status"), [(MOVED, 1), (RENAMED, 0)])
 def test_a_role_with_an_unseen_availability_group_can_only_get_a_new_key(layout, status):
     real = deepcopy(layout)

@@ -30,6 +30,7 @@ def applied(script, cluster, key=CORE, times=1):
     )
 
 
+@pytest.mark.long(keep=["script-absent-resource"])
 @pytest.mark.parametrize(
     "name", ["script-refuses", "script-renames-healthy", "script-absent-resource"]
 )
@@ -59,6 +60,7 @@ def files(tmp_path):
     return design, output
 
 
+@pytest.mark.long(keep=["owners"])
 @pytest.mark.parametrize("strategy", ["names", "owners"])
 def test_true_facts_from_the_design_allow_the_repair_and_a_rerun(files, strategy):
     script = script_of(*files, "--repair", strategy)
@@ -99,6 +101,7 @@ def whole_cluster(name):
     return read_design([files_of(COMPLETED / name)["whole-cluster.txt"]]).cluster
 
 
+@pytest.mark.long(keep=["last-node"])
 @pytest.mark.parametrize(
     ("name", "count", "strategy", "facts"),
     [
@@ -116,6 +119,7 @@ def test_members_that_no_file_shows_stop_the_script(name, count, strategy, facts
     assert_facts(result.errors, *facts)
 
 
+@pytest.mark.long(keep=["full-names-proposed-member-owners"])
 @pytest.mark.parametrize(
     ("design", "output", "strategy"),
     [

@@ -172,7 +172,7 @@ def test_the_wheel_has_every_file_of_the_packages(unpacked: Path) -> None:
             assert packed.read_bytes() == path.read_bytes()
 
 
-@pytest.mark.long(keep=["arguments1", "arguments2"])
+@pytest.mark.long(keep=["arguments2"])
 @pytest.mark.parametrize(
     "arguments", [("demo", "--quick"), ("rules", "CKPT-CAPTURE-ONLINE"), ("prove", "--help")]
 )
@@ -213,7 +213,7 @@ EXAMPLES = {
 }
 
 
-@pytest.mark.long(keep=["graph", "review", "state"])
+@pytest.mark.long(keep=["state"])
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_examples_run_from_the_wheel(unpacked, tmp_path, name):
     """Each runs in a copy of docs/examples outside the checkout."""

@@ -69,6 +69,7 @@ def test_downstream_tests_detect_a_bug(replicator: Path) -> None:
     assert "(CKPT-RESTORE-BEFORE-ONLINE)" in ended.stdout
 
 
+@pytest.mark.long
 def test_downstream_code_is_type_checked(replicator: Path) -> None:
     """A type checker accepts valid calls to the library and rejects invalid ones."""
     python_package("mypy")

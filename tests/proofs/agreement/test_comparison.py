@@ -70,19 +70,10 @@ SLOW = {
 
 @pytest.mark.long(
     keep=[
-        "two nodes, one key",
-        "nested roots",
-        "a key beside nested ones",
-        "nested roots, saved",
-        "shared root",
-        "open handles",
-        "lost copies",
-        "open handles on two nodes",
         "lost copies of nested roots",
         "lost copies of two resources",
-        "failover of two resources",
         "ms-cmrp, hindrances",
-        "observed, hindrances",
+        "failover of two resources",
     ]
 )
 @pytest.mark.gate(

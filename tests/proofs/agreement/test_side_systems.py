@@ -48,16 +48,7 @@ SCOPES = {scope.name: scope for scope in ALL_SCOPES if scope.specification is no
 
 
 @pytest.mark.long(
-    keep=[
-        "lists*",
-        "calls",
-        "two containers",
-        "containers, new keys",
-        "containers, two stops",
-        "containers, two nodes",
-        "containers, *-*",
-        "containers, kb174070",
-    ]
+    keep=["containers, ms-cmrp", "containers, vcs-regrep", "containers, windows-observed", "calls"]
 )
 @pytest.mark.parametrize("scope", SCOPES.values(), ids=SCOPES)
 def test_model_and_side_system_agree(scope: FiniteScope) -> None:
@@ -65,6 +56,7 @@ def test_model_and_side_system_agree(scope: FiniteScope) -> None:
     assert compare(scope) == Comparison(*PINNED[scope.name], disagreement=None)
 
 
+@pytest.mark.long(keep=["calls", "lists"])
 @pytest.mark.parametrize("specification", [LISTS, CONTAINERS, CALLS], ids=lambda entry: entry.name)
 def test_every_clause_is_compared(specification: Specification) -> None:
     """Each action has a scope for each form that its clause takes under a built-in reading."""

@@ -40,7 +40,7 @@ def verdicts(path, table, reading, seed):
     return [check_invariant(claim, reading, design=path, steps=1).verdict for claim in claims]
 
 
-@pytest.mark.long(keep=["*-observed-one"])
+@pytest.mark.long(keep=["possible-windows-observed-one"])
 @pytest.mark.parametrize("seeds", [[2], range(6)], ids=["one", "many"])
 @pytest.mark.parametrize("reading", ["windows-observed", "live-pair"])
 @pytest.mark.parametrize("table", [alone, possible])

@@ -67,6 +67,7 @@ def with_roots(name, *keys, **fields):
     return {"name": name, "registry_checkpoints": [{"key": key} for key in keys], **fields}
 
 
+@pytest.mark.long
 def test_counterexample_uses_names_and_placement():
     """Its trace is about the design too, and conforms."""
     result = check_invariant(OWN_DATA, design=COLLIDING, without="faults")
@@ -179,6 +180,7 @@ def test_invalid_design_is_rejected(tmp_path, resources, fields, message):
         load_design(write_design(tmp_path, resources, **fields))
 
 
+@pytest.mark.long
 def test_replication_reaches_a_node_that_the_group_cannot():
     """Disk keeps Payroll off the node of Billing, but not its data."""
     design = DESIGNS / "group_apart.yaml"
@@ -229,7 +231,7 @@ def test_a_resource_stays_on_its_hosts():
     assert {check_unsat(after_action(system, a, claim)).result for a in actions} == {"holds"}
 
 
-@pytest.mark.long(keep=["faults"])
+@pytest.mark.long
 @pytest.mark.parametrize("without", [(), "faults"])
 def test_invariants_stay_inductive_with_separate_hosts(without):
     """Under live-pair, a proof about a design assumes changed invariants."""
@@ -276,6 +278,7 @@ def test_selection_keeps_collisions_with_other_resources(design, verdict):
     assert check_invariant(not_overwritten, without=WRITES, **options).verdict == verdict
 
 
+@pytest.mark.long
 def test_other_resources_restore_keys_outside_the_selection():
     """Without writes, only the restore for Billing can change a key on an idle cluster."""
     still = step_property(
@@ -311,6 +314,7 @@ def _has_no_root(s, r):
     return for_all(lambda p: Not(s.checkpoint(r, p)), p="key")
 
 
+@pytest.mark.long(keep=["<lambda>-violated0", "<lambda>-proved2"])
 @pytest.mark.parametrize(
     ("body", "verdict"),
     [
@@ -352,6 +356,7 @@ def test_the_outermost_quantifier_of_a_query_without_parameters_is_not_restricte
     )
 
 
+@pytest.mark.long
 def test_roots_in_different_case_have_a_trace():
     """The key that both roots contain is spelled in one way."""
     result = check_invariant(OWN_DATA, design=DESIGNS / "case.yaml", without=NOT_NEEDED)
@@ -366,6 +371,7 @@ def test_sibling_roots_in_different_case_have_a_trace(tmp_path):
     assert check_invariant(lambda s: s.backed_up(), design=design, without=NOT_NEEDED).trace
 
 
+@pytest.mark.long
 def test_counterexample_has_the_keys_of_other_resources():
     """Payroll does not cover the root of Billing, so it does not cover every key."""
 
@@ -464,6 +470,7 @@ def test_counterexample_respects_dependencies(tmp_path, dependencies, status):
     assert check_invariant(early, design=design, without="faults", steps=7).status == status
 
 
+@pytest.mark.long
 def test_selection_from_a_large_design(tmp_path):
     """Resources that are not selected add nothing to the size of a proof."""
     resources = [

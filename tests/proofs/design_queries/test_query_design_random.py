@@ -74,7 +74,7 @@ def compare(path, reading, seed, names, steps):
         assert result.verdict in allowed, f"{name}, {selected}, {path.read_text()}\n{result}"
 
 
-@pytest.mark.long(keep=["0-mscs-page", "0-windows-observed", "0-live-pair", "8-live-pair"])
+@pytest.mark.long(keep=["0-mscs-page"])
 @pytest.mark.parametrize("reading", READINGS)
 @pytest.mark.parametrize("seed", [0, 1, 2, 8])
 def test_verdicts_agree_with_the_model(tmp_path, reading, seed):

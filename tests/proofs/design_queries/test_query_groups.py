@@ -38,6 +38,7 @@ def test_no_member_stays_behind_when_its_group_moves():
     assert is_allowed(result.trace)
 
 
+@pytest.mark.long
 def test_a_member_moves_along():
     query = step_property(
         lambda s, t: Implies(t.owner("Site") != s.owner("Site"), t.owner("IP") != s.owner("IP"))
@@ -86,7 +87,7 @@ def test_a_run_without_faults_says_that_it_rests_on_an_operator():
     assert not check_invariant(invariant(lambda s, n: s.up(n), n="node")).warnings
 
 
-@pytest.mark.long(keep=["0"])
+@pytest.mark.long
 @pytest.mark.parametrize("seed", [0, 3])
 def test_random_designs_notice_members_that_move_one_by_one(tmp_path, seed, monkeypatch):
     monkeypatch.setattr(ProofFacts, "group_moves", lambda *_: {})

@@ -44,6 +44,7 @@ def test_a_crash_is_preferred_to_a_lost_copy():
     assert "lose_copy" not in steps
 
 
+@pytest.mark.long
 def test_query_uses_names_and_predicates():
     assert ask("s2", "shop.yaml").verdict == ask("s3").verdict == "proved"
 

@@ -31,14 +31,7 @@ def answer(query, design, **options):
     return check_invariant(chosen, design=DATA / f"design-review/{design}.json", **options)
 
 
-@pytest.mark.long(
-    keep=[
-        "some_resource_is_free_of_*",
-        "app0_stays_off_n4-four-proved",
-        "n4_can_be_retired-five-violated",
-        "only_pay_and_bill_collide-eight-proved",
-    ]
-)
+@pytest.mark.long(keep=["n4_can_be_retired-five-violated", "app0_stays_off_n4-four-proved"])
 @pytest.mark.parametrize(
     ("query", "design", "verdict"),
     [
@@ -78,7 +71,7 @@ def test_random_designs_get_the_direct_answer(tmp_path, seed, source):
     assert {entry[1] for entry in found} == {"proved", "violated", "reachable", "unreachable"}
 
 
-@pytest.mark.long(keep=["36"])
+@pytest.mark.long
 @pytest.mark.parametrize("seed", [2, 5, 29, 36])
 def test_random_designs_notice_a_forgotten_collision(tmp_path, seed, monkeypatch):
     monkeypatch.setattr(Design, "is_alone", lambda *_, **__: True)
@@ -144,6 +137,7 @@ def test_question_about_a_container_points_to_the_theorems(function, sort, desig
         check_invariant(invariant(r="resource", p=sort)(function), design=design)
 
 
+@pytest.mark.long
 def test_question_that_needs_a_dependency_says_so(tmp_path):
     design = json.loads((DATA / "design-review/eight.json").read_text("utf-8"))
     design["resources"][-1]["dependencies"] = ["Disk"]
@@ -202,6 +196,7 @@ def test_overwrite_is_shown_by_plain_restores():
     assert {*result.steps} == {"move", "begin_online", "restore", "complete_online"}
 
 
+@pytest.mark.long
 def test_default_limit_does_not_count_seconds(monkeypatch):
     """The clock jumps by a minute whenever it is read, as on a very busy machine."""
     (query,) = load_queries(DATA / "shop/t5_no_shared_key_on_a_node.py")

@@ -93,6 +93,7 @@ def test_roots_are_not_the_only_keys():
     assert not holds(after(), z3.ForAll([K], S.covers(R, K)), r="A")
 
 
+@pytest.mark.long(keep=["5-live-pair"])
 @pytest.mark.parametrize(("seed", "reading"), [(0, "windows-observed"), (5, "live-pair")])
 def test_tables_say_what_the_evaluator_computes(tmp_path, seed, reading):
     """The tables imply the value of each entry, and have no contradiction."""

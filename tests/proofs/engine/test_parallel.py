@@ -21,6 +21,7 @@ def _comparable(verdicts: list[Verdict]) -> list[tuple[object, ...]]:
     return [(one.name, one.kind, one.rules, one.result) for one in verdicts]
 
 
+@pytest.mark.long
 def test_parallel_verdicts_match_serial_verdicts() -> None:
     readings = [MSCS_PAGE, LIVE_PAIR]
     alone = list(prove(readings, ONLY))
@@ -30,6 +31,7 @@ def test_parallel_verdicts_match_serial_verdicts() -> None:
     assert _comparable(shared) == _comparable(alone)
 
 
+@pytest.mark.long
 def test_progress_is_reported_for_every_obligation() -> None:
     """The callback also receives the total."""
     told: list[tuple[int, int]] = []
@@ -81,6 +83,7 @@ def prove_a_rule():
     assert {verdict.result for verdict in prove([MSCS_PAGE], ONLY)} == {"holds"}
 
 
+@pytest.mark.long(keep=["declare_a_query"])
 @pytest.mark.parametrize("other_call", [check_a_query, declare_a_query, prove_a_rule])
 def test_another_thread_waits_until_a_query_is_decided(other_call, monkeypatch):
     """Two threads in one context of Z3 can crash the process."""

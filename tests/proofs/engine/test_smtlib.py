@@ -27,6 +27,7 @@ def test_text_does_not_depend_on_other_terms_or_order() -> None:
     assert first == again[::-1]
 
 
+@pytest.mark.long
 def test_terms_round_trip_through_smtlib() -> None:
     for terms in _some():
         read = z3.parse_smt2_string(text(terms, "unsat"), ctx=z3.Context())

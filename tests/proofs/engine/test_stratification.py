@@ -14,6 +14,7 @@ from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
 
 
+@pytest.mark.long(keep=["*-calls", "live-*", "kb174070-lists", "kb174070-containers"])
 @pytest.mark.parametrize(
     "specification",
     [CHECKPOINTS, CALLS, LISTS, CONTAINERS],

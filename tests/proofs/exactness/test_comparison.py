@@ -71,6 +71,7 @@ def test_nothing_is_executed_without_a_conflict() -> None:
     assert executed(apart, MSCS_PAGE) == frozenset()
 
 
+@pytest.mark.long
 def test_parallel_and_serial_comparisons_match() -> None:
     """A batch gives the same result in a worker process."""
     chosen = plan_batches(["mscs-page"])[:2]

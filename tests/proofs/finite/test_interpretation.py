@@ -35,6 +35,7 @@ def _holds(condition: int, moment: int) -> bool:
     return condition if isinstance(condition, bool) else bool(condition >> moment & 1)
 
 
+@pytest.mark.long(keep=["mscs-page"])
 @pytest.mark.parametrize("name", ["mscs-page", "windows-observed"])
 def test_interpreted_clauses_reproduce_the_witness_run(name: str) -> None:
     """At each step the clause is enabled and gives the recorded state."""
@@ -64,7 +65,7 @@ def test_interpreted_clauses_reproduce_the_witness_run(name: str) -> None:
     assert wrong == []
 
 
-@pytest.mark.long(keep=["move"])
+@pytest.mark.long
 @pytest.mark.parametrize("action", ["delete", "move", "remove_checkpoint"])
 def test_original_actions_violate_no_claim(action: str) -> None:
     """This holds in every valid state of the small instance."""

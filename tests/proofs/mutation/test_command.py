@@ -49,6 +49,7 @@ def test_json_output_counts_every_outcome(
     )
 
 
+@pytest.mark.long
 def test_outcomes_do_not_depend_on_job_count(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

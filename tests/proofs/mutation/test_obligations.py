@@ -54,6 +54,7 @@ def test_substituted_mutant_is_the_same_relation_and_is_undone() -> None:
     assert harness.action.clause is original
 
 
+@pytest.mark.long
 def test_harness_kills_what_prove_rejects() -> None:
     """The reference model has no counterpart of this action, so only obligations kill."""
     classifier, every = _mutants("calls", "pass_on")
@@ -78,6 +79,7 @@ def test_changed_effect_is_followed_through_the_witness_run() -> None:
     assert "is not enabled" in result.failures["mscs-page"].story[0]
 
 
+@pytest.mark.long(keep=["calls-answer"])
 @pytest.mark.parametrize(
     ("name", "action"),
     [("calls", "answer"), ("containers, new keys", "fail_resource")],
@@ -98,6 +100,7 @@ def test_cached_comparison_agrees_with_the_full_one(name: str, action: str) -> N
     assert results == {False, True}
 
 
+@pytest.mark.long(keep=["*.1/change-constant/0"])
 @pytest.mark.parametrize(
     ("specification", "name"),
     [

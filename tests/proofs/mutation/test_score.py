@@ -36,6 +36,7 @@ def _finding(fate: Fate, *killers: str) -> Finding:
     return Finding("r", "s", "a", "a/guard/negate/0", "negate", "", fate, killers)
 
 
+@pytest.mark.long
 def test_no_mutant_is_unknown_and_survivors_are_explained(calls: Score) -> None:
     survivors = calls.fates(Fate.SURVIVED)
 
@@ -44,6 +45,7 @@ def test_no_mutant_is_unknown_and_survivors_are_explained(calls: Score) -> None:
     assert all(one.story for one in survivors)
 
 
+@pytest.mark.long
 @pytest.mark.rule("CKPT-NOT-PASSED-TO-DLL")
 def test_passing_on_a_checkpoint_code_is_caught(calls: Score) -> None:
     """A service that may forward any code violates the claim about forwarded codes."""
@@ -54,6 +56,7 @@ def test_passing_on_a_checkpoint_code_is_caught(calls: Score) -> None:
     assert "checkpoint_code_waits_for_no_dll" in found.killers
 
 
+@pytest.mark.long(keep=["delete/checkpoint.1/*"])
 @pytest.mark.parametrize(
     ("name", "killer"),
     [
@@ -72,6 +75,7 @@ def test_mutant_is_killed_by_the_claim_for_its_rule(name: str, killer: str) -> N
     assert judge.harness.example({killer: broken[killer]}) is not None
 
 
+@pytest.mark.long
 def test_identical_actions_share_results_across_readings(calls: Score) -> None:
     one, other = (
         [replace(found, reading="") for found in calls.findings if found.reading == reading.name]
@@ -84,6 +88,7 @@ def test_identical_actions_share_results_across_readings(calls: Score) -> None:
     assert fingerprint(Task(("mscs-page",), "calls", "pass_on")) not in prints
 
 
+@pytest.mark.long(keep=["calls"])
 @pytest.mark.parametrize("specification", [one for one in SPECIFICATIONS if one != "checkpoints"])
 def test_every_small_system_can_be_mutated(
     specification: str, monkeypatch: pytest.MonkeyPatch

@@ -24,6 +24,7 @@ HEAD = (
 )
 
 
+@pytest.mark.long(keep=["*-observed-violated-4", "no_change_waits_for_capture-mscs-page-proved-0"])
 @pytest.mark.parametrize(
     ("name", "reading", "verdict", "steps"),
     [
@@ -46,6 +47,7 @@ def test_example_queries_have_the_expected_verdicts(name, reading, verdict, step
         )
 
 
+@pytest.mark.long
 def test_documented_lemma_makes_the_query_provable():
     """The counterexample to induction names the symbol that needs it."""
     query, names = QUESTIONS["copy_origin_shares_node"], {}

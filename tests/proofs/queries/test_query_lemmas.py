@@ -35,7 +35,7 @@ def system_of(reading, *, has_design):
     )
 
 
-@pytest.mark.long(keep=["mscs-page-*", "windows-observed-*"])
+@pytest.mark.long(keep=["windows-observed-any"])
 @pytest.mark.parametrize("has_design", [False, True], ids=["any", "design"])
 @pytest.mark.parametrize("reading", READINGS)
 def test_the_lemmas_of_every_query_are_inductive(reading, has_design):
@@ -51,7 +51,7 @@ def test_the_lemmas_of_every_query_are_inductive(reading, has_design):
     assert found == []
 
 
-@pytest.mark.long(keep=["*mscs-page", "*windows-observed"])
+@pytest.mark.long(keep=["crash-mscs-page"])
 @pytest.mark.parametrize("reading", READINGS)
 @pytest.mark.parametrize("excluded", LEMMAS)
 def test_the_lemmas_without_an_action_are_inductive(reading, excluded):

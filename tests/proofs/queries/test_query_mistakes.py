@@ -219,6 +219,14 @@ def test_a_function_without_source_code_is_checked_like_any_other():
     assert UNUSED in check_invariant(invariant(wrong, r="resource")).summary
 
 
+@pytest.mark.long(
+    keep=[
+        "import functools as f; g = f*",
+        "return Or(s.reading.name != 'other', s.up(n))",
+        "xs = [[]n, n]; return Or(len(xs) == 2, s.up(n))",
+        "return Implies(And(online(s,*",
+    ]
+)
 @pytest.mark.parametrize(
     "body",
     [

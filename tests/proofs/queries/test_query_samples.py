@@ -37,16 +37,7 @@ def formula(query):
     return check_invariant(query, timeout=0).formula
 
 
-@pytest.mark.long(
-    keep=[
-        "cache.ok",
-        "dataclass_rules.ok",
-        "sibling.ok",
-        "guard_decorator.ok",
-        "itertools_pairs.ok",
-        "set_of_terms.ok",
-    ]
-)
+@pytest.mark.long(keep=["set_of_terms.ok", "dataclass_rules.ok"])
 @pytest.mark.parametrize("path", VALID, ids=lambda path: path.stem)
 def test_valid_python_is_proved(path):
     """No helper is reported as a forgotten query."""

@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+import pytest
 from z3 import And, Implies, Not
 
 from clusckpt_proofs.queries import (
@@ -23,6 +24,7 @@ def deleted_and_other(result):
     return deleted, "R1" if deleted == "R2" else "R2"
 
 
+@pytest.mark.long
 def test_each_variable_gets_its_own_resource():
     @invariant(a="resource", b="resource")
     def deleted_together(s, a, b):

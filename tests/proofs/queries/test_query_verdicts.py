@@ -33,18 +33,26 @@ def queries(*names):
     return pytest.mark.parametrize("query", found, ids=lambda query: query.name)
 
 
-@pytest.mark.long(keep=["copy_under_root", "a_key_has_one_origin", "backup_is_blank_until_taken"])
+@pytest.mark.long(keep=["backup_is_blank_until_taken"])
 @queries("true.py", "blind_true.py")
 def test_a_true_query_is_proved(query):
     assert check_invariant(query).verdict == "proved"
 
 
-@pytest.mark.long(keep=["conflict_free_resource_never_diverges", "nested_copies_always_agree"])
+@pytest.mark.long(keep=["conflict_free_resource_never_diverges"])
 @queries("blind_false.py")
 def test_a_false_query_is_violated(query):
     assert check_invariant(query).verdict == "violated"
 
 
+@pytest.mark.long(
+    keep=[
+        "failure_loses_no_copy",
+        "dead_resource_has_no_copy",
+        "failed_resource_keeps_its_copies",
+        "deleted_resource_is_not_in_the_backup",
+    ]
+)
 @queries("mistaken.py", "blind_mistaken.py")
 def test_a_mistaken_query_is_unknown_or_rejected(query):
     try:

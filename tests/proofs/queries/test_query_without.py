@@ -14,6 +14,7 @@ EXAMPLE = Path(__file__).parents[3] / "docs/examples/without_faults.py"
 HAS_COPY, RULE_3 = load_queries(EXAMPLE)
 
 
+@pytest.mark.long
 def test_example_is_proved_with_its_assumption():
     """The command of the manual repeats the assumption in each verdict."""
     options = ("--without", "lose_copy", "--without", "fail_restore", "--format", "json")
@@ -27,6 +28,7 @@ def test_example_is_proved_with_its_assumption():
     ] == [("proved", [assumption], [])] * 2
 
 
+@pytest.mark.long(keep=["has_copy"])
 @pytest.mark.parametrize(
     ("query", "without", "cause", "bounds"),
     [

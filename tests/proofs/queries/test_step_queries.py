@@ -28,6 +28,7 @@ SMALL = Bounds(1, 1, 1, 3)
 HOW_TO = Path(__file__).parents[3] / "docs/how-to/query-invariants.md"
 
 
+@pytest.mark.long
 def test_a_violation_ends_in_the_violating_step():
     """A step property is not assumed in its own proof, even if it is given as a lemma."""
     query = step_property(lambda s, t, n: Implies(t.up(n), s.up(n)), n="node")
@@ -103,6 +104,7 @@ def test_every_action_is_described_with_all_its_effects():
     assert (missing, set(SENTENCES)) == (set(), actions)
 
 
+@pytest.mark.long
 def test_how_to_examples_give_the_documented_verdicts(tmp_path):
     """Each block runs alone, and the three kinds of question get the documented verdicts."""
     queries = {}

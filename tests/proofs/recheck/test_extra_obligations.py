@@ -18,6 +18,7 @@ def test_required_obligations_match_the_engine(name: str) -> None:
     assert required_obligations(name).keys() - shown == set()
 
 
+@pytest.mark.long(keep=["live-pair"])
 @pytest.mark.parametrize("name", ["mscs-page", "live-pair"])
 def test_required_terms_match_the_engine(name: str) -> None:
     chosen = [

@@ -58,6 +58,7 @@ def test_differences_from_current_specification_are_reported(
     assert last == "recheck: 0 findings; agrees"
 
 
+@pytest.mark.long
 def test_partial_set_of_another_specification_fails(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -116,6 +117,7 @@ def test_assumed_invariant_without_certificate_is_detected() -> None:
     ]
 
 
+@pytest.mark.long(keep=["<lambda>0"])
 @pytest.mark.parametrize(
     "change",
     [

@@ -117,6 +117,7 @@ def wiping_the_node(step, s, node):
     return replace(step, after=step.after.updated(has_container=remains))
 
 
+@pytest.mark.long(keep=["mscs-page"])
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda reading: reading.name)
 def test_both_theorems_hold_and_need_each_exception(reading):
     specification = replace(CONTAINERS, step_theorems=(keys_survive, instances_overwrite_keys))
@@ -227,6 +228,7 @@ def test_a_verdict_needs_every_obligation_and_invariant(missing, expected):
     assert [entry.truth for entry in container_verdicts(MSCS_PAGE, None, holding)] == expected
 
 
+@pytest.mark.long
 def test_prove_prints_the_exceptions_of_the_reading():
     options = "--only CKPT-CRYPTO-CONTAINERS --reading windows-observed --summary --jobs 1"
     done = run("prove", *options.split())

@@ -87,6 +87,9 @@ SETTINGS = {
 }
 
 
+@pytest.mark.long(
+    keep=["a root that was removed before", "a root that is added later", "there at the addition"]
+)
 @pytest.mark.parametrize("name", SETTINGS)
 def test_a_setting_is_on_the_next_node(name):
     """The first assertion shows that such a run exists."""

@@ -246,7 +246,7 @@ def test_a_failed_restore_refutes_rule_three_under_windows_observed():
     assert any("fail_restore" in step for step in verdict.story)
 
 
-@pytest.mark.gate
+@pytest.mark.long
 def test_restored_is_documented_as_set_by_a_failed_restore():
     """Only a failed restore makes a resource `restored` without its copy."""
     (query,) = load_queries(DATA / "online_without_the_copy.py")
@@ -260,7 +260,7 @@ def test_restored_is_documented_as_set_by_a_failed_restore():
         assert "failed" in row
 
 
-@pytest.mark.gate
+@pytest.mark.long
 def test_rule_one_does_not_use_the_inconsistent_flag():
     """`inconsistent` outlives the resource, so rule 1 is proved without it."""
     (query,) = load_queries(DATA / "permanent_exemption.py")

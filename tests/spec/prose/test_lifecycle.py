@@ -229,7 +229,7 @@ def test_diagram_states_match_the_transition_system() -> None:
     assert set(RESOURCE.states) == set(STATUSES)
 
 
-@pytest.mark.long(keep=["mscs-page"])
+@pytest.mark.long
 @under_each_reading
 def test_resource_arrows_match_the_transitions(reading: Reading) -> None:
     assert drawn(RESOURCE, reading) == seen(reading).resource
@@ -256,7 +256,7 @@ def test_loops_are_drawn_where_they_happen(reading: Reading) -> None:
     assert loops == {one for one in seen(reading).loops if one[0] in kinds}
 
 
-@pytest.mark.long(keep=["mscs-page", "ms-cmrp"])
+@pytest.mark.long(keep=["mscs-page"])
 @under_each_reading
 def test_copies_change_only_as_drawn(reading: Reading) -> None:
     inside = [one for one in seen(reading).copies if one[0][1] != one[0][2] or _is_loop(one[0])]
@@ -271,7 +271,7 @@ def _is_loop(move: Move) -> bool:
     return move[0] in {"write", "delete_tree"} and move[1] == move[2]
 
 
-@pytest.mark.long(keep=["at-once"])
+@pytest.mark.long
 @pytest.mark.parametrize("lane", CHECKPOINT_LANES, ids=lambda lane: lane.name)
 def test_every_arrow_effect_occurs_in_some_step(lane: Lane) -> None:
     changed = {move for reading in lane.readings for move, _ in seen(reading).copies}

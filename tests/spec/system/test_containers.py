@@ -182,6 +182,7 @@ def test_guard_and_claim_print_in_the_documented_notation() -> None:
     assert flat(formula(claim.claim(state).conclusion)) == "exportable(crypto_copy(r, p))"
 
 
+@pytest.mark.long
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_mutant_that_monitors_containers_is_refuted() -> None:
     """If new keys reached the copies of online resources, one theorem would not hold."""
@@ -200,6 +201,7 @@ def test_mutant_that_monitors_containers_is_refuted() -> None:
     assert "copies_are_taken_of_the_host" in found
 
 
+@pytest.mark.long
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 def test_mutant_that_adds_non_exportable_keys_is_refuted() -> None:
     """If an add accepted non-exportable keys, they would appear in a stored copy."""
@@ -215,6 +217,7 @@ def test_mutant_that_adds_non_exportable_keys_is_refuted() -> None:
     assert "copies_can_be_exported" in found
 
 
+@pytest.mark.long
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_mutant_that_skips_waiting_for_restore_is_refuted() -> None:
     """If the online did not wait, a stored container might not have been restored."""

@@ -31,6 +31,7 @@ def batch() -> Batch:
     return Batch()
 
 
+@pytest.mark.long(keep=["lists"])
 @BY_NAME
 def test_every_obligation_holds(batch: Batch, specification: Specification) -> None:
     """The proofs also cover the other readings, for any size."""
@@ -41,6 +42,14 @@ def test_every_obligation_holds(batch: Batch, specification: Specification) -> N
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
 
 
+@pytest.mark.long(
+    keep=[
+        "containers-mscs-page, A9 case-sensitive",
+        "*-kind-only",
+        "lists-mscs-page, A25 logged-*",
+        "lists-ms-cmrp, A2 saved, A10*",
+    ]
+)
 @pytest.mark.parametrize("reading", VARIANTS, ids=lambda one: one.name)
 @BY_NAME
 def test_other_choices_are_proved_too(
@@ -52,6 +61,7 @@ def test_other_choices_are_proved_too(
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
 
 
+@pytest.mark.long(keep=["live-pair-containers", "ms-cmrp-lists", "vcs-regrep-containers"])
 @BY_NAME
 @pytest.mark.parametrize("reading", OTHERS, ids=lambda one: one.name)
 def test_every_premise_is_needed(specification: Specification, reading: Reading) -> None:

@@ -95,6 +95,7 @@ def test_check_returns_the_solver_result() -> None:
     assert (first, check_interruptibly(solver)) == (z3.sat, z3.unsat)
 
 
+@pytest.mark.long(keep=["Optimize"])
 @pytest.mark.parametrize("kind", ["Solver", "Optimize"])
 def test_ctrl_c_interrupts_the_solver(kind: str) -> None:
     """Ctrl-C stops the check without waiting for a result, and leaves the context usable."""
@@ -107,7 +108,7 @@ def test_check_ends_although_z3_loses_its_timeout(handler):
     assert run(LOST_TIMEOUT.format(handler=handler)) == ("unknown\n2 + x\n", "")
 
 
-@pytest.mark.long(keep=["z3.Context()"])
+@pytest.mark.long
 @pytest.mark.parametrize("context", ["z3.main_ctx()", "z3.Context()"])
 def test_no_term_is_freed_during_a_check(context: str) -> None:
     """Terms that another thread releases are queued, in any context that is checked."""

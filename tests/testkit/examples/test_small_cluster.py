@@ -311,6 +311,7 @@ def test_calls_before_a_reset_are_refused() -> None:
         assert session.shut_down() == 0
 
 
+@pytest.mark.long(keep=["shutdown"])
 @pytest.mark.parametrize("end", ["shutdown", "end of input", "SIGTERM"])
 def test_exit_leaves_no_process_or_file(
     end: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -330,6 +331,7 @@ def test_exit_leaves_no_process_or_file(
         assert (status, alive(session.pid), list(tmp_path.iterdir())) == (0, [], [])
 
 
+@pytest.mark.long
 def test_nodes_end_with_an_adapter_that_is_killed(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -57,6 +57,7 @@ def as_odd(name: str) -> GalleryCase:
     return replace(GALLERY_CASES[name], kind=Kind.ODD, rule=None, also_broken=())
 
 
+@pytest.mark.long(keep=["restore on the wrong node", "skip capture", "capture while offline"])
 @pytest.mark.parametrize("name", CAUGHT)
 def test_a_bug_is_caught(name: str) -> None:
     """The bug is found within a stated budget, for a listed rule, by a short program."""
@@ -121,6 +122,7 @@ def test_case_that_fails_to_start_is_a_fault() -> None:
     assert not one.is_as_it_should_be
 
 
+@pytest.mark.long
 def test_parallel_results_match_serial_results() -> None:
     """Only the timings differ."""
     names = ["skip capture", "capture while offline"]

@@ -55,7 +55,7 @@ def test_a_correct_copier_conforms(system, options):
     assert report.excluded_inputs == (("empty-keys",) if system is Replicator else ())
 
 
-@pytest.mark.long(keep=["5"])
+@pytest.mark.long
 @pytest.mark.parametrize("examples", [5, 25])
 def test_a_correct_copier_passes_on_clusters_with_dependencies(examples):
     machine = type("Machine", (machine_for(Deleting),), {"cluster": clusters()})
@@ -63,7 +63,7 @@ def test_a_correct_copier_passes_on_clusters_with_dependencies(examples):
     run_state_machine_as_test(machine, settings=bounded(examples, 30))
 
 
-@pytest.mark.long(keep=["options0"])
+@pytest.mark.long
 @pytest.mark.parametrize("options", [{"budget": 15}, {"suite": "quick"}])
 @pytest.mark.usefixtures("awkward_data")
 def test_an_exclusion_gets_past_a_defect_and_is_reported(options):
@@ -104,6 +104,7 @@ def test_conform_sends_no_excluded_input(options, verdict):
     assert (report.verdict, report.faults) == (verdict, ()), str(report)
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("awkward_data")
 def test_the_machine_sends_no_excluded_input():
     members = {"cluster": clusters(dependencies=False)}

@@ -128,6 +128,7 @@ def with_buffer(answer: Answer, seen: Observation) -> Observation:
     )
 
 
+@pytest.mark.long(keep=["mscs-page-1", "live-pair-0", "mscs-page-2"])
 @pytest.mark.parametrize(
     ("reading", "seed"),
     [*((one, 0) for one in READINGS.values()), (MSCS_PAGE, 1), (MSCS_PAGE, 2)],
@@ -265,6 +266,7 @@ def test_planted_bugs_are_detected(name: str) -> None:
     assert violation.rule is bug.rule
 
 
+@pytest.mark.long(keep=["saves at offline, as KB174070 says"])
 @pytest.mark.parametrize(
     "name", ["saves at offline, as KB174070 says", "captures at once, though it may wait"]
 )

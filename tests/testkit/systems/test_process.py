@@ -72,6 +72,14 @@ def fault_of(system: ProcessSystem) -> Fault:
 PROTOCOL_ONLY = "write only protocol messages to standard output, and log to standard error"
 
 
+@pytest.mark.long(
+    keep=[
+        "sees what is not there-*",
+        "closes its output-hangs-NodeCrash-facts13",
+        "refuses to end-refuses-shutdown-facts2",
+        "exits early-crashed-NodeCrash-facts3",
+    ]
+)
 @pytest.mark.parametrize(
     ("misbehaviour", "kind", "method", "facts"),
     [

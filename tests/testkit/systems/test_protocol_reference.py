@@ -244,6 +244,14 @@ def listed_statuses(cell: str) -> set[int]:
     return numbers | ({FAILS} if "fails" in named else set())
 
 
+@pytest.mark.long(
+    keep=[
+        "before4-event4-expected4",
+        "before3-event3-expected3",
+        "before0-event0-expected0",
+        "before90-event90-expected90",
+    ]
+)
 @pytest.mark.parametrize(("before", "event", "expected"), [*SITUATIONS, *CODES])
 def test_model_returns_the_documented_statuses(
     before: Before, event: AnyEvent, expected: set[int]

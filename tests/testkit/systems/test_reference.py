@@ -11,7 +11,7 @@ from clusckpt.stateful import CheckpointMachine, clusters
 from tests.support.model.machines import bounded
 
 
-@pytest.mark.long(keep=["12"])
+@pytest.mark.long
 @pytest.mark.parametrize("budget", [12, 30])
 def test_it_passes_conform(budget):
     report = conform(ReferenceCluster, budget=budget)
@@ -19,7 +19,7 @@ def test_it_passes_conform(budget):
     assert report.passed, str(report)
 
 
-@pytest.mark.long(keep=["10"])
+@pytest.mark.long
 @pytest.mark.parametrize("examples", [10, 30])
 def test_it_passes_the_machine(examples):
     class Machine(CheckpointMachine):

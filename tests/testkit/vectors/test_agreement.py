@@ -55,7 +55,7 @@ def run_vectors(subject, reading, command):
     return subprocess.run(arguments, capture_output=True, text=True, check=False)  # noqa: S603 - our runner
 
 
-@pytest.mark.long(keep=["smoke test*", "faulty_adapter.py, mscs-page", "blind*, mscs-page"])
+@pytest.mark.long(keep=["faulty_adapter.py, mscs-page"])
 @pytest.mark.parametrize("case", CASES)
 def test_the_verdicts_agree(case):
     name, reading, budget, status, subjects = CASES[case]
@@ -69,6 +69,7 @@ def test_the_verdicts_agree(case):
     assert all(run.stderr.startswith("pass ") for run in runs.values())
 
 
+@pytest.mark.long(keep=["only-write-no case passed", "no-registry no-restore-*"])
 @pytest.mark.parametrize(
     ("name", "reason"),
     [

@@ -30,7 +30,7 @@ def test_a_file_is_generated_byte_for_byte() -> None:
     assert file_of(WHOLE).content == folder().joinpath(f"{WHOLE}.json").read_bytes()
 
 
-@pytest.mark.long(keep=["c*"])
+@pytest.mark.long(keep=["containers"])
 @pytest.mark.parametrize("subject", TOPICS, ids=lambda one: one.name)
 def test_sampled_scripts_reproduce_committed_cases(subject: Topic) -> None:
     """The sample includes scripts of every topic."""
@@ -47,6 +47,7 @@ def summary(case: GeneratedCase | Case) -> tuple[object, ...]:
     return case.id, case.readings, case.rules, case.ambiguities, case.kills
 
 
+@pytest.mark.long
 def test_output_does_not_depend_on_the_hash_seed() -> None:
     """Two processes that hash in different ways write the same file."""
     written = {

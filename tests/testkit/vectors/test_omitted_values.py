@@ -21,6 +21,7 @@ def dropping(condition):
     )
 
 
+@pytest.mark.long(keep=["lost values", "the registry"])
 @pytest.mark.parametrize(
     ("restore", "condition", "status"),
     [

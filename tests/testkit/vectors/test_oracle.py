@@ -13,6 +13,7 @@ from tests.support.testkit.vectors.samples import header, lines, sample
 CASES = sample(24)
 
 
+@pytest.mark.long(keep=["e46447066ef0", "cce02d31a2c5", "b0c2fb706cec", "a38d525b7ce8"])
 @pytest.mark.parametrize(("file", "case"), CASES, ids=[case.id for _, case in CASES])
 def test_the_path_of_a_case_conforms(file: VectorFile, case: Case) -> None:
     """The sequence of chosen results is allowed under every reading of the case."""

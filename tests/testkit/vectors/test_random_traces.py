@@ -134,17 +134,7 @@ def _assert_vector_is_right(found: Slice) -> None:
         assert replay(header(file, case), lines(file, case.steps, result), RULES).kind is kind
 
 
-@pytest.mark.long(
-    keep=[
-        "RegSetValueEx",
-        "CryptGenKey",
-        "ClusterResourceControl",
-        "MoveClusterGroup",
-        "RestoreClusterDatabase",
-        "NodeCrash",
-        "RestoreCheckpoint",
-    ]
-)
+@pytest.mark.long(keep=["RestoreCheckpoint"])
 @pytest.mark.parametrize("kind", EVENT_TYPES, ids=lambda kind: kind.__name__)
 def test_a_violating_trace_and_its_slice_give_correct_vectors(kind: type) -> None:
     """The oracle accepts the vector's chosen result and rejects its near miss."""

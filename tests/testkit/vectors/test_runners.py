@@ -137,6 +137,7 @@ def test_a_case_without_steps_passes() -> None:
     assert run_js("containers", "mscs-page")[empty] == "pass"
 
 
+@pytest.mark.long(keep=["deletion-mscs-page-delete an online resource"])
 @pytest.mark.parametrize(
     ("subject", "reading", "bug"),
     [
@@ -194,6 +195,7 @@ def test_the_c_runner_fails_a_planted_bug(compiled: Path) -> None:
     assert {one: found[one] for one in expected} == dict.fromkeys(expected, "fail")
 
 
+@pytest.mark.long(keep=["False-3"])
 @pytest.mark.parametrize(("takes_the_path", "status"), [(True, 0), (False, 3)])
 def test_both_runners_are_undecided_if_every_case_is_left(
     compiled: Path, tmp_path: Path, *, takes_the_path: bool, status: int

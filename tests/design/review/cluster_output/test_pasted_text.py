@@ -138,6 +138,7 @@ def test_only_a_remark_is_dropped_from_a_key(ending, status):
     assert clusckpt.review(edited("note-after-key.txt", " # new", ending)).status == status
 
 
+@pytest.mark.long(keep=["[[]IP 10.1.0.5] or [[]IP 10.2.0.5]"])
 @pytest.mark.parametrize(
     "expression",
     [

@@ -105,7 +105,7 @@ def severity(resources, finding):
     return SEVERITIES[min(counts)] if counts else None
 
 
-@pytest.mark.long(keep=["*-0"])
+@pytest.mark.long(keep=["possible owners-0"])
 @pytest.mark.parametrize("seed", [0, 1])
 @pytest.mark.parametrize("kind", KINDS)
 def test_one_change_is_listed_and_no_collision_of_either_file_is_lost(

@@ -41,7 +41,7 @@ def cases(folder, seed, draw=true_cluster):
         yield files, designed, actual, after
 
 
-@pytest.mark.long(keep=["2-*"])
+@pytest.mark.long(keep=["2-40-cluster_with_containers"])
 @pytest.mark.parametrize("draw", [true_cluster, cluster_with_containers])
 @pytest.mark.parametrize(("seed", "count"), [(2, 40), (1, 200)])
 def test_no_format_has_an_internal_error(tmp_path, draw, seed, count):
@@ -65,7 +65,7 @@ def hiding_facts(pair, designed, actual):
             yield f"does not show [^.]*the possible owners of [^.;]*{name}"
 
 
-@pytest.mark.long(keep=["0-*"])
+@pytest.mark.long(keep=["0-200-cluster_with_containers"])
 @pytest.mark.parametrize("draw", [true_cluster, cluster_with_containers])
 @pytest.mark.parametrize(("seed", "count"), [(0, 200), (1, 600)])
 def test_a_pass_of_a_cluster_that_collides_names_the_false_fact(
@@ -95,7 +95,7 @@ def resource_pairs(entries):
     return {tuple(sorted(root.resource for root in entry.roots)) for entry in entries}
 
 
-@pytest.mark.long(keep=["0-*"])
+@pytest.mark.long(keep=["0-60-design"])
 @pytest.mark.parametrize("form", [*WHOLE_FORMS, "script"])
 @pytest.mark.parametrize(("seed", "count"), [(0, 60), (1, 300)])
 def test_a_review_of_containers_agrees_with_brute_force(tmp_path, monkeypatch, form, seed, count):
@@ -123,7 +123,7 @@ def applied(folder, script, actual):
     return applied_on(nodes or NODES, script, read_design(written_files(folder, actual)).cluster)
 
 
-@pytest.mark.long(keep=["0-*"])
+@pytest.mark.long(keep=["0-2-owners"])
 @pytest.mark.parametrize("strategy", ["names", "owners"])
 @pytest.mark.parametrize(("seed", "count"), [(0, 2), (1, 8)])
 def test_a_script_changes_nothing_in_a_cluster_without_collision(tmp_path, strategy, seed, count):
@@ -157,7 +157,7 @@ def harmless_omissions(folder, seed, strategy):
             yield script_of(*files, "--repair", strategy), actual
 
 
-@pytest.mark.long(keep=["0-2-owners"])
+@pytest.mark.long
 @pytest.mark.parametrize("strategy", ["names", "owners"])
 @pytest.mark.parametrize(("seed", "count"), [(0, 2), (1, 8)])
 def test_a_script_repairs_despite_members_that_do_not_matter(tmp_path, strategy, seed, count):

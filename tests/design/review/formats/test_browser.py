@@ -366,6 +366,7 @@ def test_the_search_finds_a_key_with_any_spelling_of_its_hive(odbc):
     assert found == expected
 
 
+@pytest.mark.long
 def test_names_that_differ_only_at_the_end_can_be_told_apart(opened: Open) -> None:
     """That holds for the map, and for the picture that replaces it without scripts."""
     nodes = "PRD-EUW-SQLCLUSTER-NODE-01", "PRD-EUW-SQLCLUSTER-NODE-02"

@@ -72,7 +72,7 @@ def drawn_design(rng):
     }
 
 
-@pytest.mark.long(keep=["[0-6]-*"])
+@pytest.mark.long(keep=["4-*", "6-owners", "2-owners", "0-owners"])
 @pytest.mark.parametrize("strategy", ["names", "owners"])
 @pytest.mark.parametrize("seed", range(20))
 def test_patch_removes_its_findings_and_adds_no_doubt(seed, strategy, tmp_path, monkeypatch):

@@ -38,7 +38,7 @@ def printed_text(browser, pdf):
     return subprocess.run(command, capture_output=True, encoding="utf-8", check=True).stdout  # noqa: S603
 
 
-@pytest.mark.long(keep=["without scripts"])
+@pytest.mark.long
 @pytest.mark.parametrize("state", ["as opened", "filtered", "without scripts"])
 def test_the_printout_has_every_finding_and_no_empty_page(tmp_path, report, document, state):
     """Collapsed and filtered findings are printed too."""

@@ -104,6 +104,7 @@ def test_hostile_names_keep_the_svg_valid_and_inert(name: str) -> None:
     assert len(svg(of.document, of.cluster)) < 20_000
 
 
+@pytest.mark.long(keep=["2-rest0"])
 @pytest.mark.parametrize(
     ("depth", "rest"),
     [

@@ -1,5 +1,6 @@
 """The witness diagram of a finding has few columns and ends with the data loss."""
 
+import pytest
 from hypothesis import given, settings
 
 from clusckpt.design.review import ReviewInput, document_of, review_design
@@ -28,6 +29,7 @@ def test_finding_without_a_conflict_has_no_witness() -> None:
     assert witness_figure(three_findings().document.findings[-1], MSCS_PAGE_RULES) is None
 
 
+@pytest.mark.long
 @settings(max_examples=25)
 @given(clusters(known=True))
 def test_every_witness_ends_with_the_data_loss(cluster: Cluster) -> None:

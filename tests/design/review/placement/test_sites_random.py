@@ -145,7 +145,7 @@ def check_seed(seed, folder):
     return counts
 
 
-@pytest.mark.long(keep=["?", "500137"])
+@pytest.mark.long(keep=["1", "4", "2", "6"])
 @pytest.mark.filterwarnings("ignore:ReferenceCluster.*checkpoints of the alternative")
 @pytest.mark.parametrize("seed", [*range(40), 500137])
 def test_review_agrees_with_a_plain_evaluation(seed, tmp_path):
@@ -215,7 +215,7 @@ def check_export(seed, folder):
     assert passes or not hidden
 
 
-@pytest.mark.long(keep=["?", "1?"])
+@pytest.mark.long(keep=["19", "9", "4", "18"])
 @pytest.mark.parametrize("seed", range(40))
 def test_an_edit_of_dependencies_passes_only_if_no_pair_can_meet(seed, tmp_path):
     check_edit(seed, tmp_path)

@@ -98,7 +98,7 @@ def compare(seed, *, is_nested=False):
     return passed, doubted
 
 
-@pytest.mark.long(keep=["*-0"])
+@pytest.mark.long(keep=["flat-0"])
 @pytest.mark.parametrize("seed", range(5))
 @pytest.mark.parametrize("is_nested", [False, True], ids=["flat", "nested"])
 def test_no_review_passes_if_some_expression_gives_a_collision(seed, is_nested):

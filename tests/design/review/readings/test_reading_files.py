@@ -39,6 +39,7 @@ def design(*roots, required=()):
     return Cluster(CLUSTER_FORMAT, NODES, tuple(groups), tuple(resources))
 
 
+@pytest.mark.long(keep=["*-only", "*-kinds", "*-online", "A37 all-*"])
 @pytest.mark.parametrize("setting", SETTINGS)
 def test_a_finding_has_a_witness_or_a_note_that_there_is_none(setting):
     report = clusckpt.review(design(ACME, SUBKEY), reading=reading_with(setting), witness=True)

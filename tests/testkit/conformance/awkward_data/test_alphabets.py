@@ -55,6 +55,7 @@ def test_every_draw_is_valid_input():
         assert msgspec.json.encode((key, name, value))
 
 
+@pytest.mark.long
 def test_draws_reach_the_limits_and_the_whole_alphabet():
     """A pool of a few hundred names would have neither."""
     keys, names = drawn(draw_key_name), drawn(draw_value_name, 6000)
@@ -99,6 +100,7 @@ def test_a_changed_quick_suite_needs_a_new_version():
     )
 
 
+@pytest.mark.long(keep=["equal-*", "unusual-names-slash_in_key"])
 @pytest.mark.parametrize(
     ("case", "bug"),
     [

@@ -72,7 +72,7 @@ def test_machine_shrinks_to_one_value_and_prints_a_test(number, bug):
         run_pasted(note.splitlines()[1:], with_bug(bug))
 
 
-@pytest.mark.long(keep=["long_dword*"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("bug", "kind", "shown"),
     [
@@ -91,6 +91,7 @@ def test_the_named_exclusion_gets_past_the_bug(bug, kind, shown):
     assert conform(with_bug(bug), budget=10, exclude=[kind]).passed
 
 
+@pytest.mark.long
 def test_a_predicate_gets_past_a_bug():
     report = conform(with_bug("line_feed"), budget=10, exclude=[has_line_feed])
 
@@ -113,6 +114,7 @@ def test_a_predicate_gets_past_a_bug_on_every_route():
     assert not conform(with_bug("long_dword"), budget=10, exclude=[has_line_feed]).passed
 
 
+@pytest.mark.long
 def test_data_that_a_class_cannot_write_is_excluded_and_reported():
     class Typed(Replicator):
         def set_value(self, node, key, name, value):
@@ -127,6 +129,7 @@ def test_data_that_a_class_cannot_write_is_excluded_and_reported():
     assert "malformed-data, unknown-types" in take_reports()[-1]
 
 
+@pytest.mark.long
 def test_a_pass_is_short_and_shrinks_nothing():
     report = conform(Replicator, budget=10)
 

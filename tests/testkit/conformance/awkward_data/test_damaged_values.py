@@ -65,6 +65,7 @@ def listed(report):
     return {(value.symptom, value.key, value.name) for value in report.damaged_values}
 
 
+@pytest.mark.long
 def test_one_run_shows_three_defects_as_text():
     report = conform(ThreeDefects)
     text = str(report)
@@ -78,7 +79,7 @@ def test_one_run_shows_three_defects_as_text():
     assert report.values_not_tried == 0
 
 
-@pytest.mark.long(keep=["0"])
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(3))
 def test_the_list_has_exactly_the_planted_faults(seed):
     """The plain counterpart is the plan of the faults itself."""
@@ -135,6 +136,7 @@ def test_values_beyond_the_limit_on_resets_are_counted_as_not_tried():
     assert f"not tried: {report.values_not_tried} awkward values" in str(report)
 
 
+@pytest.mark.long
 def test_without_keep_going_an_exception_is_not_split():
     report = conform(Raises)
 
@@ -215,7 +217,7 @@ def test_a_predicate_that_excludes_every_value_buys_no_pass():
     assert conform(LosesEverything, budget=3).verdict == "undecided"
 
 
-@pytest.mark.long(keep=["text"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("exclusion", "types", "count"),
     [
@@ -233,6 +235,7 @@ def test_only_a_predicate_for_a_whole_type_gets_a_warning(exclusion, types, coun
     assert ("warning: no value of type REG_SZ" in str(report)) == bool(types)
 
 
+@pytest.mark.long
 def test_a_narrow_predicate_is_not_blamed_for_types_that_the_budget_left_out():
     def has_line_feed(_key, _name, value):
         return b"\n" in Correct.to_bytes(value)[1]
@@ -272,6 +275,7 @@ def test_no_reset_has_an_excluded_value():
     assert conform(RejectsNumbers).verdict == "conforms"
 
 
+@pytest.mark.long
 def test_the_probe_of_unknown_types_uses_no_excluded_name():
     class LosesUnknownTypes(Correct):
         excluded_inputs = (lambda _key, name, _value: len(name) == 1,)
@@ -286,6 +290,7 @@ def test_the_probe_of_unknown_types_uses_no_excluded_name():
     assert conform(LosesUnknownTypes).verdict == "violates"
 
 
+@pytest.mark.long
 def test_a_predicate_leaves_the_root_under_a_key_prefix_too():
     class SkipsRoot(ThreeDefects):
         excluded_inputs = (lambda key, _name, _value: key == "Software\\Test\\App",)
@@ -293,6 +298,7 @@ def test_a_predicate_leaves_the_root_under_a_key_prefix_too():
     assert conform(SkipsRoot, sandbox=Sandbox.under("Software\\Test")).verdict == "violates"
 
 
+@pytest.mark.long
 def test_a_machine_takes_a_predicate_that_matches_only_with_its_key_prefix():
     def is_root(key, _name, _value):
         return key.endswith("Lab\\App")
@@ -378,6 +384,7 @@ def test_the_machine_warns_of_an_excluded_type():
     assert any("no value of type REG_SZ" in str(warning.message) for warning in caught)
 
 
+@pytest.mark.long
 def test_the_machine_lists_the_damaged_values():
     class DropsMarks(Correct):
         def save(self, _key, name, value):
@@ -398,6 +405,7 @@ def test_a_restore_may_pass_raw_data_as_a_dict():
     assert copier.read_key(node, ROOT) == {"v": RawValue("REG_BINARY", "00")}
 
 
+@pytest.mark.long
 def test_value_names_that_differ_only_under_casefold_are_written():
     class Folds(Correct):
         def capture(self, node, root):

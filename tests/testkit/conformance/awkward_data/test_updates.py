@@ -57,7 +57,7 @@ def test_the_first_program_has_only_data_that_no_kind_excludes():
     assert not any(kinds_of(write.key, write.name, write.value) for write in writes)
 
 
-@pytest.mark.long(keep=["IgnoresOrder", "HyphenAppends", "Incremental", "StalePositions"])
+@pytest.mark.long(keep=["StalePositions"])
 @pytest.mark.parametrize("copier", [copiers.Incremental, *FAULTY])
 def test_conform_finds_the_bug(copier):
     expected = "violates" if copier in FAULTY else "conforms"

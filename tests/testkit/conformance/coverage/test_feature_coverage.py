@@ -85,7 +85,7 @@ def test_interrupt_gives_a_partial_report() -> None:
     assert any(line.startswith("  interrupted before the budget was used up") for line in lines)
 
 
-@pytest.mark.long(keep=["system0-*"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("system", "missing"),
     [

@@ -57,7 +57,7 @@ class Recorder(ModelSystem):
         return super().observe(wanted)
 
 
-@pytest.mark.long(keep=["first programs"])
+@pytest.mark.long
 @pytest.mark.parametrize("options", [{"budget": 40}, {}], ids=["first programs", "whole run"])
 @pytest.mark.usefixtures("awkward_data")
 def test_the_manual_lists_the_fields_that_a_default_run_never_sends(options):

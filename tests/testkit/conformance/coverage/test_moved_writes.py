@@ -200,7 +200,7 @@ MISSING = {
 }
 
 
-@pytest.mark.long(keep=["*-smoke test", "no-move-quick"])
+@pytest.mark.long(keep=["*-restore-smoke test"])
 @pytest.mark.parametrize("suite", SUITES)
 @pytest.mark.parametrize("name", MISSING)
 def test_a_run_without_a_moved_write_is_undecided_and_names_what_is_missing(name, suite):
@@ -236,6 +236,7 @@ def test_a_failover_is_enough():
     assert "MoveClusterGroup" not in report.calls
 
 
+@pytest.mark.long(keep=["no-move---suite quick --case*", "*-OFFLINE-OVERWRITTEN-0"])
 @pytest.mark.parametrize(
     ("name", "options", "status"),
     [
@@ -283,7 +284,7 @@ class OnlyText(Correct):
 RUNS = {"budget 9": {"budget": 9}, "budget 10": {"budget": 10}, "quick": {"suite": "quick"}}
 
 
-@pytest.mark.long(keep=["*-budget 9"])
+@pytest.mark.long(keep=["LosesAllText-budget 9"])
 @pytest.mark.parametrize("options", RUNS)
 @pytest.mark.parametrize("copier", [LosesAllText, NoQword, OnlyText])
 @pytest.mark.usefixtures("awkward_data")

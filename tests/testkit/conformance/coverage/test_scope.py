@@ -43,6 +43,7 @@ def limited(nodes):
     )
 
 
+@pytest.mark.long
 def test_refused_programs_do_not_count_against_the_budget():
     """The simplest programs have two nodes."""
     document = limited(None)

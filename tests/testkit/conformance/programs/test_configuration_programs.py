@@ -67,6 +67,14 @@ class RestoresNoLists(ShowsOnlyData):
         return database
 
 
+@pytest.mark.long(
+    keep=[
+        "RemovesEveryCopy",
+        "ListShowsOnlyStoredCopies",
+        "KeepsACheckpointWithoutACopy",
+        "ContainersShareOneFile",
+    ]
+)
 @pytest.mark.parametrize(
     "bug", [*BUGS, RemovesEveryCopy, KeepsACheckpointWithoutACopy, RestoresNoLists]
 )
@@ -74,12 +82,15 @@ def test_the_fixed_programs_find_the_bug(bug):
     assert any(run.violation for run in fixed_runs(bug))
 
 
+@pytest.mark.long(
+    keep=["ContainersShareOneFile", "ExistingContainerIsKept", "RemovedContainerIsRestored"]
+)
 @pytest.mark.parametrize("bug", [bug for bug in BUGS if "List" not in bug.__name__])
 def test_the_fixed_programs_find_the_bug_in_a_class_that_shows_only_data(bug):
     assert any(run.violation for run in fixed_runs(type("Hidden", (bug, ShowsOnlyData), {})))
 
 
-@pytest.mark.long(keep=["mscs-page", "windows-observed"])
+@pytest.mark.long(keep=["windows-observed"])
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 def test_the_reference_makes_every_call_and_passes(reading):
     runs = [*fixed_runs(partial(ReferenceCluster, reading=reading), reading)]
@@ -89,7 +100,7 @@ def test_the_reference_makes_every_call_and_passes(reading):
         assert all(len(run.trace.lines) == len(run.program.events) for run in runs)
 
 
-@pytest.mark.long(keep=["ShowsOnlyData"])
+@pytest.mark.long
 @pytest.mark.parametrize("kind", [ReferenceCluster, FullReplicator, *VARIANTS])
 def test_a_valid_class_passes_the_programs_and_the_walks(kind):
     random_runs = [*walks(kind, seed=0, count=10)]
@@ -99,7 +110,7 @@ def test_a_valid_class_passes_the_programs_and_the_walks(kind):
     assert called >= {"back_up", "restore_backup", "delete_resource", "add_crypto_checkpoint"}
 
 
-@pytest.mark.long(keep=["*-2"])
+@pytest.mark.long(keep=["ExistingContainerIsKept-2"])
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.parametrize(
     "bug",

@@ -50,7 +50,7 @@ def methods_in(runs):
     return {method_of(line.event) for execution in runs for line in execution.trace.lines}
 
 
-@pytest.mark.long
+@pytest.mark.long(keep=["SkipsSave*"])
 @pytest.mark.parametrize("name", seeded_sample(PAIRS, 60))
 def test_the_fault_of_a_pair_is_found(name):
     fault = PAIRS[name]
@@ -59,15 +59,7 @@ def test_the_fault_of_a_pair_is_found(name):
     assert runs[-1].violation
 
 
-@pytest.mark.long(
-    keep=[
-        "RemovalNestedRoots",
-        "LoadKeepsLaterCopy",
-        "LoadKeepsLaterRoots",
-        "DeletionKeepsCopies",
-        "LoadDeletion",
-    ]
-)
+@pytest.mark.long(keep=["DeletionKeepsCopies"])
 @pytest.mark.parametrize("bug", bugs.BUGS + database_bugs.BUGS, ids=lambda bug: bug.__name__)
 def test_a_bug_that_was_written_without_the_programs_is_found(bug):
     runs, _ = duty_runs(bug)
@@ -80,6 +72,7 @@ def test_no_wait_hides_a_late_capture_from_a_reading_that_forbids_it(bug):
     assert duty_runs(bug, MSCS_PAGE)[0][-1].violation
 
 
+@pytest.mark.long
 def test_the_class_without_a_fault_gets_every_call_and_passes():
     runs, untested = duty_runs(Correct)
 
@@ -121,6 +114,7 @@ def test_a_shared_key_gets_its_first_copy_although_another_instance_runs(is_apar
     assert duty_runs(ReliesOnTheOther, rules=[RuleID.KB_CAPTURE_AT_ADD])[0][-1].violation
 
 
+@pytest.mark.long
 def test_a_removal_must_leave_the_watch_of_another_instance():
     class SharesWatch(Cluster):
         closed = frozenset()
@@ -242,7 +236,7 @@ class NoCrash(Cluster):
     crash = None
 
 
-@pytest.mark.long(keep=["TwoNodes*"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("kind", "shape"),
     [(TwoNodes, Shape.THIRD_NODE), (NoDeepKeys, Shape.DEEP_SUBKEY), (NoCrash, Shape.CRASH)],
@@ -293,7 +287,7 @@ def test_only_the_duties_of_the_selected_rules_run():
     assert duty_runs(Cluster, rules=[RuleID.NOT_PASSED_TO_DLL])[0] == []
 
 
-@pytest.mark.long(keep=["*False"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("rule", "is_restored"), [(RuleID.RESTORE_DATABASE, False), (RuleID.IN_BACKUP, True)]
 )
@@ -317,6 +311,7 @@ def test_the_database_of_an_adapter_is_restored_only_if_the_first_programs_do(ru
     assert {"restore_backup" in calls for calls in with_duties} == {is_restored}
 
 
+@pytest.mark.long(keep=["NeverCaptures"])
 @pytest.mark.parametrize("bug", [bugs.NeverCaptures, bugs.CaptureSecondRoot])
 def test_a_missed_capture_is_reported_as_one_after_shrinking(bug):
     (finding,) = clusckpt.conform(bug, budget=10, readings=["kb174070"]).findings
@@ -346,6 +341,7 @@ def test_a_class_without_deletion_is_given_no_container_twice(features):
     assert not any(execution.fault or execution.violation for execution in runs)
 
 
+@pytest.mark.long
 def test_a_default_machine_gets_nested_roots_by_adding_one():
     class Machine(CheckpointMachine):
         create_system = bugs.RemovalNestedRoots

@@ -57,6 +57,7 @@ def test_a_refusal_violates_exactly_if_it_changes_data(refused, bug, seed):
     assert (is_found or is_replication) == system.has_changed_data
 
 
+@pytest.mark.long(keep=["forms with old copies-*"])
 @pytest.mark.parametrize(
     ("bug", "case"),
     [

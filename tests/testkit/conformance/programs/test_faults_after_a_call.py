@@ -54,7 +54,7 @@ def tried(fault, is_trigger, programs, view):
     return can_be_seen, False
 
 
-@pytest.mark.long
+@pytest.mark.long(keep=["create an existing name-MergesAnOlderCopy-registry"])
 @pytest.mark.parametrize(
     ("refused", "fault", "view"),
     seeded_sample(

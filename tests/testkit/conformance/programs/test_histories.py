@@ -127,6 +127,7 @@ def test_a_short_run_counts_the_histories_that_it_left_out():
     assert (report.small_histories, report.possible_histories) == (0, 256)
 
 
+@pytest.mark.long
 def test_default_run_of_the_machine_has_every_history():
     runs = []
     text = run_machine(recording(runs))

@@ -58,7 +58,7 @@ LIMITS = [
 ]
 
 
-@pytest.mark.long(keep=["Keeps256Versions*", "Holds1000Keys*"])
+@pytest.mark.long
 @pytest.mark.parametrize(("kind", "error", "size"), LIMITS)
 def test_conform_finds_a_limit_and_names_the_size(kind, error, size):
     report = clusckpt.conform(kind, budget=10, shrink=False)
@@ -68,10 +68,12 @@ def test_conform_finds_a_limit_and_names_the_size(kind, error, size):
     assert_facts(str(report), size, 'exclude "large-trees"')
 
 
+@pytest.mark.long
 def test_the_named_exclusion_gets_past_a_limit():
     assert clusckpt.conform(Keeps256Versions, budget=10, exclude=["large-trees"]).passed
 
 
+@pytest.mark.long(keep=["Holds1000Keys-MemoryError-1,100 subkeys"])
 @pytest.mark.parametrize(("kind", "error", "size"), LIMITS)
 def test_the_machine_finds_a_limit_and_names_the_size(kind, error, size):
     with pytest.raises(error) as raised:

@@ -77,6 +77,7 @@ def found(tmp_path_factory):
     return result_of(SaveForgetsTheBuffer, folder, Budget(10)), folder
 
 
+@pytest.mark.long
 def test_the_program_stays_unread_when_it_is_shrunk_saved_and_replayed(found):
     result, folder = found
     (finding,) = result.violations

@@ -12,6 +12,14 @@ from tests.support.stateful.machine_runs import machine_summary
 from tests.support.testkit.conformance.plain_bugs import PLAIN_BUGS, Adapter
 
 
+@pytest.mark.long(
+    keep=[
+        "*-ONLINE-no copies",
+        "CKPT-OFFLINE-OVERWRITTEN-copies",
+        "CKPT-INSTANCES-no copies",
+        "CKPT-IN-BACKUP-no copies",
+    ]
+)
 @pytest.mark.parametrize("without", [(), ("stored", "checkpoints")], ids=["copies", "no copies"])
 @pytest.mark.parametrize("rule", PLAIN_BUGS)
 def test_a_default_run_finds_each_plain_bug_in_its_first_programs(rule, without):

@@ -81,6 +81,7 @@ def _at_once(monkeypatch):
     )
 
 
+@pytest.mark.long(keep=["live-pair", "mscs-page"])
 @pytest.mark.parametrize("reading", READINGS)
 def test_a_correct_system_makes_every_call_and_passes(reading):
     system = adapter(reading)
@@ -154,6 +155,9 @@ def part_of_the_catalogue(key):
     return [Program(whole.start, (*calls,))]
 
 
+@pytest.mark.long(
+    keep=["key_half_escaped", "key_joined_to_name", "key_and_name_with_colon", "key_with_hyphens"]
+)
 @pytest.mark.parametrize("bug", [*ROWS, *DECODERS])
 def test_the_catalogue_has_lookalikes_and_encoded_data(bug):
     programs = part_of_the_catalogue("\\Alike" if bug in ROWS else "\\Data")
@@ -170,7 +174,7 @@ def test_excluded_names_are_left_out():
     assert max(len(resource.registry_checkpoints) for resource in resources) == 3
 
 
-@pytest.mark.long(keep=["1-system1-windows-observed"])
+@pytest.mark.long
 @pytest.mark.usefixtures("_at_once")
 @pytest.mark.parametrize(
     ("number", "system", "reading"),
@@ -210,6 +214,7 @@ def test_the_machine_fills_the_quorum_of_an_adapter(monkeypatch):
     run_machine(left_out=["QuorumChange"], **members)
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("_at_once")
 @pytest.mark.usefixtures("awkward_data")
 def test_a_machine_keeps_to_the_users_own_clusters():

@@ -33,6 +33,7 @@ def report(kind):
     return msgspec.convert(msgspec.to_builtins(conform(kind, budget=10)), ConformanceReport)
 
 
+@pytest.mark.long(keep=["DropsDefaultAndSubkeys"])
 @pytest.mark.parametrize("worse", ["NeverRestores", "DropsDefaultAndSubkeys"])
 def test_another_bug_under_the_same_rule_is_no_known_failure(worse):
     reports = report(COPIERS["DropsDefault"]), report(COPIERS[worse])

@@ -119,7 +119,7 @@ def test_a_trace_can_record_only_the_open_choices(tmp_path):
     assert "A1 eventual" in done.stderr
 
 
-@pytest.mark.long(keep=["observes1"])
+@pytest.mark.long
 @pytest.mark.parametrize("observes", [None, ("registry", "stored")])
 def test_the_printed_command_reproduces_each_violation(observes, only, tmp_path):
     """This holds for findings and refuted readings, in a folder whose name needs quoting."""
@@ -154,6 +154,7 @@ def test_the_printed_command_names_a_reading_file(only, tmp_path, monkeypatch):
     assert rerun(finding["check"]) == (1, "violates", finding["rule"])
 
 
+@pytest.mark.long(keep=["base2-A6-fails-False", "base1-A6-succeeds-empty-True"])
 @pytest.mark.parametrize(
     ("base", "ambiguity", "choice", "tolerated"),
     [

@@ -87,6 +87,7 @@ def test_console_session_ends_with_a_verdict(sit: Sit, tmp_path: Path) -> None:
     assert len(kept) == done.answers - 2
 
 
+@pytest.mark.long
 def test_default_session_asks_few_questions(sit: Sit) -> None:
     """The default session has 65 questions for 20 rules, and repeats no action."""
     done = sit(Human(ModelSystem(MSCS_PAGE)), "--reading", "mscs-page", "--format", "json")
@@ -97,6 +98,7 @@ def test_default_session_asks_few_questions(sit: Sit) -> None:
     assert len([one for one in document["rules"] if one["verdict"] == "conforms"]) >= 20
 
 
+@pytest.mark.long
 def test_interrupted_session_is_resumed(sit: Sit, tmp_path: Path) -> None:
     """The first run is undecided; the second asks only the remaining questions."""
     whole = sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET, "--console", str(tmp_path / "other"))

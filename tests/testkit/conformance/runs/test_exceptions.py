@@ -56,6 +56,7 @@ def test_an_exception_in_a_class_has_a_shrunk_program_and_a_traceback():
     assert "\x1b" not in "".join(fault.story)
 
 
+@pytest.mark.long
 def test_the_machine_shrinks_an_exception():
     with pytest.raises(OSError, match="room") as failure:
         run_state_machine_as_test(machine_for(Raises), settings=bounded(100, 30))
@@ -63,6 +64,7 @@ def test_the_machine_shrinks_an_exception():
     assert len([note for note in failure.value.__notes__ if note.startswith("state.")]) == 4
 
 
+@pytest.mark.long
 def test_an_adapter_that_exits_has_a_shrunk_program_and_its_standard_error(tmp_path):
     report = clusckpt.conform(adapter(tmp_path, "sys.exit('disk full')"), budget=1)
     (fault,) = report.faults
@@ -79,6 +81,7 @@ def test_a_violation_shows_the_standard_error_of_its_own_calls(tmp_path):
     assert [line for line in finding.story if "merge" in line] == ["   stderr   merge failed"]
 
 
+@pytest.mark.long
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows cannot catch SIGTERM")
 def test_sigterm_prints_the_report(tmp_path):
     tool = adapter(tmp_path, "os.kill(os.getppid(), signal.SIGTERM)")

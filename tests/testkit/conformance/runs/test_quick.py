@@ -49,6 +49,7 @@ def test_quick_suite_tests_the_seven_rules_within_its_limits():
     assert [case.get("name") for case in cases] == [case.name for case in CASES]
 
 
+@pytest.mark.long
 def test_black_box_adapter_passes_with_capture_untested():
     """A move saves the tree anyway, so nothing here tests the watcher."""
     system = ModelSystem(WINDOWS_OBSERVED)

@@ -53,6 +53,9 @@ def events_of(result: Result) -> tuple[AnyEvent, ...]:
     return tuple(line.event for line in result.findings[0].execution.trace.lines)
 
 
+@pytest.mark.long(
+    keep=["keep the checkpoint of a deleted resource", "capture while offline", "skip capture"]
+)
 @pytest.mark.parametrize("name", CAUGHT)
 def test_a_planted_bug_is_caught_for_its_rule(name: str) -> None:
     """The bug is found within a stated number of programs, and a short program reproduces it."""
@@ -132,6 +135,7 @@ def test_violation_of_every_reading_is_reported() -> None:
     assert result.findings[0].readings == ("windows-observed", "mscs-page")
 
 
+@pytest.mark.long
 def test_the_same_seed_gives_the_same_run() -> None:
     """The programs, their results and the shrunk program depend only on the seed."""
     plan = Plan((MSCS_PAGE,), Budget(8), seed=3)
@@ -186,6 +190,7 @@ def test_saved_programs_count_towards_the_budget(tmp_path: Path) -> None:
     assert result.programs == 1
 
 
+@pytest.mark.long
 def test_keep_going_finds_other_rules() -> None:
     """A run that continues reports each rule once, and finds more rules than one that stops."""
     rules = frozenset({RuleID.CAPTURE_ONLINE, RuleID.DELETE_STATES})

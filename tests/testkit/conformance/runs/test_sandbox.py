@@ -23,6 +23,7 @@ START = ResetParams(Cluster(CLUSTER_FORMAT, ("N1",), (Group("G1"),), (Resource("
 ADD = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 
 
+@pytest.mark.long(keep=["subkey recreated", "copy lost", "invalid paths", "restore refused"])
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda scenario: scenario.name)
 @settings(max_examples=5)
 @given(data=st.data())

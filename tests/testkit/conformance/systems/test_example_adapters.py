@@ -110,7 +110,7 @@ def command(language: str, folder: Path, examples: Path = FOLDER) -> tuple[str |
             return (compiled(examples, folder),)
 
 
-@pytest.mark.long(keep=["c"])
+@pytest.mark.long
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
 @pytest.mark.usefixtures("awkward_data")
 def test_adapters_in_other_languages_conform(language: str, start: Start, tmp_path: Path) -> None:
@@ -132,6 +132,7 @@ def test_adapters_in_other_languages_conform(language: str, start: Start, tmp_pa
     assert len(left_out) == 1
 
 
+@pytest.mark.long(keep=["perl"])
 @pytest.mark.parametrize("language", ["node", "perl", "c"])
 def test_adapters_without_capture_violate_mscs_page(
     language: str, start: Start, tmp_path: Path

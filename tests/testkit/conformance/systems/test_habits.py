@@ -42,7 +42,7 @@ def adapter(habit="none", bug="none", form="named"):
     return [sys.executable, "-S", habits.__file__, habit, bug, form]
 
 
-@pytest.mark.long(keep=["*-named"])
+@pytest.mark.long(keep=["PascalCase-named", "PascalCase result-named", "indents-named"])
 @pytest.mark.parametrize("form", habits.EXAMPLES)
 @pytest.mark.parametrize("habit", habits.HABITS)
 def test_each_habit(habit, form):
@@ -106,6 +106,7 @@ def test_output_in_a_code_page_is_named():
         decode_result(decode_response(line.encode("cp1252")), Observation)
 
 
+@pytest.mark.long(keep=["loses values-1"])
 @pytest.mark.parametrize(("bug", "status"), [("none", 0), ("loses values", 1)])
 def test_the_vector_runner_reads_whole_trees(bug, status):
     data = files("clusckpt") / "data"

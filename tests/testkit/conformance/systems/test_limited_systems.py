@@ -78,7 +78,7 @@ def few_cases(monkeypatch):
     monkeypatch.setattr(quick, "CASES", [case for case in CASES if case.name in names])
 
 
-@pytest.mark.long(keep=["refused[23]"])
+@pytest.mark.long(keep=["refused2"])
 @pytest.mark.usefixtures("few_cases")
 @pytest.mark.parametrize("refused", [*((name,) for name in FEATURES), FEATURES[2:]])
 def test_refusal_skips_only_its_case_and_shows_the_message(refused):
@@ -124,6 +124,7 @@ def test_printed_pass_is_the_text_report_and_names_the_gaps():
     assert len(text(document)) <= 16
 
 
+@pytest.mark.long(keep=["WithStates"])
 @pytest.mark.parametrize("system", [WithCodes, WithStates])
 def test_class_gets_no_credit_for_rules_that_it_cannot_break(system):
     """It has no DLL, and owners do not show whether a resource is online."""

@@ -62,6 +62,7 @@ def random_call(random, number):
     return random.choice(calls)
 
 
+@pytest.mark.long(keep=["0"])
 @pytest.mark.parametrize("seed", range(2))
 def test_exactly_the_hidden_values_are_reported(seed):
     random = Random(seed)  # noqa: S311 - test input

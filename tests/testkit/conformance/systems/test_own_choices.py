@@ -126,6 +126,9 @@ def verdict(session, *calls):
     return session.run_program(Program(START, calls)).judgement.deciding_report
 
 
+@pytest.mark.long(
+    keep=["A37 all-may-be-waived", "*-only", "A33 kept-until-offline", "A41 listed-without-copy"]
+)
 @pytest.mark.parametrize("choices", [dict([pair]) for pair in CHOICES], ids=label)
 def test_each_choice_is_reached_and_adopted(choices):
     """A seed decides whether a blocked restore fails, and whether an access check is waived."""
@@ -168,6 +171,7 @@ def test_many_choices_at_once_pass_generated_programs(seed):
     assert len(report.own_choices) > 2
 
 
+@pytest.mark.long(keep=["warm-standby"])
 @pytest.mark.parametrize("path", matching(DATA, "*.jsonl"), ids=lambda path: path.stem)
 def test_traces_of_another_implementation_conform(path):
     system = ModelSystem(WINDOWS_OBSERVED)
@@ -190,6 +194,7 @@ def test_an_early_restore_is_never_required(choice, order):
         assert verdict(session, *PROGRAMS[name]).kind == "conforms"
 
 
+@pytest.mark.long(keep=["*-A22 refused"])
 @pytest.mark.parametrize("choice", ["A6 succeeds-empty", "A22 refused"])
 @pytest.mark.parametrize("order", [1, -1])
 def test_a_choice_must_hold_for_the_whole_run(choice, order):
@@ -300,6 +305,7 @@ def test_the_full_search_gets_only_the_reduced_program(conform_on):
     assert max(full) <= 3
 
 
+@pytest.mark.long(keep=["?"])
 @pytest.mark.parametrize("max_shrinks", [0, 20])
 def test_a_valid_choice_passes_after_a_brief_search_and_its_program_ends(conform_on, max_shrinks):
     calls = MOVE, ONLINE, write(APP, 7, "N2"), WAIT, e.NodeCrash("N2")
