@@ -97,6 +97,7 @@ class Supervisor:
         """Ask the service to stop, and then save its key."""
         process = self.running.pop(resource)
         process.terminate()
+        process.stdin.close()  # Python misses a signal that comes just before a blocking read.
         process.wait()
         if self.copier != "no-save":
             self.copy[resource] = read_values(self.owner[resource])
