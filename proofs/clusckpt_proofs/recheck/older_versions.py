@@ -29,7 +29,7 @@ RELEASED = {
     "0.11.0": "68ddf35f1e4a 9b051a13f7a8 f59a39b0bbdd 40648dad52e9 53f0e9a7af2c f97961eae760",
     "0.12.0": "a1db528cc392 a47ac605035d 10b65bb77736 79c21f44d1f0 7ec097a0030c 07cef38f2fca",
     "0.13.0": "5f2d2ed08574 f51b80a4e71f 5cfc33ef9c7e 4460e376f817 5217330065a8 73f3e3fb65f9",
-    "0.21.0": "81690a170d01 1985dd461fae c5efab910a7a 0ba97127d95b ccc665cb1d8b f7dc2a40d9e9",
+    "0.22.0": "81690a170d01 1985dd461fae c5efab910a7a 0ba97127d95b ccc665cb1d8b f7dc2a40d9e9",
 }
 """The `names_digest` of each released set of obligations, under each reading.
 
