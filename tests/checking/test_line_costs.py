@@ -41,6 +41,7 @@ def test_a_legal_trace_with_much_state_passes_in_strict_mode(name):
     assert strict(DATA / f"{name}.jsonl", check=check_by_the_rules) == ("conforms", None)
 
 
+@pytest.mark.long(keep=["backups-4"])
 @pytest.mark.parametrize(
     ("shape", "size"),
     [(line_costs.backups, 4), (line_costs.open_keys, 10), (line_costs.big_tree, 200)],

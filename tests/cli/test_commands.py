@@ -157,6 +157,7 @@ def test_check_warns_about_a_recreated_key() -> None:
     )
 
 
+@pytest.mark.long(keep=["trace1-no evidence for or ag*"])
 @pytest.mark.parametrize(
     ("trace", "said"),
     [

@@ -105,6 +105,7 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return tmp_path_factory.mktemp("hostile") / "input"
 
 
+@pytest.mark.long(keep=["load_trace", "read_facts"])
 @pytest.mark.parametrize("reader", READERS, ids=lambda reader: reader.__name__)
 @given(raw=st.binary(max_size=200) | st.text(max_size=100).map(str.encode))
 @example(raw=b"\xff\xfe\x00\xd8")

@@ -159,6 +159,14 @@ def test_changing_switch_in_batch_file_is_never_ignored(command):
     assert unknown == [3] or after != merged(PASSING_BATCH, "a.cmd")[0]
 
 
+@pytest.mark.long(
+    keep=[
+        "*-Res Billing -Own N1,N2",
+        "*-Owners n1.example.com, N2",
+        "& 'Set-ClusterOwnerNode' -*",
+        "Add-ClusterResource New G1 D*",
+    ]
+)
 @pytest.mark.parametrize(
     "script",
     [

@@ -244,6 +244,7 @@ def test_unknown_reference_in_a_file_is_found(reference: str) -> None:
     assert unknown_references(text) == [reference]
 
 
+@pytest.mark.long
 def test_every_entry_is_cited() -> None:
     """The table has no entry that nothing cites."""
     listed = [*(ambiguity.sources for ambiguity in AMBIGUITIES.values()), *READING_SOURCES.values()]

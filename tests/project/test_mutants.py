@@ -75,6 +75,7 @@ def test_original_survives_and_mutant_is_killed(changed: dict[str, str], trial: 
     assert run_conform(mutants.SMALL_CLUSTER, changed, ["--budget", "1"]) == trial
 
 
+@pytest.mark.long
 def test_adapter_startup_failure_kills_the_mutant() -> None:
     """Without a report, the test kit's message is recorded as the fault."""
     trial = run_conform(mutants.SMALL_CLUSTER, {"service.py": ""})

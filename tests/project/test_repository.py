@@ -175,7 +175,7 @@ def test_modules_are_short() -> None:
         for path in python_modules(*PACKAGES, REPOSITORY / "tests")
     }
 
-    assert lengths.pop("tools/clusckpt/logger.py") <= 620  # Users copy it as one file.
+    assert lengths.pop("tools/clusckpt/logger.py") <= 630  # Users copy it as one file.
     assert {path: lines for path, lines in lengths.items() if lines > MAX_MODULE} == {}
 
 

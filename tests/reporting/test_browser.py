@@ -225,6 +225,7 @@ def test_a_pass_names_the_tested_rules_in_words(open_report):
     assert "Microsoft's rules not tested: capture (rule 1), offline change (rule 2)" in text
 
 
+@pytest.mark.long
 def test_a_wide_diagram_opens_at_its_steps_and_says_to_scroll(open_report):
     driver = open_report(1280, TEST_DATA / "traces/timelines/eight-nodes-untimed.jsonl")
 
@@ -238,6 +239,7 @@ def test_a_phone_shows_what_was_allowed_at_the_top(open_report):
     assert "Port = 1434" in driver.find_element(By.CSS_SELECTOR, ".right-value").text
 
 
+@pytest.mark.long
 def test_only_the_violating_line_is_red_in_the_overview(open_report):
     driver = open_report(1280, TEST_DATA / "traces/timelines/eight-nodes.jsonl")
     (wrong,) = driver.find_elements(By.CSS_SELECTOR, "line.violating")
@@ -247,6 +249,7 @@ def test_only_the_violating_line_is_red_in_the_overview(open_report):
     assert wrong.value_of_css_property("stroke") != others[0].value_of_css_property("stroke")
 
 
+@pytest.mark.long(keep=["0.8.0/trace-instances"])
 @pytest.mark.parametrize("name", ["0.8.0/trace-instances", "0.10.0/trace-failure"])
 def test_an_allowed_loss_is_beside_the_verdict_and_links_to_its_row(open_report, name):
     driver = open_report(1280, TEST_DATA / f"stored/{name}.jsonl")

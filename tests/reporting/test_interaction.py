@@ -206,6 +206,7 @@ def test_a_fleet_names_the_cluster_of_an_alert_and_reopens_its_entry(fleet, open
         find(driver, "details summary").click()
 
 
+@pytest.mark.long
 def test_a_folder_gives_its_name_and_an_unknown_owner_is_no_shared_node(tmp_path, opened):
     (folder := tmp_path / "west").mkdir()
     checkpoints = r"registry_checkpoints: [{key: Software\Acme\App, view: 32}]"

@@ -75,14 +75,7 @@ def is_rejected(factory, program):
         system.close()
 
 
-@pytest.mark.long(
-    keep=[
-        "shipping_replicator-like_below_key",
-        "diff_replicator-shared_debounce",
-        "journal_replicator-restore_skipped_if_current",
-        "shipping_replicator-deletes_keys_last",
-    ]
-)
+@pytest.mark.long(keep=["shipping_replicator-like_below_key", "diff_replicator-shared_debounce"])
 @for_each_bug
 def test_the_generators_make_a_program_that_shows_the_bug(replicator, bug):
     programs = revealing_programs(replicator, bug)

@@ -100,6 +100,7 @@ class Complete(Replicator):
         (self.read_key(node, key) or {}).pop(name.lower(), None)
 
 
+@pytest.mark.long(keep=["Replicator"])
 @pytest.mark.parametrize("system", [Replicator, Complete])
 @pytest.mark.usefixtures("awkward_data")
 def test_a_correct_system_passes(system):

@@ -45,6 +45,14 @@ def verdict_of_guards(trace):
     return "conforms" if GuardSearch(prepared, is_ordinary=True).has_run else "violates"
 
 
+@pytest.mark.long(
+    keep=[
+        "restart: move, right",
+        "restart: refusal, right",
+        "restart: offline, right",
+        "restart: deadline, right",
+    ]
+)
 @pytest.mark.parametrize("name", [name for name in CASES if name.startswith("restart")])
 def test_a_line_at_the_end_of_the_restore_can_replace_its_done(name):
     lines, header, is_right = CASES[name]

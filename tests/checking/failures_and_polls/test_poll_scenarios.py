@@ -21,6 +21,7 @@ RIGHT = [s for s in SCENARIOS if s["released"] == s["wanted"] or s["name"] in CO
 WRONG = [scenario for scenario in SCENARIOS if scenario not in RIGHT]
 
 
+@pytest.mark.long(keep=["*.bad*", "op-solo.*", "both-*", "*-failover.ok"])
 @pytest.mark.parametrize("scenario", RIGHT, ids=lambda scenario: scenario["name"])
 def test_a_right_verdict_stays(scenario):
     assert verdict(scenario["trace"], strict=True) == scenario["wanted"]

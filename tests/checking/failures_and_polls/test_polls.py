@@ -26,7 +26,9 @@ def checked(trace, **options):
     return report.traces[0]
 
 
-@pytest.mark.long(keep=["*.bad*", "*-Started.ok", "move-*", "rpc-error-after-move.ok"])
+@pytest.mark.long(
+    keep=["*.bad*", "move-*", "rpc-error-after-move.ok", "log-ends-before-Started.ok"]
+)
 @pytest.mark.parametrize("path", LOGS, ids=lambda path: path.stem)
 def test_stored_log(path):
     reading = "mscs-page" if path.parent.name == "mscs-page" else None

@@ -30,6 +30,9 @@ def by_time(lines):
     return sorted(lines, key=lambda line: int(line.split()[0].split("-")[0]))
 
 
+@pytest.mark.long(
+    keep=["*.bad*", "nodone-app-a-conforms", "other-group-conforms", "capture-in-flight-conforms"]
+)
 @pytest.mark.parametrize(
     ("name", "verdict"),
     [
@@ -65,6 +68,14 @@ RESTARTED = "111 Alive A N1 5, 112 Died A, 114 Started A N2 5"
 EDITED = "200 poll A Failed N2, 202 offline A 0, 203 poll A Offline N2, 205 set N2 7"
 
 
+@pytest.mark.long(
+    keep=[
+        "*6, 5000 offline A 0-violates",
+        "lines10-undecided",
+        "lines9-conforms",
+        "1 Started A N1 1, 2 set N1 5*",
+    ]
+)
 @pytest.mark.parametrize(
     ("lines", "verdict"),
     [

@@ -188,6 +188,7 @@ def test_a_wrong_argument_is_rejected(save):
         clusckpt.check(save(), require=RESTORE)
 
 
+@pytest.mark.long(keep=["end2-tested2", "end1-tested1", "end0-tested0"])
 @pytest.mark.parametrize(
     ("end", "tested"),
     [

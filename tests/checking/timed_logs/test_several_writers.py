@@ -182,7 +182,7 @@ def many_writes(count, seen, **fields):
     return parse_trace("\n".join(map(json.dumps, [header, start, *writes, stop, last])), "many")
 
 
-@pytest.mark.long(keep=["5000-fields0-7-conforms"])
+@pytest.mark.long
 @pytest.mark.parametrize(("seen", "verdict"), [(7, "conforms"), (0, "unexpected-line")])
 @pytest.mark.parametrize(
     ("count", "fields"), [(5_000, {"returned": "unknown", "done": None}), (20_000, {})]

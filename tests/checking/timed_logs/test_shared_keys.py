@@ -86,7 +86,9 @@ RAN, KEPT = [FIRST, stopped(5, "A", "N1")], started(402, "A", "N1", Port=9)
 CRASH = {"at": 5, "call": "NodeCrash", "node": "N1"}
 
 
-@pytest.mark.long(keep=["lines13-violates", "lines12-conforms", "*-conforms"])
+@pytest.mark.long(
+    keep=["lines13-violates", "lines12-conforms", "lines9-conforms", "lines2-conforms"]
+)
 @pytest.mark.parametrize(
     ("lines", "verdict"),
     [
@@ -122,6 +124,7 @@ def test_a_pass_names_the_overwrite():
     assert checked(FIRST, started(6, "B", "N2", Port=2)).advice == ()
 
 
+@pytest.mark.long
 def test_an_overwrite_names_only_what_was_lost_and_advice_that_works(tmp_path, monkeypatch):
     """A0 has written both of its jobs again by the time that A1 logs its start."""
     monkeypatch.chdir(DATA / "python-processes/overwrite")

@@ -61,6 +61,7 @@ def test_stop_after_its_request_has_succeeded_is_the_line_at_fault():
     assert "Stopped after the request at line 3 had succeeded" in text
 
 
+@pytest.mark.long(keep=["*-cmrp", "1-*"])
 @pytest.mark.parametrize("reading", ["mscs-page", "kb174070", "ms-cmrp", "windows-observed"])
 @pytest.mark.parametrize(("seen", "status"), [(1, 0), (5, 0), (2, 1)])
 def test_a_write_after_stopped_is_kept_or_lost_under_every_reading(reading, seen, status):

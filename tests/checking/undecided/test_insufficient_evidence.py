@@ -112,6 +112,7 @@ def test_other_correct_logs_pass(name):
     assert (status_of(name), replayed(name).kind) == (0, WITH_FAILURE.get(name, "conforms"))
 
 
+@pytest.mark.long(keep=["*.bad*", "idle-first-copy.ok-3"])
 @pytest.mark.parametrize(
     ("name", "status"),
     [

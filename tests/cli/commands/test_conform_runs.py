@@ -232,6 +232,7 @@ def test_library_selects_cases_too():
             clusckpt.conform(Replicator, **arguments)
 
 
+@pytest.mark.long
 def test_slices_come_before_the_verdict_and_only_one_failure_is_printed(monkeypatch):
     install(NO_RESTORE)
     written, report = [], conform_runner.report
@@ -303,6 +304,7 @@ def test_shrinking_stops_at_its_limit_with_the_best_program_so_far():
     assert sizes[0] > sizes[1] >= sizes[2]
 
 
+@pytest.mark.long
 def test_database_lets_the_next_run_continue_shrinking():
     install(NO_RESTORE)
     command = ("conform", "--max-shrinks", "7", "--database", "saved", "--format", "json")
@@ -314,6 +316,7 @@ def test_database_lets_the_next_run_continue_shrinking():
     assert sizes[1] < sizes[0]
 
 
+@pytest.mark.long(keep=["options0"])
 @pytest.mark.parametrize("options", [(), ("--suite", "quick", "--shrink")])
 def test_first_ctrl_c_ends_shrinking_and_reports_the_violation(options, monkeypatch):
     install(NO_RESTORE)

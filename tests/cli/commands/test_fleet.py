@@ -81,6 +81,7 @@ def test_fleet_review_reports_bad_inputs_and_resumes(odd: Path, tmp_path: Path) 
     assert run(*options, "--format", "html").stdout == page
 
 
+@pytest.mark.long
 def test_unreadable_file_gives_status_3(tmp_path: Path) -> None:
     """The same fleet without that file gives status 0."""
     fleet = written(tmp_path / "fleet", good=sound(), bad=b"")

@@ -90,7 +90,7 @@ def test_review_marks_resources_whose_group_may_collide(form):
     """SQL Server uses the key that its network name checkpoints."""
     text = " ".join(run("review", str(SQL), "--format", form).stdout.split())
 
-    assert "SQL Server (FIN)" in text.partition("read that key or container")[2][:30]
+    assert "SQL Server (FIN)" in text.partition("their group can lose")[2][:30]
 
 
 _FAILING_ADAPTER = """

@@ -95,6 +95,7 @@ def test_the_report_has_the_error(monkeypatch, command, target, status, form):
     assert form != "html" or "injected &lt;i&gt;" in done.stdout
 
 
+@pytest.mark.long(keep=["command0", "command2", "command3"])
 @pytest.mark.parametrize("command", [REVIEW, ("review", "--fleet", "fleet"), EXPLAIN, QUICK])
 def test_the_field_is_left_out_without_an_error(command):
     """Readers of the released formats see no new field."""

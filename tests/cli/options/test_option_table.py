@@ -55,7 +55,9 @@ def treatment(option, before, after):
     return "implied" if is_same and after.calls == before.calls else "used"
 
 
-@pytest.mark.long(keep=["export -*", "vectors -*", "rules 1 --format json", "conform --dry-run"])
+@pytest.mark.long(
+    keep=["*.json in/cluster.log", "vectors -*", "rules 1 --format json", "export --to script"]
+)
 @pytest.mark.parametrize("mode", MODES, ids=lambda mode: mode.line)
 def test_an_option_is_used_refused_or_named_in_a_warning(runner, mode):
     command, *words = mode.line.split()

@@ -138,7 +138,7 @@ def flagged(cluster: Cluster) -> set[Folded]:
     return {fold(name) for one in analysis.conflicts for name in one.resources}
 
 
-@pytest.mark.long(keep=["apart-*", "together-roots2"])
+@pytest.mark.long(keep=["together-roots2", "apart-roots2"])
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("roots", [(r"S\X", r"S\X"), (r"S\X", r"S\X\Y"), (r"S\X", r"S\Z")])
 @pytest.mark.parametrize(

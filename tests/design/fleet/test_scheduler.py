@@ -130,6 +130,7 @@ def test_unreachable_scheduler_is_reported(monkeypatch: pytest.MonkeyPatch) -> N
     assert_facts(error.advice, "scheduler", "workers", "--output")
 
 
+@pytest.mark.long(keep=["PermissionError"])
 @pytest.mark.parametrize("error", [PermissionError, ValueError])
 def test_an_error_in_the_input_is_not_blamed_on_the_scheduler(address, error):
     """The level of Dask's logger is restored too."""

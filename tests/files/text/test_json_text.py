@@ -140,6 +140,7 @@ def nearly_json(draw):
     return text
 
 
+@pytest.mark.long
 @given(nearly_json() | st.lists(LEXEMES, max_size=12).map("".join))
 @settings(max_examples=1000)
 def test_accepted_text_is_standard_json(text: str) -> None:

@@ -111,7 +111,7 @@ def verdicts(seed, folder):
     return assumptions[0].kind, simulated_campaign.classify(after)
 
 
-@pytest.mark.long(keep=["5-late capture-violates"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("seed", "kind", "verdict"),
     [

@@ -56,7 +56,7 @@ def test_a_realistic_trace_violates_at_its_last_line(name):
     assert [violation.line for violation in report.violations] == [[*trace.lines][-1].number]
 
 
-@pytest.mark.long(keep=["nested-3"])
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["one-root-many-crashes", "nested-3"])
 def test_a_sample_of_the_data_explains_the_earlier_lines(name):
     """The versions of these trees are too many to list."""
@@ -65,7 +65,7 @@ def test_a_sample_of_the_data_explains_the_earlier_lines(name):
     assert verdict(trace.header, [*trace.lines][:-1]).kind is VerdictKind.CONFORMS
 
 
-@pytest.mark.long(keep=["group"])
+@pytest.mark.long
 @pytest.mark.parametrize("shows", ["all", "one", "group"])
 def test_a_group_of_thirty_is_decided(shows):
     """The legal trace conforms. An unwritten value and an outdated one are violations."""
@@ -113,7 +113,7 @@ def test_exact_states_are_recovered_after_sampling():
     assert not any(part.is_sample for part in follower._now.states.components.values())  # noqa: SLF001
 
 
-@pytest.mark.long(keep=["all-record the stored copies of Soft"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("shows", "advice"),
     [("group", "record the states of R0, R1, R10"), ("all", "record the stored copies of Soft")],

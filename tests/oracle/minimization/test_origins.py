@@ -97,7 +97,7 @@ def test_slice_keeps_the_deletion_of_a_recreated_resource():
     assert found.trace.header.cluster.resources[0].registry_checkpoints
 
 
-@pytest.mark.long(keep=["?"])
+@pytest.mark.long(keep=["5", "4", "2", "9"])
 @pytest.mark.parametrize("seed", range(30))
 def test_a_stale_value_keeps_its_write(seed):
     """In a random trace that ends in an earlier value, the slice has the write of that value."""

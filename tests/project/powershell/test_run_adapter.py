@@ -326,6 +326,7 @@ def test_all_nodes_are_up_after_a_reset() -> None:
     assert left.groups["G [1]"].owner == "N2"
 
 
+@pytest.mark.long
 def test_a_subkey_that_is_named_like_a_node_keeps_its_name() -> None:
     write = RegSetValueEx("N2", rf"{KEY}\N1", "Mode", "new")
     _, answers = talk(write, ListSubkeysParams("N2", KEY), nodes="N2,N1")

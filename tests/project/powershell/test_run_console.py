@@ -53,7 +53,7 @@ def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> RunResult:
     return left
 
 
-@pytest.mark.long(keep=["*it*"])
+@pytest.mark.long(keep=["[[]R] 'it''s' [*]-False"])
 @pytest.mark.parametrize("wildcards", [True, False])
 @pytest.mark.parametrize("name", ["R", "[R] 'it''s' *"])
 def test_value_follows_its_resource_to_another_node(name: str, *, wildcards: bool) -> None:

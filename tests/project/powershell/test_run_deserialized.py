@@ -43,6 +43,7 @@ def test_mock_objects_bind_only_in_the_ordinary_mode(deserialized):
     assert result.resources["Disk"].state == ("Offline" if deserialized else "Online")
 
 
+@pytest.mark.long
 def test_adapter_prints_the_command_with_its_arguments():
     """The adapter serves no request."""
     result = run(
@@ -67,6 +68,7 @@ def test_adapter_prints_the_command_with_its_arguments():
     ]
 
 
+@pytest.mark.long
 def test_collector_prints_the_command_with_its_arguments(tmp_path):
     """The collector writes no partial file."""
     path = tmp_path / "Bob's design.json"

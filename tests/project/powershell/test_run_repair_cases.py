@@ -65,7 +65,7 @@ def test_a_move_exports_the_key_on_every_node():
     assert all(f"exported HKLM\\{SHARED} on {node} to" in result.output for node in REGISTRY)
 
 
-@pytest.mark.long(keep=["Start-ClusterGroup -Name GB"])
+@pytest.mark.long
 @pytest.mark.parametrize("by_hand", ["", "Start-ClusterGroup -Name GB"])
 def test_a_rerun_keeps_the_key_that_the_application_uses(by_hand):
     """After Ctrl-C at the manual step, the new key has newer data than the old one."""

@@ -149,7 +149,7 @@ def test_a_checkpoint_is_removed_by_its_exact_name(regex):
     assert sum(done.startswith("Remove-ClusterCheckpoint") for done in result.done) == 2
 
 
-@pytest.mark.long(keep=["-Back"])
+@pytest.mark.long
 @pytest.mark.parametrize("option", ["", "-Back"])
 def test_the_service_can_run_without_the_node_of_the_repair(option):
     """N3 is not offered, because A is online there. The printed commands start the service."""
@@ -179,6 +179,7 @@ def test_a_dependent_can_stay_offline():
     assert (result.resources["B"].state, result.resources["Web"].state) == ("Online", "Offline")
 
 
+@pytest.mark.long
 def test_the_address_of_another_subnet_can_stay_offline():
     """Each group has an address in the subnet of N1, which one of them leaves."""
     cluster = design("N1", (*NODES, "N4"))

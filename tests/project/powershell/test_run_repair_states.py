@@ -87,6 +87,7 @@ def test_the_undo_stops_nothing_that_it_cannot_start(change, reason):
     assert reason in result.errors
 
 
+@pytest.mark.long
 def test_a_move_avoids_a_paused_node_and_leaves_a_failed_member_alone():
     result = run(MOVED, "& $repair", APPLY, nodes={"N3": "Paused"}, failed={"Web"})
 
@@ -95,6 +96,7 @@ def test_a_move_avoids_a_paused_node_and_leaves_a_failed_member_alone():
     assert "Web is left in the state Failed" in result.output
 
 
+@pytest.mark.long
 def test_a_role_moves_to_the_site_of_its_other_address():
     result = run(MOVED, APPLY, real=with_addresses(MOVED))
 
@@ -123,7 +125,7 @@ def test_an_offline_role_is_repaired_and_starts_only_with_consent(consent, nodes
     assert online(result) == expected
 
 
-@pytest.mark.long(keep=["rename--Back"])
+@pytest.mark.long
 @pytest.mark.parametrize("option", ["", "-Back"])
 @pytest.mark.parametrize("layout", [RENAMED, MOVED], ids=["rename", "move"])
 def test_a_failure_that_the_script_caused_does_not_block_it(layout, option):

@@ -119,7 +119,7 @@ def test_members_that_no_file_shows_stop_the_script(name, count, strategy, facts
     assert_facts(result.errors, *facts)
 
 
-@pytest.mark.long(keep=["full-names-proposed-member-owners"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("design", "output", "strategy"),
     [

@@ -147,6 +147,7 @@ def unpacked(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder / "unpacked"
 
 
+@pytest.mark.long
 def test_the_wheel_has_three_packages(unpacked: Path) -> None:
     """No top-level package named spec, model or proofs is installed."""
     folders = {path.name for path in unpacked.iterdir() if not path.name.endswith(".dist-info")}
@@ -213,7 +214,7 @@ EXAMPLES = {
 }
 
 
-@pytest.mark.long(keep=["state"])
+@pytest.mark.long
 @pytest.mark.parametrize("name", EXAMPLES)
 def test_examples_run_from_the_wheel(unpacked, tmp_path, name):
     """Each runs in a copy of docs/examples outside the checkout."""

@@ -95,7 +95,7 @@ def test_group_prevents_collision():
     assert "any number" not in str(result)
 
 
-@pytest.mark.long(keep=["mscs-page", "windows-observed"])
+@pytest.mark.long(keep=["mscs-page"])
 @pytest.mark.parametrize("reading", READINGS)
 def test_initial_states_satisfy_the_invariants(reading):
     """A proof about a design assumes every shipped invariant and lemma."""
@@ -206,6 +206,7 @@ def test_possible_means_the_same_if_copies_are_replicated():
     assert check_invariant(hosted, "live-pair", **options).verdict == "proved"
 
 
+@pytest.mark.long
 def test_copies_that_meet_where_neither_resource_runs(tmp_path):
     """Both are replicated to Z, which can host neither group."""
     resources = [

@@ -77,6 +77,7 @@ def test_a_mistake_is_reported_with_warnings_as_errors():
     assert query.function.__globals__["__spec__"].loader
 
 
+@pytest.mark.long
 def test_a_run_without_faults_says_that_it_rests_on_an_operator():
     query = step_property(
         lambda s, t, r, p: Implies(s.stored(r, p), t.stored(r, p)), r="resource", p="key"

@@ -41,6 +41,7 @@ def test_progress_is_reported_for_every_obligation() -> None:
     assert {total for _, total in told} == {len(verdicts)}
 
 
+@pytest.mark.long
 def test_an_interrupt_ends_the_processes() -> None:
     """Ctrl-C while the workers are busy leaves no process behind."""
     before = set(multiprocessing.active_children())

@@ -83,6 +83,7 @@ def test_original_actions_violate_no_claim(action: str) -> None:
     assert harness.example(broken) is None
 
 
+@pytest.mark.long
 def test_solver_state_satisfies_axioms_and_invariants() -> None:
     """A state that the solver finds satisfies the axioms and invariants when it is evaluated."""
     harness = classifier_for(Task(("mscs-page",), "checkpoints", "delete")).harness

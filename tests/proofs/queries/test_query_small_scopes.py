@@ -24,6 +24,7 @@ def test_a_run_of_seven_steps_with_two_resources_is_found():
     assert result.verdict == "violated"
 
 
+@pytest.mark.long
 def test_the_report_of_a_failed_induction_names_the_option_for_another_size():
     query = invariant(lambda s, r: Not(s.online(r)), r="resource")
     result = check_invariant(query, "mscs-page", steps=1)

@@ -28,7 +28,7 @@ def test_example_is_proved_with_its_assumption():
     ] == [("proved", [assumption], [])] * 2
 
 
-@pytest.mark.long(keep=["has_copy"])
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("query", "without", "cause", "bounds"),
     [

@@ -235,7 +235,7 @@ def test_resource_arrows_match_the_transitions(reading: Reading) -> None:
     assert drawn(RESOURCE, reading) == seen(reading).resource
 
 
-@pytest.mark.long(keep=["mscs-page"])
+@pytest.mark.long
 @under_each_reading
 def test_checkpoint_arrows_match_the_transitions(reading: Reading) -> None:
     assert drawn(lane_of(reading), reading) == seen(reading).checkpoint
@@ -286,7 +286,7 @@ def test_every_arrow_effect_occurs_in_some_step(lane: Lane) -> None:
     assert expected - changed == {("restore_database", UNLISTED, UNLISTED)}
 
 
-@pytest.mark.long(keep=["mscs-page", "ms-cmrp"])
+@pytest.mark.long(keep=["mscs-page"])
 @under_each_reading
 def test_restored_tree_is_the_copy(reading: Reading) -> None:
     """After an arrow labelled restored, the tree on the owner equals the stored copy."""

@@ -86,6 +86,7 @@ def _constraint(sorts: Sorts, symbols: Symbols, program: Program, concrete: Conc
     ]
 
 
+@pytest.mark.long(keep=["windows-observed", "mscs-page", "live-pair"])
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
 def test_compiled_step_agrees_with_the_solver(reading: Reading) -> None:
     """For random steps of random runs, the executed successor is the only one the solver finds."""

@@ -311,7 +311,7 @@ def test_calls_before_a_reset_are_refused() -> None:
         assert session.shut_down() == 0
 
 
-@pytest.mark.long(keep=["shutdown"])
+@pytest.mark.long
 @pytest.mark.parametrize("end", ["shutdown", "end of input", "SIGTERM"])
 def test_exit_leaves_no_process_or_file(
     end: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -59,6 +59,14 @@ def test_every_ambiguity_has_evidence_or_is_listed_as_silent(evidence: dict[str,
         assert list(entry["choices"]) == names
 
 
+@pytest.mark.long(
+    keep=[
+        "A5-nothing-captured-*",
+        "A27-fatal-kb278464-files-deleted",
+        "A1-immediate-rc09-save-tried-again",
+        "A29-like-online-suhde2009-failed-state",
+    ]
+)
 @pytest.mark.parametrize(
     ("ambiguity", "refuted", "trace"),
     [

@@ -52,6 +52,7 @@ def run_machine(system):
     run_state_machine_as_test(machine, settings=bounded(4, 10))
 
 
+@pytest.mark.long(keep=["*-conform", "Copies-capture-*"])
 @pytest.mark.parametrize("run", [conform, run_machine], ids=["conform", "machine"])
 @pytest.mark.parametrize(
     ("base", "name", "method"),

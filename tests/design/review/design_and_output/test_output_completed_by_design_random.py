@@ -123,7 +123,7 @@ def applied(folder, script, actual):
     return applied_on(nodes or NODES, script, read_design(written_files(folder, actual)).cluster)
 
 
-@pytest.mark.long(keep=["0-2-owners"])
+@pytest.mark.long
 @pytest.mark.parametrize("strategy", ["names", "owners"])
 @pytest.mark.parametrize(("seed", "count"), [(0, 2), (1, 8)])
 def test_a_script_changes_nothing_in_a_cluster_without_collision(tmp_path, strategy, seed, count):

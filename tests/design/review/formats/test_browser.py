@@ -349,6 +349,7 @@ def test_show_details_opens_a_collapsed_finding_each_time(odbc):
         assert first.get_attribute("open") == "true"
 
 
+@pytest.mark.long
 def test_the_search_finds_a_key_with_any_spelling_of_its_hive(odbc):
     expected = {
         "HKLM\\SOFTWARE\\ODBC": 1,

@@ -82,6 +82,7 @@ def test_the_printout_can_be_signed(tmp_path):
     assert not re.search(r"PRD-?\n|PRDN", text)
 
 
+@pytest.mark.long
 def test_the_counts_add_up(report, document):
     """Each resource and each finding is counted once."""
     text = " ".join(HtmlReader(report).text)

@@ -147,6 +147,7 @@ def test_names_of_the_catalogue_stay_inside_a_folder():
     assert not kinds_of("K", "v", "text") | kinds_of("K", "v", 1)
 
 
+@pytest.mark.long
 def test_a_program_too_long_for_the_open_choices_is_shrunk_and_decided(monkeypatch):
     def reconsider(_self, _rules, trace, report, **_):
         return undecided_by_choices(report) if len(trace.lines) > 100 else report

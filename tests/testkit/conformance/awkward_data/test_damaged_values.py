@@ -247,6 +247,7 @@ class InvertedPredicate(LosesEverything):
     excluded_inputs = (lambda _key, name, _value: name.isascii(),)
 
 
+@pytest.mark.long
 def test_a_predicate_for_all_ordinary_values_leaves_the_root_to_be_tested():
     assert conform(InvertedPredicate).verdict == "violates"
     with pytest.raises(RuleBroken):

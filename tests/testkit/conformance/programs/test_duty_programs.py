@@ -50,7 +50,7 @@ def methods_in(runs):
     return {method_of(line.event) for execution in runs for line in execution.trace.lines}
 
 
-@pytest.mark.long(keep=["SkipsSave*"])
+@pytest.mark.long(keep=["SkipsSave: second resource"])
 @pytest.mark.parametrize("name", seeded_sample(PAIRS, 60))
 def test_the_fault_of_a_pair_is_found(name):
     fault = PAIRS[name]

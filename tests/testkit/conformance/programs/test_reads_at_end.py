@@ -90,6 +90,7 @@ def test_the_program_stays_unread_when_it_is_shrunk_saved_and_replayed(found):
     assert result_of(BuffersWrites, folder, WITH_A_MOVE).verdict == "conforms"
 
 
+@pytest.mark.long
 def test_the_same_calls_pass_with_a_read_after_each(found, tmp_path):
     result, folder = found
     (saved,) = saved_programs(folder)

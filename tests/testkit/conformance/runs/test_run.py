@@ -202,6 +202,7 @@ def test_keep_going_finds_other_rules() -> None:
     assert sorted(found) == sorted(rules)
 
 
+@pytest.mark.long
 def test_time_budget_ends_the_run() -> None:
     """At least one program runs."""
     result = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(seconds=1)))
@@ -209,6 +210,7 @@ def test_time_budget_ends_the_run() -> None:
     assert result.programs > 0
 
 
+@pytest.mark.long
 def test_a_crash_is_a_fault_and_the_run_goes_on() -> None:
     """The adapter is restarted, and the fault does not count as a violation."""
     system = CrashingParty("OfflineClusterResource")
