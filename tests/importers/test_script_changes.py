@@ -193,7 +193,6 @@ def test_applied_change_collides(tmp_path, script):
     assert status_of(tmp_path, f"{PASSING}\n{script}") == 1
 
 
-@pytest.mark.long(keep=["Invoke-*", "*-Owners N1,N2", "*.Name = 'Other'", "Start-*"])
 @pytest.mark.parametrize(
     "script",
     [

@@ -159,14 +159,6 @@ def test_script_without_collision_passes(tmp_path, script):
     assert status_of(tmp_path, script) == 0
 
 
-@pytest.mark.long(
-    keep=[
-        "Add-ClusterCheckpoint -*",
-        "Get-ClusterResource | Add-*",
-        "Set-Alias acc Add-ClusterChe*",
-        "Add-ClusterGenericServiceRol*",
-    ]
-)
 @pytest.mark.parametrize(
     "script",
     [

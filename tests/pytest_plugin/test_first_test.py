@@ -45,7 +45,7 @@ def oracle():
         yield created
 
 
-@pytest.mark.long(keep=["1-WithDatabase-False"])
+@pytest.mark.long(keep=["1-KeepsFirstCopy-True"])
 @pytest.mark.gate
 @pytest.mark.parametrize(("system", "fails"), [(WithDatabase, False), (KeepsFirstCopy, True)])
 @pytest.mark.parametrize("seed", [1, 2, 3])

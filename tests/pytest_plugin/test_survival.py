@@ -134,7 +134,7 @@ def test_the_weakest_reading_decides(readings, expected):
     assert reason(ReferenceCluster, "online write crash", readings=readings) is expected
 
 
-@pytest.mark.long
+@pytest.mark.long(keep=["0"])
 @pytest.mark.parametrize("seed", range(len(CLUSTERS)))
 def test_a_class_that_keeps_its_first_copy_fails_or_gets_the_note(seed):
     """With one resource, the converse holds too: a test with the note cannot catch that class."""

@@ -195,7 +195,7 @@ def documented_gap(rule, route, form):
         "*-by_check-*",
         "*-by_saw-*",
         "*-by_watch-*",
-        "CKPT-CAPTURE-ONLINE-by_conform-a_class",
+        "*-by_conform-a_class",
         "CKPT-CAPTURE-ONLINE-by_machine-a_class",
     ]
 )

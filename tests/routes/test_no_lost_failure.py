@@ -126,7 +126,9 @@ CELLS = [(way, runner) for way in WAYS for runner in RUNNERS]
 CELLS.remove(("time-out", "vectors"))
 
 
-@pytest.mark.long(keep=["violation-diff", "correct-diff", "*-diff", "internal error-*"])
+@pytest.mark.long(
+    keep=["*-diff", "internal error-*", "one violation-*", "crash-*", "correct-machine"]
+)
 @pytest.mark.parametrize(("way", "runner"), CELLS)
 def test_only_the_correct_system_passes(way, runner):
     if runner in RUNS:

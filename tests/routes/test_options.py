@@ -84,7 +84,6 @@ def run_machine(system, **settings):
     return take_reports()[0]
 
 
-@pytest.mark.long(keep=["conform"])
 @pytest.mark.parametrize(
     "test",
     [
@@ -93,6 +92,7 @@ def run_machine(system, **settings):
     ],
     ids=["conform", "machine"],
 )
+@pytest.mark.usefixtures("awkward_data")
 def test_the_key_prefix_applies_to_a_class(test):
     keys = written_keys(test)
 

@@ -95,6 +95,7 @@ def test_situations_follow_from_the_calls(second, calls, reached):
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("awkward_data")
 def test_only_user_supplied_values_are_written():
     """A system that supports two numbers gets no near-copy of them."""
     written = set()

@@ -40,14 +40,6 @@ def test_each_bug_has_a_stored_program(replicator):
     assert stored_programs(replicator).keys() == {*BUGS[replicator]}
 
 
-@pytest.mark.long(
-    keep=[
-        "shipping_replicator-*",
-        "diff_replicator-*",
-        "journal_replicator-failover_*",
-        "blocking_replicator-denied_subkey_not_read",
-    ]
-)
 @for_each_bug
 def test_conform_fails_the_stored_program_only_with_the_bug(replicator, bug):
     program = stored_programs(replicator)[bug]

@@ -49,17 +49,15 @@ def test_conform_adopts_no_choice_for_that_lost_write():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("number", [0])
 @pytest.mark.parametrize("bug", shipping_replicator.BUGS)
-def test_bugs_in_shipped_operations_are_found(bug, number):
+def test_bugs_in_shipped_operations_are_found(bug):
     system = partial(shipping_replicator.Replicator, bug=bug)
 
-    assert clusckpt.conform(system, seed=number, shrink=False).verdict == "violates"
+    assert clusckpt.conform(system, seed=0, shrink=False).verdict == "violates"
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("budget", [25])
-def test_correctly_merged_operations_conform(budget):
+def test_correctly_merged_operations_conform():
     system = partial(shipping_replicator.Replicator, variant="merges_writes_into_the_last")
 
-    assert clusckpt.conform(system, budget=budget).passed
+    assert clusckpt.conform(system, budget=25).passed

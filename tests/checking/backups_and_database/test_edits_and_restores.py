@@ -30,6 +30,9 @@ def test_stored_log(path):
         "edit: no lines, right",
         "restart: stays offline, right",
         "restart: move, right",
+        "restart: move, wrong",
+        "edit: move, wrong",
+        "edit: polls, wrong",
     ]
 )
 @pytest.mark.parametrize("name", CASES)

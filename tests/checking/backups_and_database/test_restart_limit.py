@@ -51,6 +51,7 @@ def verdict_of_guards(trace):
         "restart: refusal, right",
         "restart: offline, right",
         "restart: deadline, right",
+        "*, wrong",
     ]
 )
 @pytest.mark.parametrize("name", [name for name in CASES if name.startswith("restart")])

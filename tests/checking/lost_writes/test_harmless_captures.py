@@ -57,6 +57,7 @@ LOGS = {
         "equal tree-list",
         "first copy of nothing-list",
         "first copy while offline-list",
+        "write after*-list",
     ]
 )
 @pytest.mark.parametrize("form", [list, with_times])

@@ -31,7 +31,13 @@ def by_time(lines):
 
 
 @pytest.mark.long(
-    keep=["*.bad*", "nodone-app-a-conforms", "other-group-conforms", "capture-in-flight-conforms"]
+    keep=[
+        "*.bad*",
+        "nodone-app-a-conforms",
+        "other-group-conforms",
+        "capture-in-flight-conforms",
+        "*-violates",
+    ]
 )
 @pytest.mark.parametrize(
     ("name", "verdict"),

@@ -54,7 +54,6 @@ def test_equal_times_keep_their_order_within_a_file(port, expected, tmp_path):
     assert in_every_order(tmp_path, application, reader, [started(30, "N2", Port=port)]) == expected
 
 
-@pytest.mark.long(keep=["5-conforms"])
 @pytest.mark.parametrize(("port", "expected"), [(5, "conforms"), (1, "unexpected-line")])
 def test_a_line_without_a_time_keeps_its_place_in_its_file(port, expected, tmp_path):
     untimed = {name: value for name, value in read(0, "N1", Port=5).items() if name[0] in "co"}

@@ -34,7 +34,7 @@ def test_a_log_that_needs_no_missing_event_still_needs_its_assumption(name, miss
     assert "violates CKPT-" in report.traces[0].assumptions[0].text
 
 
-@pytest.mark.long(keep=["*-True"])
+@pytest.mark.long(keep=["timed-True", "overlapping-False"])
 @pytest.mark.parametrize("restores", [True, False])
 @pytest.mark.parametrize("view", ["timed", "overlapping"])
 def test_only_the_log_with_a_skipped_restore_needs_an_assumption(view, restores):

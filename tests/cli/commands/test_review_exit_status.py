@@ -274,7 +274,7 @@ def test_only_its_owner_can_read_a_mapping(exists):
 # Queries
 
 
-@pytest.mark.long(keep=["twin_proved.py--"])
+@pytest.mark.long(keep=["twin_proved.py--", "a_vacuous*", "c_reach*", "is_not_none*"])
 @pytest.mark.parametrize(
     ("arguments", "status", "facts"),
     [

@@ -41,7 +41,6 @@ PUBLIC = {
 }
 CALLED = {name: member for name, member in PUBLIC.items() if name not in NEVER_CONSTRUCTED}
 WITH_EXAMPLE = CALLED | {"watch": PUBLIC["CheckpointOracle"].watch}
-QUICK_EXAMPLES = WITH_EXAMPLE.keys() - {"CheckpointMachine"}  # The gate runs that as a doctest.
 
 
 def described(member, heading="Args"):

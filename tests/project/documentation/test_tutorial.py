@@ -57,10 +57,6 @@ def matches(shown, output):
     return re.fullmatch(pattern, "".join(f"{x.rstrip()}\n" for x in output.rstrip().splitlines()))
 
 
-# The tutorial, or the example of two instances, takes the same steps as these guides.
-LIKE_OTHER_TESTS = {"test-a-property", "test-with-hypothesis", "verify-an-implementation"}
-
-
 @pytest.mark.long(
     keep=[
         "README",

@@ -30,7 +30,7 @@ def send(requests, registry, cluster=HERE, setup="", **arguments):
     return result, [response.get("error", {}).get("message", "") for response in responses]
 
 
-@pytest.mark.long
+@pytest.mark.long(keep=["True-*Sub"])
 @pytest.mark.parametrize(
     ("root", "existing"), [(KEY, KEY), (KEY, SUB), (KEY, KEY_32), (KEY_32, KEY)]
 )
@@ -113,7 +113,7 @@ def test_crash_is_declared_and_made_only_with_its_own_switch(switch):
     assert result.nodes == {"N1": "Up", "N2": "Down" if is_allowed else "Up"}
 
 
-@pytest.mark.long
+@pytest.mark.long(keep=["False"])
 @pytest.mark.parametrize("allowed", [True, False])
 def test_crash_of_a_node_with_other_roles_needs_the_parameter(allowed):
     """Without -AllowRoleFailover, the node stays up and keeps its group."""

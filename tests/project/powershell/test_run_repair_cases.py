@@ -55,7 +55,6 @@ def test_a_backup_is_required_where_no_export_reaches_the_data(cluster, options)
     assert result.output.count("MANUAL STEP: back up the cluster database") >= 2
 
 
-@pytest.mark.long
 def test_a_move_exports_the_key_on_every_node():
     """The move overwrites the key on its target."""
     cluster = design("N1", ("N1", "N2", "N3", "N4"))
@@ -65,7 +64,7 @@ def test_a_move_exports_the_key_on_every_node():
     assert all(f"exported HKLM\\{SHARED} on {node} to" in result.output for node in REGISTRY)
 
 
-@pytest.mark.long
+@pytest.mark.long(keep=["Start-*"])
 @pytest.mark.parametrize("by_hand", ["", "Start-ClusterGroup -Name GB"])
 def test_a_rerun_keeps_the_key_that_the_application_uses(by_hand):
     """After Ctrl-C at the manual step, the new key has newer data than the old one."""
@@ -124,7 +123,6 @@ def test_the_undo_sees_a_resource_that_lists_the_key_in_the_32_bit_view():
     assert "would overwrite the data of" in result.errors
 
 
-@pytest.mark.long
 def test_two_renamed_resources_of_a_group_are_offline_together():
     """Otherwise the dependent would start with its old checkpoint, over the key of A."""
     second = RegistryCheckpoint(r"Software\Y")

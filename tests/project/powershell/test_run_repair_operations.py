@@ -139,7 +139,7 @@ def test_an_unfinished_copy_is_completed():
     assert sum("unfinished copy" in question for question in result.asked) == 1
 
 
-@pytest.mark.long(keep=["False"])
+@pytest.mark.long(keep=["True"])
 @pytest.mark.parametrize("regex", [True, False])
 def test_a_checkpoint_is_removed_by_its_exact_name(regex):
     """As a regular expression, the old name does not match itself. The undo works too."""

@@ -43,29 +43,6 @@ PINNED = {
 """States of model and system, then steps of both; a change here is a change of the rules."""
 
 SMALLEST = next(scope for scope in FINITE_SCOPES if scope.name == "nested roots")
-LARGE = {
-    "live-pair",
-    "observed, backup",
-    "observed, nested roots",
-    "one possible owner",
-    "one node, backup",
-    "observed, shared root",
-    "nested roots of two resources",
-    "nested roots on two nodes",
-    "one group",
-    "observed, one key",
-    "ms-cmrp, one key",
-    "ms-cmrp, shared root",
-    "vcs-regrep",
-}
-"""Only `.ci/long` compares these."""
-
-SLOW = {
-    "two nodes, one key",
-    "shared root",
-    "nested roots, saved",
-    "lost copies",
-}
 
 
 @pytest.mark.long(

@@ -279,7 +279,6 @@ def test_selection_keeps_collisions_with_other_resources(design, verdict):
     assert check_invariant(not_overwritten, without=WRITES, **options).verdict == verdict
 
 
-@pytest.mark.long
 def test_other_resources_restore_keys_outside_the_selection():
     """Without writes, only the restore for Billing can change a key on an idle cluster."""
     still = step_property(

@@ -38,7 +38,6 @@ def test_no_member_stays_behind_when_its_group_moves():
     assert is_allowed(result.trace)
 
 
-@pytest.mark.long
 def test_a_member_moves_along():
     query = step_property(
         lambda s, t: Implies(t.owner("Site") != s.owner("Site"), t.owner("IP") != s.owner("IP"))

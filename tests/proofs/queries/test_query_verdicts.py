@@ -45,14 +45,6 @@ def test_a_false_query_is_violated(query):
     assert check_invariant(query).verdict == "violated"
 
 
-@pytest.mark.long(
-    keep=[
-        "failure_loses_no_copy",
-        "dead_resource_has_no_copy",
-        "failed_resource_keeps_its_copies",
-        "deleted_resource_is_not_in_the_backup",
-    ]
-)
 @queries("mistaken.py", "blind_mistaken.py")
 def test_a_mistaken_query_is_unknown_or_rejected(query):
     try:

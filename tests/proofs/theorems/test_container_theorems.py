@@ -117,7 +117,7 @@ def wiping_the_node(step, s, node):
     return replace(step, after=step.after.updated(has_container=remains))
 
 
-@pytest.mark.long(keep=["mscs-page"])
+@pytest.mark.long(keep=["mscs-page", "windows-observed"])
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda reading: reading.name)
 def test_both_theorems_hold_and_need_each_exception(reading):
     specification = replace(CONTAINERS, step_theorems=(keys_survive, instances_overwrite_keys))

@@ -57,7 +57,6 @@ STALLING = {
 }
 
 
-@pytest.mark.long(keep=["mscs-page"])
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED], ids=lambda one: one.name)
 def test_every_premise_holds(reading):
     system = TransitionSystem(Execution(reading, ()).program.specification, reading, unbounded())

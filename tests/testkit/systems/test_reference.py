@@ -13,6 +13,7 @@ from tests.support.model.machines import bounded
 
 @pytest.mark.long
 @pytest.mark.parametrize("budget", [12, 30])
+@pytest.mark.usefixtures("awkward_data")
 def test_it_passes_conform(budget):
     report = conform(ReferenceCluster, budget=budget)
 
@@ -21,6 +22,7 @@ def test_it_passes_conform(budget):
 
 @pytest.mark.long
 @pytest.mark.parametrize("examples", [10, 30])
+@pytest.mark.usefixtures("awkward_data")
 def test_it_passes_the_machine(examples):
     class Machine(CheckpointMachine):
         cluster, artifacts, create_system = clusters(), None, ReferenceCluster

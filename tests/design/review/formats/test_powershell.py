@@ -196,7 +196,6 @@ def test_findings_of_a_group_share_one_plan() -> None:
     assert "Group = 'N1/A'" not in source
 
 
-@pytest.mark.long(keep=["*-Recurse", "\"'><script>alert(1)</*"])
 @pytest.mark.parametrize(
     "name",
     [

@@ -133,7 +133,7 @@ def conform(copier, **options):
     return conformance.report(run(system, system.initialize(), plan))
 
 
-@pytest.mark.long(keep=["Correct"])
+@pytest.mark.long(keep=["Correct", "ListLosesMark"])
 @pytest.mark.parametrize("copier", [Correct, DefaultName, ListLosesMark, GarblesKeys])
 def test_the_awkward_data_finds_the_defect(copier):
     assert violates(copier, catalogue_programs(START, ())) == (copier is not Correct)

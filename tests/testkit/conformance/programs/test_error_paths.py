@@ -37,14 +37,11 @@ RESTORE = events.RestoreClusterDatabase(BACKUP, "N1")
 BACK_UP = events.BackupClusterDatabase(BACKUP)
 
 
-@pytest.mark.long(
-    keep=["create an existing name-*-0", "back up over*-takes_effect-0", "move-clears-0"]
-)
-@pytest.mark.parametrize("seed", [0])
+@pytest.mark.long(keep=["create an existing name-*", "back up over*-takes_effect", "move-clears"])
 @pytest.mark.parametrize("bug", [clears, takes_effect])
 @pytest.mark.parametrize("refused", [*requests()], ids=lambda request: request.name)
-def test_a_refusal_violates_exactly_if_it_changes_data(refused, bug, seed):
-    system = Refusing(refused.call, bug, seed)
+def test_a_refusal_violates_exactly_if_it_changes_data(refused, bug):
+    system = Refusing(refused.call, bug, 0)
     session = session_on(system)
     own = [program for case, program in programs().items() if case.startswith(f"{refused.name},")]
     is_found = any(session.run_program(program).violation for program in own)

@@ -14,7 +14,6 @@ from tests.support.commands import run
 from tests.support.samples import TEST_DATA
 from tests.support.suite.programs import program
 
-DRAWN = TEST_DATA / "traces/timelines"
 COPIERS = runpy.run_path(str(TEST_DATA / "classes/faulty-copiers/copiers.py"))
 
 

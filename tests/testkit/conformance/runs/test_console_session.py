@@ -114,7 +114,6 @@ def test_interrupted_session_is_resumed(sit: Sit, tmp_path: Path) -> None:
     assert (again.status, again.answers) == (0, 0)
 
 
-@pytest.mark.long
 def test_console_session_detects_a_missing_capture(sit: Sit) -> None:
     """The data restored after a failover reveals the violation."""
     human = Human(with_bug("skip capture"))

@@ -35,7 +35,7 @@ class LiteralProviders(ModelSystem):
         return super().call(event)
 
 
-@pytest.mark.long(keep=["ModelSystem-False"])
+@pytest.mark.long(keep=["LiteralProviders-True"])
 @pytest.mark.parametrize(("kind", "violates"), [(ModelSystem, False), (LiteralProviders, True)])
 def test_a_container_must_be_found_by_its_long_name(kind, violates):
     (scenario,) = [entry for entry in CONTAINERS if entry.name == "container by both names"]
