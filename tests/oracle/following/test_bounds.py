@@ -172,7 +172,7 @@ def test_views_accept_legal_traces_of_every_event(name, seed):
     assert_views_accept(*random_trace(random, rules, 14), rules)
 
 
-@pytest.mark.long(keep=["2"])
+@pytest.mark.long(keep=["0"])
 @pytest.mark.parametrize("seed", range(15))
 def test_views_accept_legal_traces_of_a_group(seed):
     """The service is often behind, and statuses are often missing."""
