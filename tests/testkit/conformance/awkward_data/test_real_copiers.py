@@ -164,7 +164,8 @@ def test_a_garbled_key_is_shrunk_and_its_values_are_listed():
     report = conform(GarblesKeys, keep_going=True)
 
     assert (report.verdict, report.faults) == ("violates", ())
-    assert all(len(finding.trace) <= 4 for finding in report.findings)
+    # The longest minimal trace loses an update: the header, online, write, offline, online.
+    assert all(len(finding.trace) <= 5 for finding in report.findings)
     assert {value.symptom for value in report.damaged_values} == {"missing", "new"}
 
 

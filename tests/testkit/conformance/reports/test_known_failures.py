@@ -74,6 +74,7 @@ def test_a_dropped_write_is_named(call, checkpoint_oracle):
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("awkward_data")
 def test_a_list_with_three_zero_bytes_in_a_row_is_sent():
     assert report(_SplitsAtThreeZeros).verdict == "violates"
 
@@ -97,6 +98,7 @@ def test_a_served_class_gets_the_wide_key_and_the_check_of_extra_values(name, st
 
 
 @pytest.mark.long
+@pytest.mark.usefixtures("awkward_data")
 def test_two_merged_names_are_named():
     done = run("conform", "--", program("node"), TEST_DATA / "classes/faulty-copiers/uppercase.js")
 
