@@ -377,34 +377,6 @@ def test_every_documented_status_has_a_situation():
     assert covered == set(DOCUMENTED)
 
 
-@pytest.mark.gate(
-    keep=[
-        "*-",
-        "RegCreateKeyEx-*",
-        "RegSetValueEx-*",
-        "RegDeleteValue-the key or*",
-        "*-the key does not exist",
-        "RegCloseKey-no handle is open",
-        "CryptSetProvParam-the con*",
-        "CreateClusterResource-the*",
-        "OnlineClusterResource-the*",
-        "OnlineClusterResource-its*",
-        "*-it is pending",
-        "OfflineClusterResource-*",
-        "FailClusterResource-it is not running",
-        "DeleteClusterResource-*",
-        "MoveClusterGroup-*",
-        "BackupClusterDatabase-the*",
-        "RestoreClusterDatabase-*",
-        "RecreateCheckpoints-the quorum is full",
-        "*-it is already listed",
-        "*-it is not listed",
-        "*T-the input is not a root",
-        "GET_REGISTRY_CHECKPOINTS-*",
-        "ADD_CRYPTO_CHECKPOINT-*",
-        "GET_CRYPTO_CHECKPOINTS-*",
-    ]
-)
 @pytest.mark.parametrize(("name", "condition"), DOCUMENTED)
 def test_exactly_the_documented_statuses_are_accepted(name, condition):
     expected = DOCUMENTED[name, condition] | ALSO_ALLOWED.get((name, condition), set())
