@@ -54,6 +54,12 @@ def test_a_lagging_copy_gets_a_remark_and_the_same_verdict_line():
     assert_facts(text, f"write at {path}:3", "default reading allows", "--reading mscs-page")
 
 
+def test_the_page_names_the_lines_of_a_lagging_copy_without_their_path():
+    page = report_of("--strict", DATA / "stale-copy.jsonl", "--format", "html")
+
+    assert "at line 4 lags behind the write at line 3;" in page
+
+
 def write(value, key=KEY, node="N1"):
     return {"call": "RegSetValueEx", "node": node, "key": key, "name": "v", "value": value}
 
