@@ -136,6 +136,20 @@ def test_an_undecided_trace_looks_like_neither_a_pass_nor_a_violation():
     ]
 
 
+def test_another_reading_violates_only_if_that_is_its_verdict():
+    trace = TEST_DATA / "traces/insufficient-evidence/unseen-a.ok.jsonl"
+    undecided = page_of(trace)
+    strict = page_of(trace, "--strict")
+
+    assert [step[:2] for step in marked_steps(undecided)] == [
+        ("6", "May violate"),
+        ("9", "May violate"),
+    ]
+    assert "<summary>Possible violations under <bdi>mscs-page" in undecided
+    assert [step[:2] for step in marked_steps(strict)] == [("6", "Violates"), ("9", "Violates")]
+    assert "<summary>Violations under <bdi>mscs-page" in strict
+
+
 RESULTS = {
     "conforms": REPOSITORY / "docs/examples/seven-rules/correct/3-restore.jsonl",
     "undecided": TEST_DATA / "traces/violation-diagrams/lost-port.jsonl",
